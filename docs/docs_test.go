@@ -7,11 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // module is the repository root.
@@ -97,10 +98,7 @@ func normalize(code string) string {
 // TestCommandFlags checks the flags in the examples of the pages and of the help. It asks the
 // built command which subcommands and flags it has.
 func TestCommandFlags(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "holdfast")
-	if out, err := exec.Command("go", "build", "-o", program, "../cmd/holdfast").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	program := servertest.Command(t)
 	texts := map[string]string{}
 	example := regexp.MustCompile("(?m)(^|`)  \\S.*") // The help indents them with two spaces.
 	for _, name := range files(t, "*.md", "*.go") {

@@ -4,8 +4,6 @@ package main
 
 import (
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // counters is the number of processes that increment the counter.
@@ -25,10 +24,7 @@ const addOne = `n=$(cat counter); echo $((n+1)) >counter`
 func TestCounterUnderTheLock(t *testing.T) {
 	program := "holdfast"
 	if testutil.Soak { // use the real binary, which is slow to link
-		program = filepath.Join(t.TempDir(), "holdfast")
-		if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
-			t.Fatalf("go build: %v\n%s", err, out)
-		}
+		program = servertest.Command(t)
 	}
 	n := testutil.Rounds(t, 5, 200)
 	for name, url := range map[string]func(*testEnv) string{

@@ -5,11 +5,13 @@ package commands
 import (
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestFencingGuide(t *testing.T) {
 	p := openPage(t, "guides/fencing.md")
-	p.replace("go run ./examples/flashsale", quote(builder("examples/flashsale")(t)))
+	p.replace("go run ./examples/flashsale", quote(servertest.Build(t, "examples/flashsale")))
 	p.varies(`no lock +\d{3,} +[1-9]\d*`)
 
 	// TestShellJobs and TestShellReader in package fence run these against a guard in Go.

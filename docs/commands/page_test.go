@@ -5,50 +5,15 @@ package commands
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
-
-// buildDir holds the programs that the tests build.
-var buildDir string
-
-func TestMain(m *testing.M) {
-	var err error
-	if buildDir, err = os.MkdirTemp("", "holdfast-docs-"); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	defer os.RemoveAll(buildDir)
-	m.Run()
-}
-
-// builder returns a function that builds a package of the module once, and returns the program.
-func builder(pkg string) func(*testing.T) string {
-	build := sync.OnceValues(func() (string, error) {
-		path := filepath.Join(buildDir, filepath.Base(pkg))
-		out, err := exec.Command("go", "build", "-ldflags=-s", "-o", path, "../../"+pkg).CombinedOutput()
-		if err != nil {
-			return "", fmt.Errorf("build %s: %w\n%s", pkg, err, out)
-		}
-		return path, nil
-	})
-	return func(t *testing.T) string {
-		t.Helper()
-		path, err := build()
-		servertest.Check(t, err)
-		return path
-	}
-}
-
-var holdfastProgram = builder("cmd/holdfast")
 
 // basicTools are on the PATH of every page.
 var basicTools = strings.Fields("cat chmod cut date echo env false grep head mkdir mv rm sed sh sleep tail touch true")
@@ -86,7 +51,7 @@ func openPage(t *testing.T, name string) *page {
 	t.Helper()
 	testutil.NeedCommand(t, "bash")
 	p := &page{t: t, name: name, dir: t.TempDir(), bin: t.TempDir(), all: parseBlocks(readPage(t, name))}
-	p.link("holdfast", holdfastProgram(t))
+	p.link("holdfast", servertest.Command(t))
 	p.tools(basicTools...)
 	home := t.TempDir()
 	// PGHOST keeps psql from the default socket.

@@ -2,7 +2,11 @@
 
 package commands
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
 
 func TestSystemdAcceptsTheUnits(t *testing.T) {
 	t.Parallel()
@@ -12,7 +16,7 @@ func TestSystemdAcceptsTheUnits(t *testing.T) {
 
 func verifyUnits(p *page) {
 	p.tools("systemd-analyze")
-	p.replace("/usr/bin/holdfast", holdfastProgram(p.t)) // verify checks that it exists
+	p.replace("/usr/bin/holdfast", servertest.Command(p.t)) // verify checks that it exists
 	for name, text := range p.units() {
 		p.file(name, p.rewrite(text))
 	}

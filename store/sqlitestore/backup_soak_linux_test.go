@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 // Processes that keep dropping SQLite's locks still exclude each other.
@@ -14,20 +16,20 @@ func TestExclusionDuringBackups(t *testing.T) {
 	const rounds, increments = 40, 20
 	dir, counter := tempDir(t), filepath.Join(t.TempDir(), "counter")
 	writeFile(t, counter, "0")
-	workers := []*process{start(t, dir), start(t, dir), start(t, dir)}
+	workers := []*worker.Process{start(t, dir), start(t, dir), start(t, dir)}
 	for _, p := range workers {
-		p.want("ok", "ping")
-		p.want("ok", "keepreading")
+		p.Want("ok", "ping")
+		p.Want("ok", "keepreading")
 	}
 	for _, p := range workers {
 		for range rounds {
-			p.send("count %s %d", counter, increments)
-			p.send("reopen")
+			p.Send("count %s %d", counter, increments)
+			p.Send("reopen")
 		}
 	}
 	for _, p := range workers {
 		for range 2 * rounds {
-			if got := p.reply(); got != "ok" {
+			if got := p.Reply(); got != "ok" {
 				t.Fatal(got)
 			}
 		}
@@ -36,5 +38,5 @@ func TestExclusionDuringBackups(t *testing.T) {
 	if got, err := os.ReadFile(counter); string(got) != want {
 		t.Errorf("counter = %s, %v; want %s", got, err, want)
 	}
-	workers[0].want("fine", "doctor database")
+	workers[0].Want("fine", "doctor database")
 }

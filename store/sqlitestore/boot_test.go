@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 // reboot makes every hold in dir appear to be from another boot.
@@ -19,9 +21,9 @@ func TestRebootFreesAtOnce(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
-	p.want("ok", "try n 1h")
+	p.Want("ok", "try n 1h")
 	reboot(t, dir)
-	p.kill()
+	p.Kill()
 	mustTry(t, s, "n", time.Minute)
 }
 
@@ -30,9 +32,9 @@ func TestMinimumHoldSurvivesReboot(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
-	p.want("ok", "try n 1h")
-	p.want("ok", "minhold n 80000h")
-	p.kill()
+	p.Want("ok", "try n 1h")
+	p.Want("ok", "minhold n 80000h")
+	p.Kill()
 	reboot(t, dir)
 	if b := mustBeBusy(t, s, "n"); !b.Resting {
 		t.Errorf("Try = %+v, want a tombstone", b)
@@ -43,17 +45,17 @@ func TestMinimumHoldSurvivesReboot(t *testing.T) {
 // work for a client that tries only once, such as a cron job.
 func TestRebootEndsHolds(t *testing.T) {
 	t.Parallel()
-	for name, exit := range map[string]func(p *process){
-		"minimum hold": func(p *process) {
-			p.want("ok", "minhold n 100ms")
-			p.kill()
+	for name, exit := range map[string]func(p *worker.Process){
+		"minimum hold": func(p *worker.Process) {
+			p.Want("ok", "minhold n 100ms")
+			p.Kill()
 		},
-		"client closed": (*process).stop,
+		"client closed": (*worker.Process).Close,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := tempDir(t)
 			p := start(t, dir)
-			p.want("ok", "try n 100ms")
+			p.Want("ok", "try n 100ms")
 			exit(p)
 			reboot(t, dir)
 			mustTry(t, open(t, dir), "n", time.Minute)
@@ -66,9 +68,9 @@ func TestMinimumHoldSurvivesClient(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
-	p.want("ok", "try n 1h")
-	p.want("ok", "minhold n 1h")
-	p.kill()
+	p.Want("ok", "try n 1h")
+	p.Want("ok", "minhold n 1h")
+	p.Kill()
 	if b := mustBeBusy(t, s, "n"); !b.Resting {
 		t.Errorf("Try = %+v, want a tombstone", b)
 	}

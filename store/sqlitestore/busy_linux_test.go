@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -36,10 +35,10 @@ func TestSlowWriterIsNotCalledStopped(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	s, writer := open(t, dir), start(t, dir)
-	defer writer.kill()
+	defer writer.Kill()
 	mustTry(t, s, "n", time.Hour)
-	writer.want("ok", "ping")
-	writer.want("ok", "stall")
+	writer.Want("ok", "ping")
+	writer.Want("ok", "stall")
 	ping := func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 		defer cancel()
@@ -52,9 +51,7 @@ func TestSlowWriterIsNotCalledStopped(t *testing.T) {
 		}
 		return strings.Contains(err.Error(), "locked by pid")
 	})
-	if err := writer.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	writer.Freeze()
 	testutil.Eventually(t, "the error says that the writer is stopped", func() bool {
 		err := ping()
 		return errors.Is(err, driver.ErrUnavailable) && !errors.Is(err, sqlitestore.ErrBusy) && strings.Contains(err.Error(), "which is stopped")

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 func newClient(t *testing.T, dir string) *holdfast.Client {
@@ -111,24 +112,21 @@ func TestStoppedProcessesDelayBriefly(t *testing.T) {
 		dir := tempDir(t)
 		s := open(t, dir)
 		g := mustTry(t, s, "n", time.Hour)
-		ps := make([]*process, stopped+1)
+		ps := make([]*worker.Process, stopped+1)
 		for i := range ps {
 			ps[i] = start(t, dir)
-			defer ps[i].kill()
-			ps[i].send("lock n 1h")
+			defer ps[i].Kill()
+			ps[i].Send("lock n 1h")
 			awaitWaiters(t, s, "n", i+1)
 		}
 		for _, p := range ps[:stopped] {
-			if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
-				t.Fatal(err)
-			}
-			_, _ = syscall.Wait4(p.cmd.Process.Pid, nil, syscall.WUNTRACED, nil)
+			p.Freeze()
 		}
 		began := time.Now()
 		if _, err := s.Release(t.Context(), g.Hold); err != nil {
 			t.Fatal(err)
 		}
-		reply, delay := ps[stopped].reply(), time.Since(began)
+		reply, delay := ps[stopped].Reply(), time.Since(began)
 		if t.Logf("behind %d stopped waiters: %s after %v", stopped, reply, delay); reply != "ok" || delay > limit {
 			t.Errorf("want ok within %v", limit)
 		}

@@ -203,16 +203,16 @@ func TestReadOnly(t *testing.T) {
 				chmod(t, filepath.Dir(top), 0o755)
 				chmod(t, top, 0o755)
 				chown(t, parent)
-				p.want("ok", "setuid")
+				p.Want("ok", "setuid")
 			}
 			if name != "parent" {
-				p.want("ok", "try n 1m")
-				p.want("ok", "release n")
-				p.want("ok", "reopen")
+				p.Want("ok", "try n 1m")
+				p.Want("ok", "release n")
+				p.Want("ok", "reopen")
 			}
 			c.restrict(t, dir)
 			t.Cleanup(func() { _ = os.Chmod(parent, 0o700); _ = os.Chmod(dir, 0o700) })
-			got := p.call("try n 1m")
+			got := p.Call("try n 1m")
 			if !strings.HasPrefix(got, "error store refused: ") || !strings.Contains(got, c.wantText) {
 				t.Errorf("Try = %q: want %q", got, c.wantText)
 			}
@@ -337,7 +337,7 @@ func TestLogReplaced(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		granted := b.call("try n 1h") == "ok"
+		granted := b.Call("try n 1h") == "ok"
 		if renew(t, a, g.Hold) == nil && granted {
 			t.Errorf("after deleting %s, two clients hold the lock", prefix)
 		}
@@ -345,7 +345,7 @@ func TestLogReplaced(t *testing.T) {
 			t.Errorf("without %s: Release = %v", prefix, err)
 		}
 		if !granted {
-			b.want("ok", "try n 1h")
+			b.Want("ok", "try n 1h")
 		}
 		mustBeBusy(t, a, "n")
 	}

@@ -21,14 +21,11 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
-// helperEnv makes the test binary run as a helper process. Its value is the state
-// directory.
-const helperEnv = "SQLITESTORE_TEST_HELPER"
-
 func TestMain(m *testing.M) {
-	if dir := os.Getenv(helperEnv); dir != "" {
+	if dir := os.Getenv(worker.Env); dir != "" {
 		os.Exit(serve(dir, os.Stdin, os.Stdout))
 	}
 	// Many tests mostly wait, so run more at once than a small machine has cores.
@@ -263,84 +260,10 @@ func acquire(ctx context.Context, s *sqlitestore.Store, r driver.Request) (drive
 	}
 }
 
-// process is the test's handle on a helper process.
-type process struct {
-	t   *testing.T
-	cmd *exec.Cmd
-	in  io.WriteCloser
-	out *bufio.Reader
-}
-
-// start starts a helper process, optionally under a wrapper command such as unshare.
-func start(t *testing.T, dir string, wrapper ...string) *process {
+// start starts a helper process, which closes its store when the test ends.
+func start(t *testing.T, dir string, wrapper ...string) *worker.Process {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	args := append(wrapper, self)
-	p := &process{t: t, cmd: exec.Command(args[0], args[1:]...)}
-	// The race detector would sleep for a second at each exit.
-	p.cmd.Env = append(os.Environ(), helperEnv+"="+dir, "GORACE=atexit_sleep_ms=0")
-	p.cmd.Stderr = os.Stderr
-	if p.in, err = p.cmd.StdinPipe(); err != nil {
-		t.Fatal(err)
-	}
-	out, err := p.cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.out = bufio.NewReader(out)
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(p.stop)
+	p := worker.Start(t, dir, wrapper...)
+	t.Cleanup(p.Close)
 	return p
-}
-
-// send sends a command without waiting for the reply.
-func (p *process) send(format string, args ...any) {
-	p.t.Helper()
-	if _, err := fmt.Fprintf(p.in, format+"\n", args...); err != nil {
-		p.t.Fatal(err)
-	}
-}
-
-func (p *process) reply() string {
-	p.t.Helper()
-	line, err := p.out.ReadString('\n')
-	if err != nil {
-		p.t.Fatalf("the helper process exited: %v", err)
-	}
-	return strings.TrimSuffix(line, "\n")
-}
-
-func (p *process) call(format string, args ...any) string {
-	p.t.Helper()
-	p.send(format, args...)
-	return p.reply()
-}
-
-// want sends a command and fails the test unless the reply starts with prefix.
-func (p *process) want(prefix, format string, args ...any) {
-	p.t.Helper()
-	if got := p.call(format, args...); !strings.HasPrefix(got, prefix) {
-		p.t.Fatalf("reply to %q = %q, want prefix %q", fmt.Sprintf(format, args...), got, prefix)
-	}
-}
-
-// kill simulates a crash.
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait()
-}
-
-// stop lets the process close its store and exit. After a test failure the process may
-// be blocked forever, so it is killed.
-func (p *process) stop() {
-	_ = p.in.Close()
-	if p.t.Failed() {
-		_ = p.cmd.Process.Kill()
-	}
-	_ = p.cmd.Wait()
 }

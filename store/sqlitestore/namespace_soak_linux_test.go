@@ -35,8 +35,8 @@ func TestTimeNamespace(t *testing.T) {
 			s := open(t, dir)
 			p := start(t, dir, unshare(t, "--time", "--monotonic", shift)...)
 			mustTry(t, s, "ours", time.Hour)
-			p.want("busy 1h0m0s", "try ours 1m")
-			p.want("ok", "try theirs 1h")
+			p.Want("busy 1h0m0s", "try ours 1m")
+			p.Want("ok", "try theirs 1h")
 			if b := mustBeBusy(t, s, "theirs"); b.Left.Round(time.Minute) != time.Hour {
 				t.Errorf("a fresh hold of 1h has %v left", b.Left)
 			}
@@ -47,7 +47,7 @@ func TestTimeNamespace(t *testing.T) {
 // Values use another clock than holds, which has an offset of its own.
 func TestTimeNamespaceAge(t *testing.T) {
 	dir := tempDir(t)
-	start(t, dir, unshare(t, "--time", "--monotonic", "200000", "--boottime", "100000")...).want("ok", "put n")
+	start(t, dir, unshare(t, "--time", "--monotonic", "200000", "--boottime", "100000")...).Want("ok", "put n")
 	if v, err := open(t, dir).Get(t.Context(), "n"); err != nil || v.Version != 1 || v.Age < 0 || v.Age > time.Hour {
 		t.Errorf("Get = %+v, %v; want a fresh value", v, err)
 	}
@@ -58,11 +58,11 @@ func TestTimeNamespaceExpiry(t *testing.T) {
 	dir := tempDir(t)
 	s := open(t, dir)
 	p := start(t, dir, unshare(t, "--time", "--monotonic", "100000")...)
-	p.want("ok", "try n 200ms")
+	p.Want("ok", "try n 200ms")
 	if _, err := acquire(timeoutContext(t), s, request("n", 200*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
-	p.want("ok", "lock n 1h")
+	p.Want("ok", "lock n 1h")
 	mustBeBusy(t, s, "n")
 }
 
@@ -72,13 +72,13 @@ func TestB015LivenessAcrossNamespaces(t *testing.T) {
 	a := start(t, dir, unshare(t, "--pid")...)
 	b := start(t, dir, unshare(t, "--pid")...) // both are process 1
 	c := open(t, dir)
-	a.want("ok", "try n 1h")
-	b.want("busy 1h0m0s", "try n 1m")
+	a.Want("ok", "try n 1h")
+	b.Want("busy 1h0m0s", "try n 1m")
 	mustBeBusy(t, c, "n")
-	a.kill()
-	b.want("ok", "lock n 1h")
+	a.Kill()
+	b.Want("ok", "lock n 1h")
 	mustBeBusy(t, c, "n")
-	b.kill()
+	b.Kill()
 	if _, err := acquire(timeoutContext(t), c, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
@@ -93,15 +93,15 @@ func TestFullDisk(t *testing.T) {
 	// Once the disk is full, the error says so. A release also appends to the log, so it
 	// is certain to succeed only after some space is freed.
 	full := "error store refused for now: " + filepath.Join(dir, "locks.db") + ": the disk is full: database or disk is full (13); free some space"
-	p.want(full, "fill 1000")
-	p.want("ok", "remove other")
-	p.want("ok", "release %01000d", 0)
-	p.want(full, "fill 1000")
+	p.Want(full, "fill 1000")
+	p.Want("ok", "remove other")
+	p.Want("ok", "release %01000d", 0)
+	p.Want(full, "fill 1000")
 	// A grant that splits pages needs several times the space of a ping, so use up what it left.
 	for range 5 {
-		p.call("ping")
+		p.Call("ping")
 	}
-	p.want(full, "ping")
+	p.Want(full, "ping")
 
 	// An existing database with no space for its WAL index is reported the same way.
 	src, dst := tempDir(t), t.TempDir()
@@ -117,7 +117,7 @@ func TestFullDisk(t *testing.T) {
 		shift 2
 		exec "$@"`, "sh", src, dst)
 	full = "error store refused for now: " + filepath.Join(dst, "locks.db") + ": the disk is full: disk I/O error (4874); free some space"
-	start(t, dst, fullDisk...).want(full, "ping")
+	start(t, dst, fullDisk...).Want(full, "ping")
 }
 
 // Diagnose warns about conditions that would break notifications or locking.
@@ -126,15 +126,15 @@ func TestDoctor(t *testing.T) {
 	small := append(unshare(t, "--mount"), "sh", "-ec",
 		`mount -t tmpfs -o size=9m,mode=0700 none "$1"; shift; exec "$@"`, "sh", dir)
 	p := start(t, dir, small...)
-	p.want("warning: 9", "doctor disk") // a little over 9,000 kB
-	p.want("ok", "ping")
-	p.want("fine: integrity check passed", "doctor database")
-	p.want("fine: waiters are notified immediately", "doctor wake-ups")
-	p.want("warning: the state directory is in a temporary location", "doctor folder")
+	p.Want("warning: 9", "doctor disk") // a little over 9,000 kB
+	p.Want("ok", "ping")
+	p.Want("fine: integrity check passed", "doctor database")
+	p.Want("fine: waiters are notified immediately", "doctor wake-ups")
+	p.Want("warning: the state directory is in a temporary location", "doctor folder")
 
 	noInotify := []string{"unshare", "--user", "--map-root-user", "sh", "-ec", `echo 0 >/proc/sys/user/max_inotify_instances; exec "$@"`, "sh"}
 	p = start(t, tempDir(t), noInotify...)
-	p.want("warning: waiters cannot be notified of a holder's death: inotify", "doctor wake-ups")
+	p.Want("warning: waiters cannot be notified of a holder's death: inotify", "doctor wake-ups")
 }
 
 func TestRemoteFileSystem(t *testing.T) {
@@ -142,5 +142,5 @@ func TestRemoteFileSystem(t *testing.T) {
 	wrapper := append(unshare(t, "--mount"), "sh", "-ec",
 		`exec 3<>/dev/fuse; mount -i -t fuse -o fd=3,rootmode=040000,user_id=1,group_id=1 none "$1"; shift; exec "$@"`, "sh", dir)
 	p := start(t, filepath.Join(dir, "a", "b"), wrapper...)
-	p.want("error store refused: "+filepath.Join(dir, "a", "b")+" is on FUSE", "ping")
+	p.Want("error store refused: "+filepath.Join(dir, "a", "b")+" is on FUSE", "ping")
 }

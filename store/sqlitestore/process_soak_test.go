@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 func TestFiftyOpenAtOnce(t *testing.T) { openAtOnce(t, 50) }
@@ -26,11 +27,11 @@ func TestWaitersSleep(t *testing.T) {
 	dir := tempDir(t)
 	s := open(t, dir)
 	mustTry(t, s, "n", time.Hour)
-	var ps []*process
+	var ps []*worker.Process
 	for range 50 {
 		p := start(t, dir)
-		p.want("ok", "ping") // start one at a time
-		p.send("lock n 1h")
+		p.Want("ok", "ping") // start one at a time
+		p.Send("lock n 1h")
 		ps = append(ps, p)
 	}
 	awaitWaiters(t, s, "n", len(ps))
@@ -42,16 +43,16 @@ func TestWaitersSleep(t *testing.T) {
 		t.Errorf("%d waiters used %v of CPU time in 3 s", len(ps), used)
 	}
 	for _, p := range ps {
-		p.kill()
+		p.Kill()
 	}
 }
 
 // cpuTime returns the total CPU time of the processes.
-func cpuTime(t *testing.T, ps []*process) time.Duration {
+func cpuTime(t *testing.T, ps []*worker.Process) time.Duration {
 	t.Helper()
 	var ticks int64
 	for _, p := range ps {
-		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Cmd.Process.Pid))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +75,7 @@ func TestOtherBootExpiryInRealTime(t *testing.T) {
 	dir := tempDir(t)
 	p, s := start(t, dir), open(t, dir)
 	const ttl = 3 * time.Second
-	p.want("ok", "try n %v", ttl)
+	p.Want("ok", "try n %v", ttl)
 	reboot(t, dir)
 	began := time.Now()
 	mustBeBusy(t, s, "n")

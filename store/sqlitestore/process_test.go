@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 func newOwner() string {
@@ -82,7 +83,7 @@ func TestKillFreesAtOnce(t *testing.T) {
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
 	b.DisableRecheck()
-	a.want("ok", "try n 1h")
+	a.Want("ok", "try n 1h")
 	mustBeBusy(t, b, "n")
 	done := make(chan error)
 	go func() {
@@ -90,7 +91,7 @@ func TestKillFreesAtOnce(t *testing.T) {
 		done <- err
 	}()
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
-	a.kill()
+	a.Kill()
 	if err := <-done; err != nil {
 		t.Fatalf("the waiter failed: %v", err)
 	}
@@ -100,9 +101,9 @@ func TestTryAfterKill(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	a.want("ok", "try n 1h")
-	a.want("ok", "try m 1h")
-	a.kill()
+	a.Want("ok", "try n 1h")
+	a.Want("ok", "try m 1h")
+	a.Kill()
 	mustTry(t, b, "n", time.Minute)
 	hs, err := b.Inspect(t.Context(), "")
 	if err != nil || len(hs) != 1 {
@@ -117,12 +118,12 @@ func TestInspectAfterKill(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b, s := start(t, dir), start(t, dir), open(t, dir)
-	a.want("ok", "try n 1h")
+	a.Want("ok", "try n 1h")
 	mustTry(t, s, "m", time.Hour)
-	b.send("lock m 1h")
+	b.Send("lock m 1h")
 	awaitWaiters(t, s, "m", 1)
-	a.kill()
-	b.kill()
+	a.Kill()
+	b.Kill()
 	hs, err := s.Inspect(t.Context(), "")
 	if err != nil || len(hs) != 1 || hs[0].Name != "m" || hs[0].Waiters != 0 {
 		t.Errorf("Inspect = %+v, %v; want only the live client's hold, without waiters", hs, err)
@@ -144,20 +145,20 @@ func TestUsersShareDirectory(t *testing.T) {
 	}
 	for _, rootFirst := range []bool{true, false} {
 		root, user := start(t, dir), start(t, dir)
-		user.want("ok", "setuid")
+		user.Want("ok", "setuid")
 		a, b := root, user
 		if !rootFirst {
 			a, b = user, root
 		}
-		a.want("ok", "try n 1h")
-		b.want("busy", "try n 1m")
-		b.send("lock n 1h")
-		a.kill()
-		if got := b.reply(); got != "ok" {
+		a.Want("ok", "try n 1h")
+		b.Want("busy", "try n 1m")
+		b.Send("lock n 1h")
+		a.Kill()
+		if got := b.Reply(); got != "ok" {
 			t.Errorf("rootFirst=%v: the waiter's reply = %q, want ok", rootFirst, got)
 		}
-		b.want("ok", "release n")
-		b.stop()
+		b.Want("ok", "release n")
+		b.Close()
 	}
 }
 
@@ -206,13 +207,13 @@ func TestChildKeepsPermits(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	a.want("ok", "permit n 1h")
-	pid, err := strconv.Atoi(a.call("spawn"))
+	a.Want("ok", "permit n 1h")
+	pid, err := strconv.Atoi(a.Call("spawn"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
-	a.kill()
+	a.Kill()
 	b.DisableRecheck()
 	if _, err := b.Try(t.Context(), onePermit(request("n", 2*time.Hour))); err != nil {
 		t.Fatal(err)
@@ -238,13 +239,13 @@ func testChildKeeps(t *testing.T, command string) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	a.want("ok", "%s n 1h", command)
-	pid, err := strconv.Atoi(a.call("spawn"))
+	a.Want("ok", "%s n 1h", command)
+	pid, err := strconv.Atoi(a.Call("spawn"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
-	a.kill()
+	a.Kill()
 	b.DisableRecheck()
 	mustBeBusy(t, b, "n")
 	done := make(chan error)
@@ -266,13 +267,13 @@ func TestChildIsBoundByTTL(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	a, b := start(t, dir), open(t, dir)
-	a.want("ok", "try n 300ms")
-	pid, err := strconv.Atoi(a.call("spawn"))
+	a.Want("ok", "try n 300ms")
+	pid, err := strconv.Atoi(a.Call("spawn"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer syscall.Kill(pid, syscall.SIGKILL)
-	a.kill()
+	a.Kill()
 	if _, err := acquire(timeoutContext(t), b, request("n", time.Minute)); err != nil {
 		t.Fatal(err)
 	}
@@ -298,15 +299,15 @@ func TestOpenAtOnce(t *testing.T) { openAtOnce(t, 4) }
 // openAtOnce lets n processes create the same store concurrently.
 func openAtOnce(t *testing.T, n int) {
 	dir := filepath.Join(t.TempDir(), "a", "b", "locks")
-	var ps []*process
+	var ps []*worker.Process
 	for range n {
 		ps = append(ps, start(t, dir))
 	}
 	for _, p := range ps {
-		p.send("ping")
+		p.Send("ping")
 	}
 	for _, p := range ps {
-		if got := p.reply(); got != "ok" {
+		if got := p.Reply(); got != "ok" {
 			t.Errorf("reply to ping = %q, want ok", got)
 		}
 	}
@@ -326,14 +327,14 @@ func TestCounter(t *testing.T) {
 	if testutil.Soak {
 		procs = 8
 	}
-	var ps []*process
+	var ps []*worker.Process
 	for range procs {
 		p := start(t, dir)
-		p.send("count %s %d", file, times)
+		p.Send("count %s %d", file, times)
 		ps = append(ps, p)
 	}
 	for _, p := range ps {
-		if got := p.reply(); got != "ok" {
+		if got := p.Reply(); got != "ok" {
 			t.Fatal(got)
 		}
 	}

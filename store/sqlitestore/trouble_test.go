@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 // readFiles reads each regular file in dir, as a backup does.
@@ -34,7 +35,7 @@ func readFiles(dir string) error {
 }
 
 // mustBeBlockedBy checks that s cannot write, and that the error names p.
-func mustBeBlockedBy(t *testing.T, s *sqlitestore.Store, p *process) {
+func mustBeBlockedBy(t *testing.T, s *sqlitestore.Store, p *worker.Process) {
 	t.Helper()
 	// On a busy machine, the timeout can end before the first attempt.
 	testutil.Eventually(t, "the error names the writer", func() bool {
@@ -44,7 +45,7 @@ func mustBeBlockedBy(t *testing.T, s *sqlitestore.Store, p *process) {
 		if !errors.Is(err, driver.ErrUnavailable) {
 			t.Fatalf("Ping = %v, want ErrUnavailable", err)
 		}
-		return strings.Contains(err.Error(), fmt.Sprintf("locked by pid %d;", p.cmd.Process.Pid))
+		return strings.Contains(err.Error(), fmt.Sprintf("locked by pid %d;", p.Cmd.Process.Pid))
 	})
 }
 
@@ -52,12 +53,12 @@ func TestStoppedWriter(t *testing.T) {
 	t.Parallel()
 	dir := tempDir(t)
 	holder, dead, writer := open(t, dir), start(t, dir), start(t, dir)
-	defer writer.kill()
+	defer writer.Kill()
 	mustTry(t, holder, "n", time.Hour)
-	dead.want("ok", "try dead 1h")
-	writer.want("ok", "ping")
-	writer.want("ok", "stall")
-	dead.kill()
+	dead.Want("ok", "try dead 1h")
+	writer.Want("ok", "ping")
+	writer.Want("ok", "stall")
+	dead.Kill()
 	for _, s := range []*sqlitestore.Store{holder, open(t, dir)} {
 		if hs, err := s.Inspect(t.Context(), ""); err != nil || len(hs) != 1 || hs[0].Name != "n" {
 			t.Errorf("Inspect = %+v, %v; want the lock n", hs, err)
@@ -81,8 +82,8 @@ func TestHolderReadsDirectory(t *testing.T) {
 		if err := readFiles(dir); err != nil {
 			t.Fatal(err)
 		}
-		other.want("busy", "try n 1h")
-		other.want("ok", "reopen")
+		other.Want("busy", "try n 1h")
+		other.Want("ok", "reopen")
 		if err := renew(t, s, g.Hold); err != nil {
 			t.Errorf("Renew = %v", err)
 		}
@@ -94,10 +95,10 @@ func TestHolderReadsDirectory(t *testing.T) {
 	t.Run("during a write", func(t *testing.T) {
 		dir := tempDir(t)
 		writer := start(t, dir)
-		defer writer.kill()
-		writer.want("ok", "ping")
-		writer.want("ok", "stall")
-		writer.want("ok", "read")
+		defer writer.Kill()
+		writer.Want("ok", "ping")
+		writer.Want("ok", "stall")
+		writer.Want("ok", "read")
 		mustBeBlockedBy(t, open(t, dir), writer)
 	})
 }

@@ -4,8 +4,6 @@ package browser
 
 import (
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,14 +16,6 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
-
-var command = servertest.Once(func(tb testing.TB) string {
-	program := filepath.Join(servertest.Dir(tb), "holdfast")
-	if out, err := exec.Command("go", "build", "-C", "../..", "-o", program, "./cmd/holdfast").CombinedOutput(); err != nil {
-		tb.Fatalf("go build: %v: %s", err, out)
-	}
-	return program
-})
 
 // fromGuide returns the first group of the pattern in the console's guide.
 func fromGuide(t *testing.T, pattern string) string {
@@ -70,7 +60,7 @@ func newProxiedSite(t *testing.T, upstreamPath string) *proxiedSite {
 
 func (s *proxiedSite) start(args ...string) *servertest.Process {
 	return servertest.Start(s.t, &servertest.Process{
-		Path: command(s.t), Args: args, Dir: servertest.Dir(s.t),
+		Path: servertest.Command(s.t), Args: args, Dir: servertest.Dir(s.t),
 		Env: []string{"HOLDFAST_STORE=" + s.store, "HOLDFAST_CONSOLE_TOKEN=" + s.token},
 	})
 }

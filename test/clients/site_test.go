@@ -29,13 +29,12 @@ var (
 
 // binDir builds the command and the Node client.
 var binDir = servertest.Once(func(tb testing.TB) string {
-	dir := servertest.Dir(tb)
-	cmd := exec.Command("sh", "-c", `go build -ldflags="-s -w" -o "$0" ./cmd/holdfast && scripts/clients.sh node`, dir)
+	cmd := exec.Command("scripts/clients.sh", "node")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		tb.Fatalf("%v\n%s", err, out)
 	}
-	return dir
+	return filepath.Dir(servertest.Command(tb))
 })
 
 // A site is a working directory and an empty store.

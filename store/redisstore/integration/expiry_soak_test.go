@@ -51,7 +51,7 @@ func TestKilledHolder(t *testing.T) {
 		// Kill just after a renewal, so that none is in flight.
 		testutil.Eventually(e, "a renewal is almost due", func() bool { return e.remainingTTL("held") < ttl-ttl/4 })
 		testutil.Eventually(e, "the lock is renewed", func() bool { return e.remainingTTL("held") > ttl-ttl/8 })
-		p.kill()
+		p.Kill()
 		before := wallNow()
 		left := e.remainingTTL("held")
 		after := wallNow()

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 // This file has one test for each basic property of a distributed lock.
@@ -56,7 +57,7 @@ func TestNoDeadlock(t *testing.T) {
 		if _, err := next.Mutex("held", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			e.Fatalf("TryLock of a held lock: %v, want %v", err, holdfast.ErrHeld)
 		}
-		p.kill()
+		p.Kill()
 		if left := e.pttl(e.key("held")); left <= 0 || left > waitTimeout.Milliseconds() {
 			e.Errorf("PTTL of the dead holder's lock = %d, want a TTL of at most %v", left, waitTimeout)
 		}
@@ -112,23 +113,19 @@ func TestCounter(t *testing.T) {
 func (e *testEnv) runCounter(job string, times int) int {
 	e.Helper()
 	e.Do("SET", "count", 0)
-	var ps []*process
+	var ps []*worker.Process
 	for range counterProcesses {
-		ps = append(ps, e.startWorker(job, int64(times)))
+		ps = append(ps, e.startWorker())
 	}
 	for _, p := range ps { // start together, so that the workers overlap
-		p.expectLine("ready")
+		p.Send("%s %s %d", job, e.Addr(), times)
 	}
-	var wg sync.WaitGroup
 	for _, p := range ps {
-		_ = p.in.Close()
-		wg.Go(func() {
-			if output, err := p.wait(); err != nil {
-				e.Errorf("%v: %s", err, output)
-			}
-		})
+		if reply := p.Reply(); reply != "ok" {
+			e.Error(reply)
+		}
+		p.Want("ok", "close")
 	}
-	wg.Wait()
 	got, err := strconv.Atoi(e.Do("GET", "count").(string))
 	if err != nil {
 		e.Fatal(err)
