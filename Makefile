@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test test-all soak chaos lint vuln fuzz cover bench bench-peers bench-stores release clients clean
+.PHONY: help build test test-all soak release-check chaos lint vuln fuzz cover bench bench-peers bench-stores release clients clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -16,8 +16,11 @@ test: ## run the short tests, which need only Go
 test-all: ## run the gate: all deterministic tests, with real servers and the race detector (*)
 	@scripts/test-all.sh
 
-soak: ## run the slow and real-time tests; AREA=redis runs one area, FULL=1 every combination (*)
+soak: ## run the slow and real-time tests; STORE=etcd or AREA=cli runs a part, FULL=1 every combination (*)
 	@scripts/soak.sh $(AREA)
+
+release-check: ## test other versions, systems and libraries, the packages and the mutants; AREA=compat runs a part (*)
+	@scripts/release-check.sh $(AREA)
 
 chaos: ## run faults and print a table; STORE= and FAULT= select a part; SEED=random DURATION=10m overlaps them (*)
 ifeq ($(SEED)$(DURATION),)

@@ -16,6 +16,9 @@ export GOFLAGS
 # No test may ask a cloud machine for its credentials.
 export AWS_EC2_METADATA_DISABLED=true
 
+# The names of the stores in test/testutil/stores.
+STORES=(sqlite redis redlock postgres mysql zookeeper etcd kubernetes s3 mongodb)
+
 # The stores' servers that Debian has, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
 GATE_TOOLS=(gcc curl psql promtool python3 node npm "${STORE_SERVERS[@]}")
@@ -50,6 +53,9 @@ installed() {
     *) PATH=$PATH:/usr/sbin command -v "$1" ;;
   esac >/dev/null 2>&1
 }
+
+# among WORD WORD... reports whether the first word is one of the others.
+among() { [[ $1 != *' '* && " ${*:2} " == *" $1 "* ]]; }
 
 # die TEXT... ends the script with a reason.
 die() {

@@ -22,6 +22,29 @@ try_install() {
   scripts/install.sh "$@" || [ -z "${CI:-}" ]
 }
 
+# try_use_servers SERVER... is like try_install, for the servers that Debian lacks.
+try_use_servers() {
+  use_servers "$@" || [ -z "${CI:-}" ]
+}
+
+# try_install_stores TOOL... installs the tools, and the servers of the stores in STORE or of all.
+try_install_stores() {
+  local store selected=${STORE:-${STORES[*]}}
+  for store in ${selected//,/ }; do
+    case $store in
+      sqlite) ;;
+      redis | redlock) try_install redis-server ;;
+      mysql) try_install mariadbd ;;
+      kubernetes) try_install etcd && try_use_servers "$KUBERNETES_SERVER" ;;
+      s3) try_use_servers "${S3_SERVERS[@]}" ;;
+      mongodb) try_use_servers "$MONGODB_SERVER" ;;
+      *) try_install "$store" ;;
+    esac || return
+  done
+  [ "$(uname -s)" != Linux ] || set -- unshare ip "$@" # for broken networks
+  try_install gcc "$@"
+}
+
 # gotest ARGUMENT... runs go test once, uncached. It prints a line for each package,
 # the output of failed tests, and the tests that lacked something. lint.sh runs vet.
 # TEST_EVENTS names a file that collects the JSON events, with each test's time and output.

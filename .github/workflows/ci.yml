@@ -78,7 +78,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4]
+        target: [soak, release-check]
+        shard: [1, 2, 3]
     container:
       image: golang:1.26-bookworm
       options: --init --privileged
@@ -91,4 +92,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: make soak SHARD=${{ matrix.shard }}/4
+      - run: make ${{ matrix.target }} SHARD=${{ matrix.shard }}/3

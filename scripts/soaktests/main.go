@@ -5,11 +5,13 @@
 //
 // A test is selected if its file needs the tag, or if it uses something that varies, directly or
 // through other declarations of its package's tests. Declarations are matched by name alone, so
-// a doubtful test is selected.
+// a doubtful test is selected. With -fixtures, only the tests that take a store from
+// test/testutil/stores are selected.
 package main
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/build"
@@ -31,7 +33,9 @@ var varying = regexp.MustCompile(`\b(testutil\.(Soak|Rounds)|stores\.(All|With|W
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
 
 func main() {
-	args, err := arguments(os.Args[1:])
+	fixtures := flag.Bool("fixtures", false, "select only the tests that use the stores' fixtures")
+	flag.Parse()
+	args, err := arguments(flag.Args(), *fixtures)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "soaktests:", err)
 		os.Exit(1)
@@ -40,7 +44,7 @@ func main() {
 }
 
 // arguments returns a -run flag and those of the packages that have a selected test.
-func arguments(patterns []string) (string, error) {
+func arguments(patterns []string, fixtures bool) (string, error) {
 	list := exec.Command("go", append([]string{"list", "-find", "-tags=soak", "-f={{.ImportPath}} {{.Dir}}"}, patterns...)...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
@@ -50,7 +54,7 @@ func arguments(patterns []string) (string, error) {
 	var packages, all []string
 	for line := range strings.Lines(string(out)) {
 		path, dir, _ := strings.Cut(strings.TrimSpace(line), " ")
-		tests, err := soakTests(dir)
+		tests, err := soakTests(dir, fixtures)
 		if err != nil {
 			return "", err
 		}
@@ -65,7 +69,7 @@ func arguments(patterns []string) (string, error) {
 }
 
 // soakTests returns the selected tests of the package in dir.
-func soakTests(dir string) ([]string, error) {
+func soakTests(dir string, fixtures bool) ([]string, error) {
 	soak := build.Default
 	soak.BuildTags = []string{"soak"}
 	pkg, err := soak.ImportDir(dir, 0)
@@ -84,7 +88,10 @@ func soakTests(dir string) ([]string, error) {
 		}
 		g.addFile(file, inGate)
 	}
-	return slices.DeleteFunc(g.changed(), func(name string) bool { return name == "TestMain" || !testName.MatchString(name) }), nil
+	withFixture := g.dependents(g.fixtures)
+	return slices.DeleteFunc(g.dependents(g.roots), func(name string) bool {
+		return name == "TestMain" || !testName.MatchString(name) || fixtures && !slices.Contains(withFixture, name)
+	}), nil
 }
 
 // A graph records which top-level declarations mention which names.
@@ -92,6 +99,7 @@ type graph struct {
 	users     map[string][]string
 	variables map[string]bool
 	roots     []string // These declarations need the tag or mention something that varies.
+	fixtures  []string // These mention the package stores.
 }
 
 func (g *graph) addFile(file *ast.File, inGate bool) {
@@ -121,16 +129,20 @@ func (g *graph) add(name string, declaration ast.Node, inGate bool) {
 		case *ast.Ident:
 			g.users[n.Name] = append(g.users[n.Name], name)
 		case *ast.SelectorExpr:
-			if pkg, ok := n.X.(*ast.Ident); ok && varying.MatchString(pkg.Name+"."+n.Sel.Name) {
+			pkg, ok := n.X.(*ast.Ident)
+			if ok && varying.MatchString(pkg.Name+"."+n.Sel.Name) {
 				g.roots = append(g.roots, name)
+			}
+			if ok && pkg.Name == "stores" {
+				g.fixtures = append(g.fixtures, name)
 			}
 		}
 		return true
 	})
 }
 
-// changed returns the roots and all declarations that depend on them.
-func (g *graph) changed() []string {
+// dependents returns the roots and all declarations that depend on them.
+func (g *graph) dependents(roots []string) []string {
 	seen := map[string]bool{}
 	var visit func(string)
 	visit = func(name string) {
@@ -150,7 +162,7 @@ func (g *graph) changed() []string {
 			}
 		}
 	}
-	for _, name := range g.roots {
+	for _, name := range roots {
 		visit(name)
 	}
 	return slices.Sorted(maps.Keys(seen))

@@ -34,8 +34,11 @@ func TestSelectsWhatTheTagAddsOrChanges(t *testing.T) {
 		}
 	}
 	const want = "TestAdded TestHelper TestInit TestProperty TestStores TestVariable"
-	if got, err := soakTests(dir); err != nil || strings.Join(got, " ") != want {
+	if got, err := soakTests(dir, false); err != nil || strings.Join(got, " ") != want {
 		t.Errorf("got %v, %v; want %s", got, err, want)
+	}
+	if got, err := soakTests(dir, true); err != nil || strings.Join(got, " ") != "TestStores" {
+		t.Errorf("with -fixtures, got %v, %v; want TestStores", got, err)
 	}
 }
 

@@ -1,0 +1,117 @@
+#!/usr/bin/env bash
+# Runs the checks that only a release needs: other versions, systems and libraries, the packages,
+# and the tests of the tests.
+#
+#   [FULL=1] [SOAK_SEED=N] [SHARD=1/2] [RESUME=0] scripts/release-check.sh [AREA]...
+#
+# CONTRIBUTING.md describes the areas and the variables.
+set -euo pipefail
+source "$(dirname "$0")/common.sh"
+source scripts/areas.sh
+
+[ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
+areas=(compat:450 interop:340 versions:450 proxies:80 packages:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
+computing='mutants model platforms macos'
+flags=(-tags soak -p 1 -timeout 30m)
+
+# The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one
+# whose scripts ignore min-replicas-to-write.
+servers=${SERVERS-redis-6.0 redis-6.2.6 redis-8.8.0 valkey-9.1.0 postgres-18.6 mysql-8.0 mysql-9.6.0 etcd-3.7.4}
+for server in $servers; do
+  [[ $server =~ ^(redis|valkey|postgres|mysql|etcd)- ]] ||
+    die "unknown server \"$server\" in SERVERS: expected redis-, valkey-, postgres-, mysql- or etcd- and a version"
+done
+envoy='envoy-1.40.0'
+proxy_tests='^Test(Real|Imitated)Proxy'
+# On other versions of a server, these tests check conformance and the errors that it reports.
+postgres_version_tests='Conformance|RefusedConnections|BlockedRow|UserWithoutDDLRights|OtherTables|TLS|PasswordRotation'
+mysql_version_tests='Conformance|Connect|AnyDSN|ServerFaults|WaitForRowIsBounded|UserWithoutDDLRights|TableOfAnotherShape|TLS'
+etcd_version_tests='Conformance|ServerDown|Authentication|AuthTokenExpires|FullCluster|LowTransactionLimit|TLSErrors'
+
+source scripts/gotest.sh
+
+run_area() {
+  case $1 in
+    compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 24 ./test/compat/... ;;
+    interop)
+      # The area versions tests Valkey too.
+      try_install etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
+        (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...)
+      ;;
+    versions) test_versions ;;
+    proxies)
+      try_install haproxy pip3 && try_use_servers "$envoy" &&
+        PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
+      ;;
+    packages) try_install make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
+    emulation)
+      try_install zip unzip qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime && gotest "${flags[@]}" ./test/emulation
+      ;;
+    bench) try_install_stores javac mvn && (cd bench && gotest "${flags[@]}" ./...) ;;
+    mutants) go run ./test/mutation ;;
+    model) scripts/model.sh ;;
+    platforms) vet_platforms ;;
+    macos) SOAK_SEED='' scripts/macos.sh ;; # It may get little processor time, so a test may be inconclusive.
+  esac
+}
+
+test_versions() {
+  local server program status=0
+  ! full || try_install "${GATE_TOOLS[@]}" pgbouncer pgpool galera-4 etcdctl || return
+  for server in $servers; do
+    echo "-- $server"
+    program=$(scripts/install-server.sh "$server") && case $server in
+      redis-* | valkey-*) HOLDFAST_REDIS_SERVER=$program test_redis_version "$server" ;;
+      postgres-*) HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./test/testutil/pgtest ./fence/... ;;
+      mysql-*) HOLDFAST_MYSQL_SERVER=$program test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... ;;
+      etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./test/testutil/etcdtest ;;
+    esac || status=1
+  done
+  return $status
+}
+
+test_redis_version() {
+  gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
+    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr; }
+}
+
+# test_version STORE TESTS PACKAGE... runs these tests of the store. With FULL=1 it runs all of
+# them, and those of the packages.
+test_version() {
+  if full; then
+    gotest "${flags[@]}" "./store/$1store/..." "${@:3}"
+  else
+    gotest "${flags[@]}" -run "^Test($2)\$" "./store/$1store"
+  fi
+}
+
+# vet_platforms checks the code, tests included, for systems that the tests do not run on. One of
+# them gets all packages, and the others get those with a file that linux/amd64 does not compile.
+vet_platforms() (
+  local platforms=(linux/arm64 linux/386 darwin/arm64 freebsd/amd64 windows/amd64) platform packages
+  export CGO_ENABLED=0 # as in a release, to share its build cache
+  GOOS=linux GOARCH=amd64 list_files >"$TMPDIR/native" || return
+  for platform in "${platforms[@]}"; do
+    export GOOS=${platform%/*} GOARCH=${platform#*/}
+    packages=./...
+    if full; then
+      go vet ./... || return
+    elif [ "$platform" != "$(pick "${platforms[@]}")" ]; then
+      packages=$(list_files | comm -23 - "$TMPDIR/native" | cut -d ' ' -f 1 | sort -u) || return
+    fi
+    [ -n "$packages" ] || continue
+    # shellcheck disable=SC2086 # one word for each package
+    go vet -tags soak $packages || return
+    echo "PASS $platform"
+  done
+)
+
+# list_files prints the package and the name of each file that GOOS and GOARCH select.
+list_files() {
+  local each='{{println $.ImportPath .}}{{end}}'
+  go list -find -tags soak -f "{{range .GoFiles}}$each{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" ./... | sort
+}
+
+# The areas in the background cannot install these, because apt-get runs only once at a time.
+try_install gcc spin unshare ip "${STORE_SERVERS[@]}"
+run_areas release-check "$@"
