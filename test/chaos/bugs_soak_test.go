@@ -19,11 +19,12 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // TestSeededChaosFindsBugs runs one round on a store that has another bug for each lock.
 func TestSeededChaosFindsBugs(t *testing.T) {
-	r := newSeededRun(t, startSQLite(t, longTTL))
+	r := newSeededRun(t, deploy(t, stores.Named("sqlite"), longTTL))
 	r.worker.Buggy = true
 	r.execute(1, roundTime)
 	for _, tt := range []struct{ bug, lock, counter, want string }{

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Shared reads, full semaphore | Leaders observed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Holder | Recovery | Free but unused |
@@ -18,36 +19,36 @@ const tableHeader = `| Store | Fault | Grants | Hand-offs: direct, local | Share
 // TestChaos runs each fault on each store, and prints the table of README.md. The soak runs a
 // sample of the rows that has every store and every fault.
 func TestChaos(t *testing.T) {
-	chosen := selectedStores(t)
+	chosen := faultedStores()
 	var faultNames []string
 	for _, s := range chosen {
-		for _, f := range s.faults {
+		for _, f := range faultsOf(s) {
 			faultNames = append(faultNames, f.name)
 		}
 	}
 	faultNames = selected(t, "FAULT", faultNames)
 
 	type row struct {
-		store store
+		store stores.Store
 		fault fault
 	}
 	var rows []row
 	for _, s := range chosen {
-		for _, f := range s.faults {
+		for _, f := range faultsOf(s) {
 			if slices.Contains(faultNames, f.name) {
 				rows = append(rows, row{s, f})
 			}
 		}
 	}
-	rows = sample.Cover(t.Name(), rows, func(r row) string { return r.store.name }, func(r row) string { return r.fault.name })
+	rows = sample.Cover(t.Name(), rows, func(r row) string { return r.store.Name }, func(r row) string { return r.fault.name })
 
 	fmt.Println(tableHeader)
 	for _, r := range rows {
 		s, f := r.store, r.fault
-		t.Run(s.name+"/"+f.name, func(t *testing.T) {
+		t.Run(s.Name+"/"+f.name, func(t *testing.T) {
 			cells := "did not finish"
-			defer func() { fmt.Printf("| %s | %s | %s |\n", s.name, f.name, cells) }()
-			d := s.start(t, f.maxTTL())
+			defer func() { fmt.Printf("| %s | %s | %s |\n", s.Name, f.name, cells) }()
+			d := deploy(t, s, f.maxTTL())
 			res := execute(t, d, f)
 			cells = res.cells(d)
 			for _, failure := range res.fenced.failures(f.allowed) {
@@ -55,11 +56,6 @@ func TestChaos(t *testing.T) {
 			}
 		})
 	}
-}
-
-func selectedStores(t *testing.T) []store {
-	names := selected(t, "STORE", storeNames())
-	return slices.DeleteFunc(slices.Clone(faultedStores), func(s store) bool { return !slices.Contains(names, s.name) })
 }
 
 // selected returns the names in an environment variable, or all if it is empty.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // A fault is a failure of a client, a server or the network.
@@ -53,7 +54,7 @@ var pauseHolder = fault{name: "pause-holder", ofClients: true, inject: func(r *r
 // The lock is handed to a paused waiter. That waiter learns of its grant only when the
 // grant has expired and another client holds the lock.
 var pauseWaiters = fault{name: "pause-waiters", ofClients: true, inject: func(r *run) {
-	observer := open(r.t, r.url)
+	observer := r.Client(r.t, noPing)
 	current := func() holdfast.Holder {
 		h, err := observer.Holder(r.t.Context(), heldLock)
 		if !errors.Is(err, holdfast.ErrNotHeld) {
@@ -64,8 +65,8 @@ var pauseWaiters = fault{name: "pause-waiters", ofClients: true, inject: func(r 
 	r.stallHolder()
 	waiters := slices.DeleteFunc(slices.Clone(r.clients), func(c *client) bool { return c == r.holder })
 	r.await("the other clients wait", func() bool {
-		if r.tickets != nil {
-			return r.tickets() >= len(waiters)
+		if r.Tickets != nil {
+			return r.Tickets(heldLock) >= len(waiters)
 		}
 		return current().Waiters >= len(waiters)
 	})
@@ -114,28 +115,28 @@ var isolateHolder = fault{name: "isolate-holder", ofClients: true, inject: func(
 
 var restart = fault{name: "restart", inject: func(r *run) {
 	r.begin()
-	r.kill(r.servers...)
-	r.restart(r.servers...)
+	r.kill(r.Servers...)
+	r.restart(r.Servers...)
 }}
 
 var restartEmpty = fault{name: "restart-empty", inject: func(r *run) {
 	r.begin()
-	r.kill(r.servers...)
-	for _, s := range r.servers {
+	r.kill(r.Servers...)
+	for _, s := range r.Servers {
 		s.(interface{ Wipe() }).Wipe()
 	}
-	r.restart(r.servers...)
+	r.restart(r.Servers...)
 	r.awaitLoss()
 }}
 
 var freeze = fault{name: "freeze", inject: func(r *run) {
 	r.begin()
-	for _, s := range r.servers {
+	for _, s := range r.Servers {
 		s.Freeze()
 	}
 	time.Sleep(ttl)
 	r.awaitLoss()
-	for _, s := range r.servers {
+	for _, s := range r.Servers {
 		s.Thaw()
 	}
 	r.awaitServers()
@@ -143,24 +144,24 @@ var freeze = fault{name: "freeze", inject: func(r *run) {
 
 var failover = fault{name: "failover", allowed: exceptions{overlaps: true}, inject: func(r *run) {
 	r.beginUnreplicated()
-	r.kill(r.replication.primary)
-	r.redirect(r.replication.promote(), r.clients...)
+	r.kill(r.replication.Primary)
+	r.redirect(r.replication.Promote(), r.clients...)
 	r.awaitLoss()
 }}
 
 var splitBrain = fault{name: "split-brain", allowed: exceptions{overlaps: true, inversions: true}, inject: func(r *run) {
 	r.beginUnreplicated()
-	next := r.replication.promote()
+	next := r.replication.Promote()
 	for _, c := range r.clients {
 		if c != r.holder {
 			r.redirect(next, c)
 		}
 	}
 	r.awaitTakeOver()
-	if !r.replication.stillPrimary() {
+	if !r.replication.StillPrimary() {
 		r.t.Fatal("the old primary was demoted before the new one granted the lock")
 	}
-	r.kill(r.replication.primary)
+	r.kill(r.replication.Primary)
 	r.redirect(next, r.holder)
 	r.awaitLoss()
 }}
@@ -169,18 +170,18 @@ var splitBrain = fault{name: "split-brain", allowed: exceptions{overlaps: true, 
 // lock. A contended lock may be granted by a bare majority, and its first renewal adds the rest.
 func (r *run) beginWithAllVotes() {
 	r.begin()
-	observer := open(r.t, r.url)
+	observer := r.Client(r.t, noPing)
 	r.await("every server has the lock", func() bool {
 		h, err := observer.Holder(r.t.Context(), heldLock)
 		servertest.Check(r.t, err)
-		return strings.Count(h.Votes, ",") == len(r.servers)-1
+		return strings.Count(h.Votes, ",") == len(r.Servers)-1
 	})
 	r.began = now()
 }
 
 var killMinority = fault{name: "kill-minority", inject: func(r *run) {
 	r.beginWithAllVotes()
-	r.kill(r.servers[:len(r.servers)/2]...)
+	r.kill(r.Servers[:len(r.Servers)/2]...)
 	r.awaitRenewal()
 }}
 
@@ -188,7 +189,7 @@ var killMinority = fault{name: "kill-minority", inject: func(r *run) {
 var partition = fault{name: "partition", inject: func(r *run) {
 	r.beginWithAllVotes()
 	for i, c := range r.clients {
-		link := c.links[r.servers[i]]
+		link := c.links[r.Servers[i]]
 		link.HoldRequests()
 		link.HoldReplies()
 		defer link.Resume()
@@ -200,30 +201,30 @@ var partition = fault{name: "partition", inject: func(r *run) {
 
 var killLeader = fault{name: "kill-leader", inject: func(r *run) {
 	r.begin()
-	leader := r.ensemble.leader()
+	leader := r.Ensemble.Leader()
 	leader.Kill() // its address may belong to a proxy, which goes on listening
 	r.awaitLeader()
-	if r.ensemble.leader() == leader {
+	if r.Ensemble.Leader() == leader {
 		r.t.Fatalf("the leader at %s survived", leader.Addr())
 	}
 	r.awaitOutcome()
 	r.restart(leader)
 }}
 
-var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isolate(r.ensemble.leader()) }}
+var isolateLeader = fault{name: "isolate-leader", inject: func(r *run) { r.isolate(r.Ensemble.Leader()) }}
 
 // This is isolateLeader for clients that find the leader themselves. The old leader takes their
 // writes until it notices, and later rolls them back.
 var isolatePrimary = fault{name: isolateLeader.name, inject: func(r *run) {
 	r.begin()
-	r.ensemble.isolate(r.ensemble.leader())
+	r.Ensemble.Isolate(r.Ensemble.Leader())
 	r.awaitLeader()
 	r.awaitOutcome()
-	r.ensemble.heal()
+	r.Ensemble.Heal()
 	r.awaitServers()
 }}
 
-var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.ensemble.follower()) }}
+var isolateFollower = fault{name: "isolate-follower", inject: func(r *run) { r.isolate(r.Ensemble.Follower()) }}
 
 func (r *run) killClient(c *client) {
 	r.beginOutage(c, false)
@@ -232,9 +233,7 @@ func (r *run) killClient(c *client) {
 }
 
 func (r *run) pause(clients ...*client) (thaw func()) {
-	if r.blockWrites != nil {
-		defer r.blockWrites()()
-	}
+	defer r.BlockWrites(r.t)()
 	var ends []func()
 	for _, c := range clients {
 		ends = append(ends, r.beginOutage(c, false))
@@ -254,7 +253,7 @@ func (r *run) pause(clients ...*client) (thaw func()) {
 	}
 }
 
-func (r *run) kill(servers ...server) {
+func (r *run) kill(servers ...stores.Server) {
 	for _, s := range servers {
 		s.Kill()
 		if servertest.Listening(s.Addr()) == nil {
@@ -263,7 +262,7 @@ func (r *run) kill(servers ...server) {
 	}
 }
 
-func (r *run) restart(servers ...server) {
+func (r *run) restart(servers ...stores.Server) {
 	for _, s := range servers {
 		s.Restart()
 	}
@@ -272,13 +271,13 @@ func (r *run) restart(servers ...server) {
 
 // awaitLeader logs the servers' share of the recovery time.
 func (r *run) awaitLeader() {
-	r.ensemble.leader()
+	r.Ensemble.Leader()
 	r.t.Logf("the other servers have a leader within %v", now()-r.began)
 }
 
 func (r *run) awaitServers() {
-	if r.ensemble != nil {
-		r.ensemble.wait()
+	if r.Ensemble != nil {
+		r.Ensemble.Wait()
 	}
 }
 
@@ -286,49 +285,49 @@ func (r *run) awaitServers() {
 // holds that they do have are then over, so a new primary can grant at once.
 func (r *run) beginUnreplicated() {
 	r.useIdleLock()
-	r.replication = r.startReplica()
-	r.replication.stop()
+	r.replication = r.Replicate()
+	r.replication.Stop()
 	time.Sleep(ttl)
 	r.begin()
-	if !r.replication.lacksHolder() {
+	if !r.replication.LacksHolder(heldLock) {
 		r.t.Fatal("the holder's grant was replicated")
 	}
 }
 
 // redirect moves the primary's address to next, for the given clients and new ones.
-func (r *run) redirect(next server, clients ...*client) {
-	if len(r.servers) == 0 {
+func (r *run) redirect(next stores.Server, clients ...*client) {
+	if len(r.Servers) == 0 {
 		return // the clients find the new primary themselves
 	}
-	r.url, r.servers = servertest.WithAddr(r.t, r.url, next.Addr()), []server{next}
+	r.URL, r.Servers = servertest.WithAddr(r.t, r.URL, next.Addr()), []stores.Server{next}
 	for _, c := range clients {
-		link := c.links[r.replication.primary]
+		link := c.links[r.replication.Primary]
 		link.Redirect(next.Addr())
 		link.Reset()
 	}
 }
 
 // isolate cuts s off from its peers while all clients are connected to it.
-func (r *run) isolate(s server) {
+func (r *run) isolate(s stores.Server) {
 	r.moveClients(s)
-	probe := open(r.t, servertest.WithAddr(r.t, r.url, s.Addr())).Mutex("probe", &holdfast.MutexOptions{TTL: ttl})
+	probe := r.At(r.t, s).Client(r.t, noPing).Mutex("probe", &holdfast.MutexOptions{TTL: ttl})
 	lease, err := probe.TryLock(r.t.Context())
 	servertest.Check(r.t, err)
 	servertest.Check(r.t, lease.Unlock())
 
 	r.begin()
-	r.ensemble.isolate(s)
+	r.Ensemble.Isolate(s)
 	if _, err := probe.TryLock(r.t.Context()); !errors.Is(err, holdfast.ErrUnavailable) {
 		r.t.Fatalf("TryLock on the isolated server returned %v, want ErrUnavailable", err)
 	}
 	r.awaitLeader()
 	r.awaitOutcome()
-	r.ensemble.heal()
+	r.Ensemble.Heal()
 	r.awaitServers()
 }
 
 // moveClients refuses connections to the other servers until all clients use s.
-func (r *run) moveClients(s server) {
+func (r *run) moveClients(s stores.Server) {
 	for _, c := range r.clients {
 		for other, link := range c.links {
 			if other != s {

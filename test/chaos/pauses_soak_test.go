@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -27,17 +26,14 @@ const pausedEnv = "HOLDFAST_CHAOS_PAUSED"
 // brief holds. A holder, and then the servers, are paused for less than a third of the TTL, so no lease
 // may be lost.
 func TestBriefPauses(t *testing.T) {
-	chosen := selected(t, "STORE", storeNames())
 	var wg sync.WaitGroup
 	busy := make(chan struct{}, 4)
 	for _, s := range stores.All() {
-		if slices.Contains(chosen, s.Name) {
-			wg.Go(func() {
-				busy <- struct{}{}
-				defer func() { <-busy }()
-				t.Run(s.Name, func(t *testing.T) { pauseBriefly(t, s.Start(t)) })
-			})
-		}
+		wg.Go(func() {
+			busy <- struct{}{}
+			defer func() { <-busy }()
+			t.Run(s.Name, func(t *testing.T) { pauseBriefly(t, s.Start(t)) })
+		})
 	}
 	wg.Wait()
 }
@@ -74,7 +70,7 @@ func pauseBriefly(t *testing.T, d stores.Deployment) {
 		toggle := func() { servertest.Check(t, syscall.Kill(holder.Pid(), syscall.SIGUSR1)) }
 		after(toggle, holder, "holding", 1)
 		if round.servers {
-			pauseServers(d.Servers, round.length)
+			d.Pause(t, round.length)
 		} else {
 			servertest.Check(t, holder.Freeze())
 			time.Sleep(round.length)
@@ -83,14 +79,6 @@ func pauseBriefly(t *testing.T, d stores.Deployment) {
 		after(toggle, holder, "released", 1)
 	}
 	contend()
-}
-
-func pauseServers(servers []stores.Server, length time.Duration) {
-	for _, s := range servers {
-		s.Freeze()
-		defer s.Thaw()
-	}
-	time.Sleep(length)
 }
 
 // contendBriefly returns its first error. After SIGUSR1, it keeps its next lease until another one.

@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // clientCount is the number of processes that contend for the locks.
@@ -30,8 +30,8 @@ type run struct {
 	all      []*client
 	timeline timeline
 
-	replication replication   // set by beginUnreplicated
-	outage      time.Duration // a time without writes that the fault caused before begin
+	replication stores.Replication // set by beginUnreplicated
+	outage      time.Duration      // a time without writes that the fault caused before begin
 
 	// These are set by begin.
 	holder *client
@@ -51,7 +51,7 @@ type run struct {
 type client struct {
 	*servertest.Process
 	id    int
-	links map[server]*servertest.Link // to each server in the URL
+	links map[stores.Server]*servertest.Link // to each server in the URL
 
 	pauses     int     // the number of faults that keep it paused
 	linkFaults []event // those in effect, in a seeded run
@@ -188,7 +188,7 @@ func (r *run) keepLongLocks(c *client) (release func()) {
 // stalls is like timeline.stalls, with the store's limit for each lock.
 func (r *run) stalls(histories []history) (longest time.Duration, found []string) {
 	for _, h := range histories {
-		limit := cmp.Or(r.idleLimit, defaultIdleLimit)
+		limit := r.idleLimit
 		if r.kv && (h.lock == longShared || h.lock == longPool) {
 			limit = longTTL + 2*time.Second
 		}
@@ -221,13 +221,13 @@ func (r *run) startClient(w worker) *client {
 }
 
 func (r *run) newClient(w worker) *client {
-	c := &client{id: len(r.all) + 1, links: map[server]*servertest.Link{}}
+	c := &client{id: len(r.all) + 1, links: map[stores.Server]*servertest.Link{}}
 	var replace []string
-	for _, s := range r.servers {
+	for _, s := range r.Servers {
 		c.links[s] = servertest.NewLink(r.t, s.Addr())
 		replace = append(replace, s.Addr(), c.links[s].Addr())
 	}
-	w.ID, w.Store, w.Resource = c.id, strings.NewReplacer(replace...).Replace(r.url), r.resource.url
+	w.ID, w.Store, w.Resource = c.id, strings.NewReplacer(replace...).Replace(r.URL), r.resource.url
 	config, err := json.Marshal(w)
 	servertest.Check(r.t, err)
 	program, err := os.Executable()

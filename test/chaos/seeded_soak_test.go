@@ -22,16 +22,16 @@ const seededHeader = `| Store | Faults | Grants | Leaders observed, wrongly | Ru
 // TestSeededChaos runs all kinds of locks on each store while faults overlap and repeat.
 func TestSeededChaos(t *testing.T) {
 	seed, duration := seededSettings(t)
-	chosen := sample.Pick(t.Name(), 2, selectedStores(t))
+	chosen := sample.Pick(t.Name(), 2, faultedStores())
 	fmt.Printf("SEED=%d DURATION=%v\n\n%s\n", seed, duration, seededHeader)
 	for _, s := range chosen {
-		t.Run(s.name, func(t *testing.T) {
+		t.Run(s.Name, func(t *testing.T) {
 			cells := "did not finish"
-			defer func() { fmt.Printf("| %s | %s |\n", s.name, cells) }()
-			r := newSeededRun(t, s.start(t, longTTL))
+			defer func() { fmt.Printf("| %s | %s |\n", s.Name, cells) }()
+			r := newSeededRun(t, deploy(t, s, longTTL))
 			defer func() {
 				if t.Failed() {
-					t.Logf("repeat the faults with: make chaos SEED=%d DURATION=%v STORE=%s", seed, duration, s.name)
+					t.Logf("repeat the faults with: make chaos SEED=%d DURATION=%v STORE=%s", seed, duration, s.Name)
 					t.Logf("the history is in %s", r.saveHistory())
 				}
 			}()
@@ -85,7 +85,7 @@ func newSeededRun(t *testing.T, d *deployment) *seededRun {
 	if !d.mutexOnly {
 		r.locks = append(r.locks, fairLock, sharedLock, poolLock, onceLock, latches)
 	}
-	if open(t, d.url).CanDetach() {
+	if d.Client(t, noPing).CanDetach() {
 		r.locks = append(r.locks, handedLock)
 	}
 	r.worker = worker{Locks: r.locks, Paced: true}
@@ -100,7 +100,7 @@ func (r *seededRun) execute(seed uint64, d time.Duration) {
 		return len(r.resource.histories(fenced, []string{busyLock})[0].uses()) == len(r.slots)
 	})
 	r.began = now()
-	for _, round := range schedule(seed, d, len(r.servers) > 0) {
+	for _, round := range schedule(seed, d, len(r.Servers) > 0) {
 		r.play(round)
 	}
 	r.settled = now()

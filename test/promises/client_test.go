@@ -24,7 +24,7 @@ func longListingFromADistance(s *site) {
 		group.Go(func() error { return errorOf(near.Latch(fmt.Sprint(i), nil).Set(ctx, 1)) })
 	}
 	servertest.Check(s, group.Wait())
-	link.delay(400 * time.Millisecond)
+	link.Delay(400 * time.Millisecond)
 	if all, err := far.Records(ctx); len(all) != records || err != nil {
 		s.Errorf("Records returned %d of %d records, and %v", len(all), records, err)
 	}
@@ -45,7 +45,7 @@ func closeLeavesNoConnection(s *site) {
 	})
 	servertest.Check(s, c.Close(ctx))
 	time.Sleep(3 * time.Second)
-	if n := link.connections(); n > 0 {
+	if n := link.Connections(); n > 0 {
 		s.Errorf("%d connections are still open", n)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // A role is one call that a client repeats.
@@ -26,7 +27,7 @@ type role struct {
 func (r *recovery) roles() (clients [5][]role) {
 	const ms = time.Millisecond
 	rest, turn, sharedRest := 700*ms, 100*ms, 200*ms
-	if r.scarce {
+	if r.trial.Store.Has(stores.Conditional) { // Writes are costly.
 		rest, turn, sharedRest = 1200*ms, 200*ms, 1200*ms
 	}
 	// A real call has a little less than its Wait left, and so must one in virtual time.
@@ -46,7 +47,7 @@ func (r *recovery) roles() (clients [5][]role) {
 	// This one is never free, so a call succeeds only through the queue.
 	if !r.noQueue {
 		m := mutex
-		if r.racing {
+		if p := r.trial.Profile(r); !p.Queue && !p.LooseQueue { // Other mutexes are not served in order.
 			m = fair
 		}
 		add("busy", turn, 20*ms, as(m, lock), as(m, lock), as(m, wait))
@@ -83,7 +84,7 @@ func (r *recovery) newClient(label string, ttl time.Duration, roles ...role) []*
 			}
 		}
 	}
-	client := r.connect(func() (*holdfast.Client, error) { return r.trial.open(&holdfast.Options{Observer: observe}) })
+	client := r.trial.Client(r, &holdfast.Options{Observer: observe})
 	for _, c := range callers {
 		c.client = client
 	}

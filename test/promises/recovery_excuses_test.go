@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 const (
@@ -31,7 +32,7 @@ type auditor struct {
 }
 
 func newAuditor(r *recovery) *auditor {
-	c := r.connect(func() (*holdfast.Client, error) { return r.trial.open(&holdfast.Options{NoPing: true}) })
+	c := r.trial.Client(r, &holdfast.Options{NoPing: true})
 	return &auditor{r, c, map[string]time.Time{}}
 }
 
@@ -92,10 +93,12 @@ func (a *auditor) mayStayOut(c *caller) bool {
 	c.mu.Lock()
 	since, until := c.outSince, c.outUntil
 	c.mu.Unlock()
-	if !a.loses || time.Now().After(until) || c.succeededSince(since) {
+	if !a.trial.Loses || time.Now().After(until) || c.succeededSince(since) {
 		return false
 	}
-	return !a.redis || !slices.ContainsFunc(a.callers, func(rival *caller) bool {
+	// On Redis, a later exclusive grant or release ends staying out.
+	redis := a.trial.Store.Has(stores.Volatile) && !a.trial.Store.Has(stores.Quorum)
+	return !redis || !slices.ContainsFunc(a.callers, func(rival *caller) bool {
 		exclusive := rival.name == c.name && (rival.mode == mutex || rival.mode == writer)
 		return exclusive && slices.ContainsFunc(rival.history(), func(call result) bool {
 			releasedErased := !call.granted.IsZero() && call.err != nil

@@ -18,37 +18,47 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-var faultNames = []string{stall, longStall, cut, refusal, restart, emptyRestart, planned, unplanned}
-
 // A cell is one fault of one store.
 type cell struct {
-	recoveryRow
-	fault string
+	stores.Store
+	fault stores.Fault
 }
 
-func (c cell) String() string { return c.name + "/" + c.fault }
+func (c cell) String() string { return c.Name + "/" + string(c.fault) }
+
+// load returns the percentage of a processor to set aside for the cell.
+func (c cell) load() int64 {
+	switch {
+	case c.Has(stores.Conditional):
+		return 80
+	case c.Has(stores.Polling | stores.Elected):
+		return 60
+	case c.Has(stores.Discovered) && c.Has(stores.Encrypted):
+		return 50
+	case c.Has(stores.Discovered):
+		return 33
+	}
+	return 28
+}
 
 // Each cell has servers of its own, and as many run at once as the processors allow.
 func TestRecoveryOnServers(t *testing.T) {
 	logging.Disable() // go-redis would log each dial of a killed server.
-	var names []string
 	var cells []cell
-	for _, r := range recoveryRows() {
-		names = append(names, r.name)
-		for _, fault := range faultNames {
-			if r.faults[fault] != nil {
+	for _, r := range stores.Topologies() {
+		for _, fault := range stores.Outages {
+			if r.Can(fault) {
 				cells = append(cells, cell{r, fault})
 			}
 		}
 	}
-	stores.CheckCovered(t, names, nil)
 	var wg sync.WaitGroup
 	var results sync.Map
 	processors := semaphore.NewWeighted(100 * int64(runtime.GOMAXPROCS(0)))
-	for _, c := range sample.Cover(t.Name(), cells, func(c cell) string { return c.name }, func(c cell) string { return c.fault }) {
-		servertest.Check(t, processors.Acquire(t.Context(), c.load))
+	for _, c := range sample.Cover(t.Name(), cells, func(c cell) string { return c.Name }, func(c cell) string { return string(c.fault) }) {
+		servertest.Check(t, processors.Acquire(t.Context(), c.load()))
 		wg.Go(func() {
-			defer processors.Release(c.load)
+			defer processors.Release(c.load())
 			t.Run(c.String(), func(t *testing.T) {
 				result := "?"
 				defer func() {
@@ -57,7 +67,7 @@ func TestRecoveryOnServers(t *testing.T) {
 					}
 					results.Store(c.String(), result)
 				}()
-				result = c.run(t).String()
+				result = everyClientRecovers(t, c.Prepare(t, c.fault)).String()
 			})
 		})
 	}
@@ -65,23 +75,20 @@ func TestRecoveryOnServers(t *testing.T) {
 	t.Log(recoveryTable(&results))
 }
 
-func (c cell) run(t *testing.T) verdict {
-	tr := c.faults[c.fault](t)
-	tr.redis, tr.racing, tr.scarce = c.like.Name == "redis", c.like.Has(stores.Polling), c.like.Has(stores.Conditional)
-	quorum := c.like.Has(stores.Quorum)
-	return everyClientRecovers(&site{T: t, mutexOnly: quorum, noQueue: quorum}, tr)
-}
-
 func recoveryTable(results *sync.Map) string {
 	var b strings.Builder
 	b.WriteString("Seconds until the slowest client recovered, and the excuses of any that are not counted.\n")
 	b.WriteString("Failures are bold, and a dash marks a fault that does not apply.\n\n")
-	fmt.Fprintf(&b, "| store | %s |\n|%s\n", strings.Join(faultNames, " | "), strings.Repeat(" --- |", len(faultNames)+1))
-	for _, r := range recoveryRows() {
-		fmt.Fprintf(&b, "| %s |", r.name)
-		for _, fault := range faultNames {
+	b.WriteString("| store |")
+	for _, fault := range stores.Outages {
+		fmt.Fprintf(&b, " %s |", fault)
+	}
+	fmt.Fprintf(&b, "\n|%s\n", strings.Repeat(" --- |", len(stores.Outages)+1))
+	for _, r := range stores.Topologies() {
+		fmt.Fprintf(&b, "| %s |", r.Name)
+		for _, fault := range stores.Outages {
 			result, _ := results.Load(cell{r, fault}.String())
-			if r.faults[fault] == nil {
+			if !r.Can(fault) {
 				result = "–"
 			}
 			fmt.Fprintf(&b, " %s |", cmp.Or[any](result, "not run"))

@@ -7,42 +7,30 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 const (
 	recoveryLimit = 5 * time.Second
 	window        = 5 * time.Second  // the time over which successes are counted
 	watchLimit    = 30 * time.Second // the longest recovery that is measured
-
-	shortOutage = 2500 * time.Millisecond // longer than a Wait, but shorter than a request's timeout
-	longOutage  = 7 * time.Second         // requests time out, and retries reach their longest delay
 )
 
-// The faults of the recovery scenario.
-const (
-	stall        = "stall"
-	longStall    = "long-stall"
-	cut          = "cut"
-	refusal      = "refusal"
-	restart      = "restart"
-	emptyRestart = "empty-restart"
-	planned      = "planned-failover"
-	unplanned    = "unplanned-failover"
-)
-
-// A trial is an empty store with one fault.
-type trial struct {
-	open  func(*holdfast.Options) (*holdfast.Client, error)
-	fault func() // returns when the store is healthy again
-	loses bool   // the fault loses data
-
-	redis  bool // a later exclusive grant or release ends staying out
-	racing bool // mutexes without Fair are not served in order
-	scarce bool // writes are costly, so callers are slower
+func TestRecoveryInVirtualTime(t *testing.T) {
+	for _, s := range stores.Virtual() {
+		for _, fault := range stores.Outages {
+			if s.Can(fault) {
+				t.Run(s.Name+"/"+string(fault), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) { t.Log(everyClientRecovers(t, s.Prepare(t, fault))) })
+				})
+			}
+		}
+	}
 }
 
 // A verdict is the result of a trial.
@@ -62,30 +50,30 @@ func (v verdict) String() string {
 // A recovery is a running trial.
 type recovery struct {
 	*site
-	trial
+	trial          stores.Trial
 	callers        []*caller
 	idle           []*caller // they make no call during the fault
 	began, healthy time.Time // of the fault
 }
 
 // Five seconds after the store is healthy again, every client makes progress as it did before.
-func everyClientRecovers(s *site, t trial) verdict {
-	r := &recovery{site: s, trial: t}
+func everyClientRecovers(t *testing.T, trial stores.Trial) verdict {
+	r := &recovery{site: newSite(t, trial.Deployment), trial: trial}
 	r.addCallers(0)
 	r.addCallers(time.Hour)
-	ctx, stop := context.WithCancel(s.Context())
+	ctx, stop := context.WithCancel(t.Context())
 	var running, waking sync.WaitGroup
 	defer running.Wait()
 	defer stop()
 	for _, c := range slices.Concat(r.callers, r.idle) {
-		servertest.Check(s, c.warmUp(ctx))
+		servertest.Check(t, c.warmUp(ctx))
 	}
 	for _, c := range r.callers {
 		running.Go(func() { c.run(ctx) })
 	}
 	time.Sleep(window)
 	r.began = time.Now()
-	t.fault()
+	trial.Inject()
 	r.healthy = time.Now()
 	audit := newAuditor(r)
 	for _, c := range r.idle {

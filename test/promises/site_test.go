@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 const defaultTTL = 30 * time.Second
@@ -19,7 +20,7 @@ type site struct {
 	noQueue   bool // it has no fair calls and no atomic records either
 
 	open   opener
-	linked func() (opener, link)
+	linked func() (opener, stores.Link)
 	erase  func()              // deletes all data, as the server's own tools do
 	pause  func(time.Duration) // stops the servers, and returns when they run again
 
@@ -30,12 +31,18 @@ type site struct {
 // An opener returns a new client with default options.
 type opener func() (*holdfast.Client, error)
 
-// A link is the network between some clients and the store.
-type link interface {
-	delay(roundTrip time.Duration)
-	silence(time.Duration) // lets nothing pass, and returns afterwards
-	forget()               // drops all further data of the present connections, as a firewall does
-	connections() int
+func newSite(t *testing.T, d stores.Deployment) *site {
+	at := func(d stores.Deployment) opener {
+		return func() (*holdfast.Client, error) { return d.Open(t.Context(), nil) }
+	}
+	s := &site{T: t, open: at(d), mutexOnly: d.MutexOnly(t), noQueue: d.Store.Has(stores.Quorum)}
+	s.pause = func(length time.Duration) { d.Pause(t, length) }
+	s.linked = func() (opener, stores.Link) { d, link := d.Remote(t); return at(d), link }
+	s.refusing = func() (opener, func(time.Duration)) { d, refuse := d.Refusing(t); return at(d), refuse }
+	if d.Store.Can(stores.Erasure) {
+		s.erase = func() { d.Erase(t) }
+	}
+	return s
 }
 
 // connect returns a client that is closed when the scenario ends.
@@ -54,12 +61,12 @@ func (s *site) connect(open opener) *holdfast.Client {
 func (s *site) client() *holdfast.Client { return s.connect(s.open) }
 
 // remote returns a client with a link of its own.
-func (s *site) remote() (*holdfast.Client, link) {
+func (s *site) remote() (*holdfast.Client, stores.Link) {
 	open, l := s.link()
 	return s.connect(open), l
 }
 
-func (s *site) link() (opener, link) {
+func (s *site) link() (opener, stores.Link) {
 	if s.linked == nil {
 		exempt(s.T, "the store uses no network")
 	}

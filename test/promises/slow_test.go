@@ -7,29 +7,30 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 func leaseSurvivesSlowReplies(s *site) {
-	leaseSurvives(s, func(link link) {
+	leaseSurvives(s, func(link stores.Link) {
 		time.Sleep(2 * time.Second)
-		link.delay(5 * time.Second)
+		link.Delay(5 * time.Second)
 		time.Sleep(time.Minute)
-		link.delay(0)
+		link.Delay(0)
 		time.Sleep(6 * time.Second)
 	})
 }
 
 // A client that waits for slow replies must not wait on a dead connection until the deadline.
 func leaseSurvivesDeadConnections(s *site) {
-	leaseSurvives(s, func(link link) {
+	leaseSurvives(s, func(link stores.Link) {
 		time.Sleep(2 * time.Second)
-		link.forget()
+		link.Forget()
 		time.Sleep(defaultTTL + 5*time.Second)
 	})
 }
 
 // leaseSurvives gives each holder a client of its own, as the command does.
-func leaseSurvives(s *site, fault func(link)) {
+func leaseSurvives(s *site, fault func(stores.Link)) {
 	open, link := s.link()
 	holders := map[kind]*holdfast.Client{}
 	for _, k := range s.kinds() {

@@ -14,7 +14,7 @@ const shortPause = 8 * time.Second
 // To the store, a holder without a network is like a paused one. The fault run pauses real processes.
 func contendedLeaseSurvivesSilentHolder(s *site) {
 	holder, link := s.remote()
-	contendedLeaseSurvives(s, holder, func() { link.silence(shortPause) })
+	contendedLeaseSurvives(s, holder, func() { link.Silence(shortPause) })
 }
 
 func contendedLeaseSurvivesPausedServer(s *site) {

@@ -60,7 +60,7 @@ func waitsGetFreeLock(s *site, wait, hold time.Duration) {
 func distantClientGetsItsTurn(s *site) {
 	const work = 100 * time.Millisecond
 	far, link := s.remote()
-	link.delay(100 * time.Millisecond)
+	link.Delay(100 * time.Millisecond)
 	near := []*holdfast.Client{s.client(), s.client(), s.client(), s.client()}
 	ctx := s.within(3 * time.Minute)
 	s.eachKind(func(k kind) error {

@@ -13,7 +13,7 @@ func TestEpochRaisesTokensButNotWhatIsStored(t *testing.T) {
 	each(t, stores.All(), func(t *testing.T, s stores.Store) {
 		url, ctx := s.URL(t), t.Context()
 		plain := open(t, url, &holdfast.Options{Timeout: testutil.Timeout})
-		raised := open(t, withParam(url, "epoch=2"), &holdfast.Options{Timeout: testutil.Timeout, Epoch: 1})
+		raised := open(t, stores.WithParam(url, "epoch=2"), &holdfast.Options{Timeout: testutil.Timeout, Epoch: 1})
 		const offset = 2 << 53
 		equal := func(what string, got, want int64) {
 			if got != want {

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
@@ -27,11 +26,4 @@ func open(t *testing.T, url string, o *holdfast.Options) *holdfast.Client {
 	must(t, err)
 	t.Cleanup(func() { c.Close(t.Context()) })
 	return c
-}
-
-func withParam(url, param string) string {
-	if strings.Contains(url, "?") {
-		return url + "&" + param
-	}
-	return url + "?" + param
 }

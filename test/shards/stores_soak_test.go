@@ -4,13 +4,11 @@ package shards
 
 import (
 	"context"
-	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"log"
-	"net/url"
 	"os"
 	"os/exec"
 	"sync"
@@ -47,23 +45,19 @@ func TestMain(m *testing.M) {
 
 // The groups mostly wait, so all run at once. The log shows how long each change took.
 func TestGroupOnEveryStore(t *testing.T) {
-	var all sync.WaitGroup
-	var starting sync.Mutex
+	var group stores.Group
+	defer group.Wait()
 	run := func(name string, s stores.Store, shards, workers int) {
-		t.Run(name, func(t *testing.T) {
-			start := func() stores.Deployment {
-				starting.Lock()
-				defer starting.Unlock()
-				return s.Start(t)
-			}
-			newFleet(t, start(), shards).run(workers)
+		group.Run(t, name, func(t *testing.T, started func()) {
+			f := newFleet(t, s.Start(t), shards)
+			started()
+			f.run(workers)
 		})
 	}
 	for _, s := range stores.Without(stores.Quorum) {
-		all.Go(func() { run(s.Name, s, 24, 4) })
+		run(s.Name, s, 24, 4)
 	}
-	all.Go(func() { run("redis-1024", stores.Named("redis"), 1024, 32) })
-	all.Wait()
+	run("redis-1024", stores.Named("redis"), 1024, 32)
 }
 
 func TestQuorumIsRefused(t *testing.T) {
@@ -74,19 +68,9 @@ func TestQuorumIsRefused(t *testing.T) {
 }
 
 func newFleet(t *testing.T, d stores.Deployment, shards int) *fleet {
-	locks, err := holdfast.Open(t.Context(), d.URL, nil)
-	servertest.Check(t, err)
-	t.Cleanup(func() { _ = locks.Close(t.Context()) })
-	f := &fleet{T: t, shards: shards, slack: time.Minute, locks: locks}
+	f := &fleet{T: t, shards: shards, slack: time.Minute, locks: d.Client(t, nil)}
 	f.spawn = func(id int) controls { return f.startProcess(id, d) }
-	f.outage = func(length time.Duration) {
-		defer blockSQLite(t, d)()
-		for _, server := range d.Servers {
-			server.Freeze()
-			defer server.Thaw()
-		}
-		time.Sleep(length)
-	}
+	f.outage = func(length time.Duration) { d.Pause(t, length) }
 	return f
 }
 
@@ -114,23 +98,9 @@ func (f *fleet) startProcess(id int, d stores.Deployment) controls {
 			f.bury(id, at)
 		},
 		freeze: func() {
-			defer blockSQLite(f.T, d)() // A process that stops during a write is an outage, which is another step.
+			defer d.BlockWrites(f)() // A process that stops during a write is an outage, which is another step.
 			signal(syscall.SIGSTOP)
 		},
 		thaw: func() { signal(syscall.SIGCONT) },
 	}
-}
-
-// blockSQLite takes the write lock of an embedded store.
-func blockSQLite(t *testing.T, d stores.Deployment) (unblock func()) {
-	if len(d.Servers) > 0 {
-		return func() {}
-	}
-	u, err := url.Parse(d.URL)
-	servertest.Check(t, err)
-	db, err := sql.Open("sqlite", u.Path+"/locks.db?_txlock=immediate&_pragma=busy_timeout(60000)")
-	servertest.Check(t, err)
-	tx, err := db.Begin()
-	servertest.Check(t, err)
-	return func() { servertest.Check(t, errors.Join(tx.Rollback(), db.Close())) }
 }

@@ -68,8 +68,16 @@ func inMemory(o Options, store func() driver.Store, servers ...*memstore.Server)
 	}
 	return &virtualServer{
 		store: func() driver.Store {
-			links = append(links, drivertest.NewFaulty(store()))
-			return links[len(links)-1]
+			inner := store()
+			link := drivertest.NewFaulty(inner)
+			links = append(links, link)
+			if pinger, ok := inner.(driver.Pinger); ok { // A quorum's Ping shows its quarantine.
+				return struct {
+					*drivertest.Faulty
+					driver.Pinger
+				}{link, pinger}
+			}
+			return link
 		},
 		stall:      fault((*drivertest.Faulty).Freeze, (*drivertest.Faulty).Thaw),
 		refuse:     fail(fmt.Errorf("%w %w", driver.ErrRefused, driver.ErrTemporary)),

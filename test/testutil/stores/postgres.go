@@ -27,7 +27,7 @@ var postgres = Store{
 	faults: serverFaults(single).with(faults{
 		Planned:   sqlFailover(func(_ testing.TB, _ Deployment, address *servertest.Link) { address.Refuse(); address.Reset() }),
 		Unplanned: sqlFailover(nil),
-		MissingPeers: Trial{Finding: "replica"}.on(Options{Durable: true}, func(tb testing.TB, d Deployment) {
+		MissingPeers: Trial{Finding: "replica"}.on(Options{fsync: true}, func(tb testing.TB, d Deployment) {
 			d.initialize(tb, nil)
 			s := d.Servers[0].(*pgtest.Server)
 			s.Exec(tb, "ALTER SYSTEM SET synchronous_standby_names = 'gone'")
@@ -43,7 +43,7 @@ var postgres = Store{
 const dropTables = "DROP TABLE holdfast_locks, holdfast_locks_meta, holdfast_locks_queue, holdfast_locks_shared, holdfast_locks_values"
 
 func startPostgres(tb testing.TB, o Options) Deployment {
-	s := pgtest.Start(tb, pgtest.Options{Password: o.Password, TLS: o.TLS, Durable: o.Durable})
+	s := pgtest.Start(tb, pgtest.Options{Password: o.Password, TLS: o.TLS, Durable: o.fsync})
 	d := oneServer(tb, s)
 	d.another = s.DatabaseURL
 	d.Replicate = func() Replication {

@@ -99,6 +99,7 @@ type Options struct {
 	lenient   bool // a follower notices late that it is cut off
 	arbiter   bool // the last server of an ensemble has no data
 	faulty    bool // a memory store is behind drivertest.Faulty
+	fsync     bool // PostgreSQL syncs its writes, which Durable does not need
 	redisArgs []string
 }
 
