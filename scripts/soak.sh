@@ -111,7 +111,7 @@ test_feature() {
       tools chromium nginx promtool && soak gotest ./console/... &&
         { $only_fixtures || (cd test/browser && gotest "${flags[@]}" ./...); }
       ;;
-    schedulers) tools && soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
+    schedulers) soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
     examples) tools "${GATE_TOOLS[@]}" && soak gotest ./examples/... ;;
   esac
 }

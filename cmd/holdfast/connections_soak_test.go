@@ -4,6 +4,7 @@ package main
 
 import (
 	"database/sql"
+	"maps"
 	"net/url"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // limitedStores have URLs that allow ten connections.
@@ -42,7 +44,9 @@ func limitPostgres(tb testing.TB, object string) string {
 }
 
 func TestWaitersLeaveConnectionsToOthers(t *testing.T) {
-	for name, newURL := range sample.PickMap(t.Name(), 1, limitedStores) {
+	selected := maps.Clone(limitedStores)
+	maps.DeleteFunc(selected, func(name string, _ func(testing.TB) string) bool { return !stores.Selected(strings.Fields(name)[0]) })
+	for name, newURL := range sample.PickMap(t.Name(), 1, selected) {
 		t.Run(name, func(t *testing.T) {
 			store, e := newURL(t), newTestEnv(t)
 			holder := e.holdfast("--store", store, "--ttl", "6s", "job", "--", "hold", "up", "stop").start()
@@ -92,7 +96,7 @@ func ping(t *testing.T, store string) (err error) {
 }
 
 func TestMigrationThatResetsItsSchemaRunsAlone(t *testing.T) {
-	store, e := pgtest.Shared(t).DatabaseURL(t), newTestEnv(t)
+	store, e := stores.Named("postgres").URL(t), newTestEnv(t)
 	first := e.holdfast("--store", store, "--ttl", "9s", "migrate", "--", "hold", "up", "stop").start()
 	e.awaitFile("up")
 	second := e.holdfast("--store", store, "migrate", "--", "sh", "-c", "echo ran >second").start()

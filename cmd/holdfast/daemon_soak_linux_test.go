@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -70,7 +71,8 @@ func TestDaemonFinishesKilledRun(t *testing.T) {
 
 // One fleet runs at a time, because three would need more than two cores.
 func TestDaemonFleet(t *testing.T) {
-	for _, name := range sample.Pick(t.Name(), 1, []string{"redis", "postgres", "kubernetes"}) {
+	names := slices.DeleteFunc([]string{"redis", "postgres", "kubernetes"}, func(name string) bool { return !stores.Selected(name) })
+	for _, name := range sample.Pick(t.Name(), 1, names) {
 		t.Run(name, func(t *testing.T) { testFleet(t, stores.Named(name).Start(t)) })
 	}
 }
@@ -157,6 +159,7 @@ func reportedTicks(replicas []*process) map[string]bool {
 }
 
 func TestDaemonRunsMoreJobsThanThereAreConnections(t *testing.T) {
+	stores.SkipUnlessSelected(t, "postgres")
 	const jobs = 100
 	for _, flags := range [][]string{nil, {"--max-jobs", "10"}} {
 		url := pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=20"}}).DatabaseURL(t)

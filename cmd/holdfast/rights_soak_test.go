@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/test/testutil/s3test"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // An account has exactly the rights that init --print gave. It is the environment of its processes.
@@ -51,6 +52,7 @@ func printRights(t *testing.T, url, flags string) string {
 
 // serviceAccount applies the manifest as edit returns it.
 func serviceAccount(t *testing.T, flags string, edit func(string) string) account {
+	stores.SkipUnlessSelected(t, "kubernetes")
 	s := k8stest.Shared(t)
 	namespace := s.Namespace(t)
 	s.Kubectl(t, "", "-n", namespace, "create", "serviceaccount", "app")
@@ -61,6 +63,7 @@ func serviceAccount(t *testing.T, flags string, edit func(string) string) accoun
 }
 
 func minIOAccount(t *testing.T, flags string, edit func(string) string) account {
+	stores.SkipUnlessSelected(t, "s3")
 	s := s3test.Shared(t)
 	_, place, _ := strings.Cut(s.URL(t), "@")
 	a := account{newTestEnv(t), []string{"HOLDFAST_STORE=s3://" + place, "AWS_EC2_METADATA_DISABLED=true"}}
@@ -73,6 +76,7 @@ func minIOAccount(t *testing.T, flags string, edit func(string) string) account 
 var ceph = servertest.Once(func(tb testing.TB) *s3test.Server { return s3test.Start(tb, s3test.Options{Ceph: true}) })
 
 func cephAccount(t *testing.T, flags string, edit func(string) string) account {
+	stores.SkipUnlessSelected(t, "s3")
 	s := ceph(t)
 	url := strings.Replace(s.URL(t), s3test.User, s3test.Guest, 1)
 	s.Do(t, http.MethodPut, s3test.Bucket+"?policy", edit(printRights(t, url, "--account "+s3test.Guest+" "+flags)))
@@ -124,6 +128,7 @@ func (a account) useEveryCommand() {
 }
 
 func TestRunNeedsOnlyGetAndUpdateOnAnExistingLease(t *testing.T) {
+	stores.SkipUnlessSelected(t, "kubernetes")
 	s := k8stest.Start(t, k8stest.Options{Password: "secret"})
 	namespace := s.Namespace(t)
 	s.Do(t, http.MethodPost, k8stest.Leases(namespace), "metadata: {name: job}")

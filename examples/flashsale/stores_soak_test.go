@@ -10,7 +10,11 @@ import (
 )
 
 func TestFlashSaleOnServers(t *testing.T) {
-	for _, s := range sample.Pick(t.Name(), 2, append(stores.Without(stores.Embedded), stores.RedisSentinel, stores.RedisCluster)) {
+	list := stores.Without(stores.Embedded)
+	if stores.Selected("redis") {
+		list = append(list, stores.RedisSentinel, stores.RedisCluster)
+	}
+	for _, s := range sample.Pick(t.Name(), 2, list) {
 		t.Run(s.Name, func(t *testing.T) { testSales(t, s.URL(t)) })
 	}
 }

@@ -28,7 +28,7 @@ import (
 
 // varying matches the names from other packages that behave differently in the soak. The
 // property tests of package rapid get another seed there.
-var varying = regexp.MustCompile(`\b(testutil\.(Soak|Rounds)|stores\.(All|With|Without|CheckCovered)|(sample|rapid)\.[A-Z]\w*)\b`)
+var varying = regexp.MustCompile(`\b(testutil\.(Soak|Rounds)|stores\.(All|With|Without|Variants|Topologies|CheckCovered)|(sample|rapid)\.[A-Z]\w*)\b`)
 
 var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
 
