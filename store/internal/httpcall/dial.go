@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"io"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
@@ -36,7 +35,7 @@ func dialTLS(ctx context.Context, host string, base *tls.Config) (net.Conn, erro
 	}
 	config := cmp.Or(base.Clone(), &tls.Config{})
 	config.ServerName = cmp.Or(config.ServerName, servers[0].Name())
-	return race(ctx, servers, func(ctx context.Context, c net.Conn) (net.Conn, error) {
+	return hosts.Race(ctx, servers, dialTCP, func(ctx context.Context, c net.Conn) (net.Conn, error) {
 		secure := tls.Client(c, config)
 		return secure, secure.HandshakeContext(ctx)
 	})
@@ -53,7 +52,7 @@ func dialPlain(ctx context.Context, _, host string) (net.Conn, error) {
 	case len(servers) == 1:
 		return dialTCP(ctx, servers[0].Addr)
 	}
-	probe, err := race(ctx, servers, func(ctx context.Context, c net.Conn) (net.Conn, error) {
+	probe, err := hosts.Race(ctx, servers, dialTCP, func(ctx context.Context, c net.Conn) (net.Conn, error) {
 		defer context.AfterFunc(ctx, func() { c.Close() })()
 		_, err := io.WriteString(c, "OPTIONS * HTTP/1.1\r\nHost: "+host+"\r\nConnection: close\r\n\r\n")
 		if err == nil {
@@ -66,43 +65,4 @@ func dialPlain(ctx context.Context, _, host string) (net.Conn, error) {
 	}
 	probe.Close()
 	return dialTCP(ctx, probe.RemoteAddr().String())
-}
-
-// race returns the first connection on which greet succeeds. A frozen server still accepts
-// connections, so net.Dialer would stay with it.
-func race(ctx context.Context, servers []hosts.Server, greet func(context.Context, net.Conn) (net.Conn, error)) (winner net.Conn, _ error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var wg sync.WaitGroup
-	var once sync.Once
-	dialErrs, greetErrs := make([]error, len(servers)), make([]error, len(servers))
-	for i, s := range servers {
-		done := make(chan struct{})
-		wg.Go(func() {
-			defer close(done)
-			raw, err := dialTCP(ctx, s.Addr)
-			if dialErrs[i] = err; err != nil {
-				return
-			}
-			c, err := greet(ctx, raw)
-			if greetErrs[i] = err; err == nil {
-				once.Do(func() { winner = c })
-				cancel()
-			}
-			if err != nil || winner != c {
-				raw.Close()
-			}
-		})
-		select {
-		case <-done:
-		case <-time.After(hosts.Stagger):
-		}
-		if ctx.Err() != nil {
-			break
-		}
-	}
-	if wg.Wait(); winner != nil {
-		return winner, nil
-	}
-	return nil, cmp.Or(append(greetErrs, dialErrs...)...) // a bad certificate says more than a closed port
 }

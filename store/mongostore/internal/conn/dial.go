@@ -7,8 +7,6 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"sync"
-	"time"
 
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
@@ -20,62 +18,27 @@ type dialer struct{ tls *urlfile.TLS }
 
 func (d dialer) DialContext(ctx context.Context, _, host string) (net.Conn, error) {
 	servers, err := hosts.Lookup(ctx, host)
-	switch {
-	case err != nil:
-		return nil, err
-	case len(servers) == 1:
-		return d.dial(ctx, servers[0])
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var wg sync.WaitGroup
-	conns, errs := make([]net.Conn, len(servers)), make([]error, len(servers))
-	for i, s := range servers {
-		done := make(chan struct{})
-		wg.Go(func() {
-			defer close(done)
-			if conns[i], errs[i] = d.dialAndPing(ctx, s); errs[i] == nil {
-				cancel()
-			}
-		})
-		select {
-		case <-done:
-		case <-time.After(hosts.Stagger):
-		}
-	}
-	wg.Wait()
-	first := cmp.Or(conns...)
-	if first == nil {
-		return nil, errs[0]
-	}
-	for _, c := range conns {
-		if c != nil && c != first {
-			c.Close()
-		}
-	}
-	return first, nil
-}
-
-func (d dialer) dial(ctx context.Context, s hosts.Server) (net.Conn, error) {
-	if d.tls == nil {
-		return new(net.Dialer).DialContext(ctx, "tcp", s.Addr)
-	}
-	config := d.tls.Config()
-	config.ServerName = cmp.Or(config.ServerName, s.Name())
-	return (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", s.Addr)
-}
-
-func (d dialer) dialAndPing(ctx context.Context, s hosts.Server) (net.Conn, error) {
-	c, err := d.dial(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { c.Close() })
-	if err = ping(c); !stop() || err != nil {
-		c.Close()
-		return nil, cmp.Or(ctx.Err(), err)
+	dial := func(ctx context.Context, addr string) (net.Conn, error) {
+		if d.tls == nil {
+			return new(net.Dialer).DialContext(ctx, "tcp", addr)
+		}
+		config := d.tls.Config()
+		config.ServerName = cmp.Or(config.ServerName, servers[0].Name())
+		return (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", addr)
 	}
-	return c, nil
+	if len(servers) == 1 {
+		return dial(ctx, servers[0].Addr)
+	}
+	return hosts.Race(ctx, servers, dial, func(ctx context.Context, c net.Conn) (net.Conn, error) {
+		stop := context.AfterFunc(ctx, func() { c.Close() })
+		if err := ping(c); !stop() || err != nil {
+			return nil, cmp.Or(ctx.Err(), err)
+		}
+		return c, nil
+	})
 }
 
 // ping sends {ping: 1, $db: "admin"}, and accepts any reply.
