@@ -12,18 +12,13 @@ import (
 type store struct{ name, form, tls string }
 
 var (
-	redis       = store{"Redis", "redis://USER:PASSWORD@HOST:PORT", "rediss://"}
+	redis, postgres, mysql  = row("redis").store, PostgreSQL.store, MySQL.store
+	zookeeper, etcd, sqlite = row("zookeeper").store, row("etcd").store, row("sqlite").store
+	kubernetes, s3, mongodb = Kubernetes.store, S3.store, row("mongodb").store
+
 	sentinel    = store{"Redis Sentinel", "redis+sentinel://USER:PASSWORD@HOST:PORT,HOST:PORT/MASTER", "the scheme rediss+sentinel"}
 	redisSocket = store{"a Redis socket", "redis+unix:///PATH", ""}
-	postgres    = store{"PostgreSQL", "postgres://USER:PASSWORD@HOST:PORT/DATABASE", "?sslmode=verify-full"}
-	mysql       = store{"MySQL", "mysql://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"}
-	zookeeper   = store{"ZooKeeper", "zookeeper://HOST:PORT,HOST:PORT/PATH", "?tls=true"}
-	etcd        = store{"etcd", "etcd://HOST:PORT,HOST:PORT", "?tls=true"}
-	kubernetes  = store{"Kubernetes", "kubernetes://NAMESPACE", ""}
-	s3          = store{"S3", "s3://BUCKET/PREFIX", ""}
 	s3Server    = store{"a server that is compatible with S3", "s3://BUCKET/PREFIX?endpoint=https://HOST:PORT", ""}
-	mongodb     = store{"MongoDB", "mongodb://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"}
-	sqlite      = store{"SQLite", "sqlite:/DIRECTORY", ""}
 )
 
 func (s store) advice() string {

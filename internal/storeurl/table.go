@@ -7,7 +7,9 @@ import "slices"
 type Info struct {
 	Package string // the package that registers the schemes
 
-	schemes []string
+	schemes  []string
+	store    store  // its name, the form of its URL and its setting for TLS, for advice
+	formPath string // an optional path, which only the errors about a malformed URL add to the form
 	// aliases maps other clients' schemes to ours. They are not registered, so a program
 	// remains free to register them for its own store.
 	aliases map[string]string
@@ -40,6 +42,7 @@ var table = []*Info{
 	{
 		Package:      "sqlitestore",
 		schemes:      []string{"sqlite"},
+		store:        store{"SQLite", "sqlite:/DIRECTORY", ""},
 		publicParams: []string{"system"},
 		plainUser:    true,
 		Embedded:     true,
@@ -47,6 +50,7 @@ var table = []*Info{
 	{
 		Package: "redisstore",
 		schemes: []string{"redis", "redis+cluster", "redis+sentinel", "redis+unix", "rediss", "rediss+cluster", "rediss+sentinel"},
+		store:   store{"Redis", "redis://USER:PASSWORD@HOST:PORT", "rediss://"},
 		aliases: map[string]string{
 			"unix": "redis+unix", "valkey+unix": "redis+unix",
 			"valkey": "redis", "valkey+cluster": "redis+cluster", "valkey+sentinel": "redis+sentinel",
@@ -68,6 +72,7 @@ var table = []*Info{
 	{
 		Package: "postgresstore",
 		schemes: []string{"postgres", "postgresql"},
+		store:   store{"PostgreSQL", "postgres://USER:PASSWORD@HOST:PORT/DATABASE", "?sslmode=verify-full"},
 		aliases: map[string]string{"pgsql": "postgres", "pgx": "postgres", "pgx5": "postgres", "postgis": "postgres"},
 		publicParams: []string{
 			"currentSchema", "dbname", "host", "passfile", "port", "schema", "search_path", "service", "sslkey", "sslmode", "table",
@@ -79,6 +84,7 @@ var table = []*Info{
 	{
 		Package:       "mysqlstore",
 		schemes:       []string{"mysql"},
+		store:         store{"MySQL", "mysql://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"},
 		aliases:       map[string]string{"mariadb": "mysql", "mysql2": "mysql", "trilogy": "mysql"},
 		publicParams:  []string{"allowCleartextPasswords", "allowNativePasswords", "socket", "ssl-key", "ssl-mode", "table"},
 		jdbc:          true,
@@ -88,6 +94,7 @@ var table = []*Info{
 	{
 		Package:       "zkstore",
 		schemes:       []string{"zk", "zookeeper"},
+		store:         store{"ZooKeeper", "zookeeper://HOST:PORT,HOST:PORT/PATH", "?tls=true"},
 		publicParams:  []string{"session_timeout"},
 		plainUser:     true,
 		NamesResource: true,
@@ -96,6 +103,8 @@ var table = []*Info{
 	{
 		Package:       "etcdstore",
 		schemes:       []string{"etcd"},
+		store:         store{"etcd", "etcd://HOST:PORT,HOST:PORT", "?tls=true"},
+		formPath:      "/PATH",
 		publicParams:  []string{"prefix"},
 		plainUser:     true,
 		NamesResource: true,
@@ -103,6 +112,7 @@ var table = []*Info{
 	{
 		Package:       "k8sstore",
 		schemes:       []string{"k8s", "kubernetes"},
+		store:         store{"Kubernetes", "kubernetes://NAMESPACE", ""},
 		ownParams:     []string{"context", "expiry", "kubeconfig", "server"},
 		NamesResource: true,
 		OrdinaryName:  true,
@@ -110,6 +120,7 @@ var table = []*Info{
 	{
 		Package:       "s3store",
 		schemes:       []string{"s3"},
+		store:         store{"S3", "s3://BUCKET/PREFIX", ""},
 		ownParams:     []string{"acl", "endpoint", "expiry", "path_style", "profile", "region", "request_payer", "sse", "sse_kms_key_id", "storage_class", "tagging"},
 		NamesResource: true,
 		OrdinaryName:  true,
@@ -117,6 +128,7 @@ var table = []*Info{
 	{
 		Package:       "mongostore",
 		schemes:       []string{"mongodb", "mongodb+srv"},
+		store:         store{"MongoDB", "mongodb://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"},
 		ownParams:     []string{"authSource", "collection", "directConnection", "replicaSet"},
 		plainUser:     true,
 		NamesResource: true,

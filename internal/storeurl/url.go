@@ -167,25 +167,11 @@ func (p parts) checkDelimiters() error {
 
 // form returns the form of a URL with the scheme of p.
 func (p parts) form() string {
-	switch Package(p.scheme) {
-	case "":
+	switch info := row(resolve(p.scheme)); {
+	case info.Package == "":
 		return "SCHEME://USER:PASSWORD@HOST:PORT"
-	case "postgresstore":
-		return postgres.form
-	case "mysqlstore":
-		return mysql.form
-	case "k8sstore":
-		return kubernetes.form
-	case "s3store":
-		return s3.form
-	case "mongostore":
-		return mongodb.form
-	case "zkstore":
-		return zookeeper.form
-	case "etcdstore":
-		return etcd.form + "/PATH"
-	case "sqlitestore":
-		return sqlite.form
+	case info.store.form != "" && info.store != redis: // Each of Redis's schemes means another topology.
+		return info.store.form + info.formPath
 	}
 	return p.scheme + "://USER:PASSWORD@HOST:PORT"
 }
