@@ -10,7 +10,6 @@ package shard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"log/slog"
@@ -19,7 +18,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/driver"
 )
 
 // MaxShards is the largest number of shards. A search for a free shard can take a request for each.
@@ -140,16 +138,6 @@ func (g *Group) pause(ctx context.Context) bool {
 	case <-time.After(g.opts.Interval - rand.N(g.opts.Interval/5)):
 	}
 	return ctx.Err() == nil
-}
-
-// isPermanent reports whether a retry cannot help.
-func isPermanent(err error) bool {
-	for _, permanent := range []error{holdfast.ErrInvalid, holdfast.ErrKind, holdfast.ErrCorrupt, holdfast.ErrClosed} {
-		if errors.Is(err, permanent) {
-			return true
-		}
-	}
-	return errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
 }
 
 // A countError words the semaphore's LimitError in terms of shards.

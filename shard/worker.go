@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A worker is one call of Run.
@@ -61,7 +62,7 @@ func (w *worker) tolerate(ctx context.Context, err error) error {
 	switch {
 	case err == nil, errors.Is(err, holdfast.ErrHeld), ctx.Err() != nil:
 		w.failing = false
-	case isPermanent(err):
+	case lockerr.IsPermanent(err):
 		return err
 	case !w.failing:
 		w.failing = true

@@ -144,7 +144,7 @@ func (a *acquisition) request(w *waiter) pause {
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // The caller has aborted the request, so the store is not at fault.
 		queues.dequeue(w)
-	case isPermanent(err), !a.engine.contacted.Load(): // If the store has never replied, its address may be wrong.
+	case lockerr.IsPermanent(err), !a.engine.contacted.Load(): // If the store has never replied, its address may be wrong.
 		queues.fail(q, err)
 	default:
 		a.failures++
@@ -157,15 +157,3 @@ func (a *acquisition) request(w *waiter) pause {
 
 // queuesAll reports whether callers without Fair join the store's queue too.
 func (e *Engine) queuesAll() bool { return e.profile.Queue || e.profile.LooseQueue }
-
-// isPermanent reports whether a retry cannot help.
-func isPermanent(err error) bool {
-	switch {
-	case errors.Is(err, driver.ErrKind), errors.Is(err, driver.ErrCorrupt),
-		errors.Is(err, driver.ErrClosed), errors.Is(err, lockerr.ErrInvalid):
-		return true
-	case errors.Is(err, driver.ErrRefused):
-		return !errors.Is(err, driver.ErrTemporary)
-	}
-	return false
-}

@@ -82,7 +82,7 @@ func List[T any](ctx context.Context, e *Engine, list func(context.Context) (T, 
 // otherwise the error for the caller. That names Patience; see lockerr.Attribute.
 func (e *Engine) GiveUp(err error, start time.Time, patience time.Duration) error {
 	switch {
-	case isPermanent(err), !e.contacted.Load(), e.Closing(), patience == 0:
+	case lockerr.IsPermanent(err), !e.contacted.Load(), e.Closing(), patience == 0:
 		return err
 	case patience > 0 && time.Since(start) >= patience:
 		return lockerr.Limit{Duration: patience, Setting: lockerr.PatienceSetting}.GaveUp(err)

@@ -12,6 +12,17 @@ import (
 // MaxRetries ends the retries after about three seconds, unless the server has asked for longer delays.
 const MaxRetries = 7
 
+// IsPermanent reports whether a retry cannot help.
+func IsPermanent(err error) bool {
+	return errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt) ||
+		errors.Is(err, driver.ErrClosed) || errors.Is(err, ErrInvalid) || IsPermanentRefusal(err)
+}
+
+// IsPermanentRefusal reports whether the store has refused a request, and would do so again.
+func IsPermanentRefusal(err error) bool {
+	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
+}
+
 // AsksForRetry reports whether err is a live server's refusal that will probably pass soon.
 func AsksForRetry(err error) bool {
 	return errors.Is(err, driver.ErrTemporary) && !errors.Is(err, driver.ErrFull) && !errors.Is(err, driver.ErrQuarantine)

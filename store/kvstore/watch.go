@@ -2,11 +2,10 @@ package kvstore
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
@@ -76,7 +75,7 @@ func (c *cell) runWatch(ctx context.Context) {
 				c.setLive(ctx, err == nil) // a poll reports a damaged record
 			})
 			c.setLive(ctx, false)
-			if errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary) {
+			if lockerr.IsPermanentRefusal(err) {
 				c.store.watchRefused.Store(new(time.Now()))
 			}
 		}

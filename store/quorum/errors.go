@@ -50,7 +50,7 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	}
 	e := &nodesError{text: text, kinds: []error{driver.ErrUnavailable}, setting: setting}
 	switch spare := len(errs) - needed; {
-	case count(errs, isPermanentRefusal) > spare:
+	case count(errs, lockerr.IsPermanentRefusal) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused)
 	case count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
@@ -58,10 +58,6 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 		e.kinds = append(e.kinds, driver.ErrTemporary)
 	}
 	return e
-}
-
-func isPermanentRefusal(err error) bool {
-	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
 }
 
 // noMajority returns the ErrNoQuorum "N of M nodes must <verb>". The error is nil for a

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -134,7 +135,7 @@ func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][
 // mayAffectOneKey reports whether err may concern only some keys of a request, such as a
 // key that the user may not access or one that has already migrated.
 func mayAffectOneKey(err error) bool {
-	return errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary) || rediserr.IsRedirect(err)
+	return lockerr.IsPermanentRefusal(err) || rediserr.IsRedirect(err)
 }
 
 func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {

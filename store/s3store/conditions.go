@@ -122,7 +122,7 @@ func (f *etagForm) probeDelete(ctx context.Context) error {
 	switch applied, err := f.probe(ctx, http.MethodDelete, "delete", wrongVersion); {
 	case applied:
 		return unsupported(errors.New("the server ignores If-Match in a deletion"))
-	case errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary):
+	case lockerr.IsPermanentRefusal(err):
 		return unsupported(err)
 	case err != nil:
 		return err

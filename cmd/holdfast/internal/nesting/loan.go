@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
@@ -98,7 +98,7 @@ func verifyNesting(ctx context.Context, client *holdfast.Client, held []Lock, na
 	})
 	for _, o := range order {
 		until, ok, err := o.verify(ctx, client)
-		rejected := errors.Is(err, holdfast.ErrKind) || errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
+		rejected := errors.Is(err, holdfast.ErrKind) || lockerr.IsPermanentRefusal(err)
 		if rejected && o.Name != name {
 			continue // The lock is in another store, and this store rejects its name.
 		}

@@ -2,7 +2,6 @@ package conn
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -39,7 +38,7 @@ func (c *Client) CheckCapitals(ctx context.Context) error {
 	case slices.Contains(names, c.Config.Database):
 		c.nameChecked.Store(true)
 	case Code(err) != 0: // Locks must work without this command.
-		c.nameChecked.Store(errors.Is(err, driver.ErrRefused) && !errors.Is(err, driver.ErrTemporary))
+		c.nameChecked.Store(lockerr.IsPermanentRefusal(err))
 		return nil
 	case len(names) > 0:
 		return c.otherCapitalsError()

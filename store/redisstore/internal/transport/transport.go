@@ -170,7 +170,7 @@ func (t *Transport) handleError(err error) error {
 		return fmt.Errorf("%w: the node has left the cluster", driver.ErrUnavailable)
 	}
 	err = rediserr.Classify(err, t.config.Source)
-	if !errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrTemporary) {
+	if !lockerr.IsPermanentRefusal(err) {
 		t.Invalidate()
 	}
 	return err
