@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/test/testutil/faulty"
 )
 
 // env is a test environment with one memory server in a synctest bubble. When the
@@ -21,6 +22,8 @@ import (
 type env struct {
 	*testing.T
 	srv *memstore.Server
+
+	interfaces faulty.Interfaces // of the stores of new clients
 }
 
 // client is a Client with its own faulty network and a log of its observer events.
@@ -51,9 +54,10 @@ func (e *env) openOn(s driver.Store, o *holdfast.Options) *client {
 	if o != nil {
 		opts = *o
 	}
-	c := &client{net: drivertest.NewFaulty(s), events: &eventLog{}}
+	s, net := faulty.With(s, e.interfaces)
+	c := &client{net: net, events: &eventLog{}}
 	opts.Observer = c.events.observe
-	hc, err := holdfast.New(c.net, &opts)
+	hc, err := holdfast.New(s, &opts)
 	if err != nil {
 		e.Fatal(err)
 	}

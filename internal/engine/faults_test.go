@@ -27,6 +27,23 @@ func lostReply(again ...time.Duration) drivertest.Fault {
 // lostRequest is a fault in which the connection breaks before the request arrives.
 var lostRequest = drivertest.Fault{LoseRequest: true, Err: driver.ErrUnknown}
 
+// delayRenewals delays the replies to c's renewals.
+func (c *client) delayRenewals(d time.Duration) {
+	c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+		if call.Method == drivertest.Renew {
+			return drivertest.Fault{After: d}
+		}
+		return drivertest.Fault{}
+	})
+}
+
+// heal ends c's lasting faults.
+func (c *client) heal() {
+	c.net.Plan(nil)
+	c.net.Heal()
+	c.net.Thaw()
+}
+
 // warmUp makes c's first contact with the store. After that, Lock retries failed
 // requests.
 func (e *env) warmUp(c *client) {

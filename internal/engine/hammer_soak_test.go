@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/test/testutil/faulty"
 )
 
 // Goroutines of several clients contend in real time over a lossy network. Only the
@@ -26,9 +27,9 @@ func TestHammer(t *testing.T) {
 	var mu sync.Mutex            // guards entered
 	server := memstore.NewServer()
 	var workers sync.WaitGroup
-	for range clients {
-		net := drivertest.NewFaulty(server.Store())
-		c, err := holdfast.New(net, nil)
+	for i := range clients {
+		s, net := faulty.With(server.Store(), faulty.Interfaces{PatientRenewals: i, Watcher: i%2 == 1, Refiller: i >= 2})
+		c, err := holdfast.New(s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,21 +23,13 @@ type multiStep struct {
 // holders have all their names and share none, each waiter is kept out by a holder, and the
 // store has no other locks than those of the holders and the waiters.
 func TestMultiMatchesModel(t *testing.T) {
-	setDefaultChecks(t, "200")
 	steps := rapid.Custom(func(t *rapid.T) multiStep {
 		return multiStep{
 			rapid.SampledFrom([]string{"lock", "lock", "fair", "try", "leave", "leave", "sleep"}).Draw(t, "op"),
 			rapid.StringMatching("[a-d]{1,4}").Draw(t, "names"), rapid.IntRange(0, 7).Draw(t, "pick"),
 		}
 	})
-	rapid.Check(t, func(rt *rapid.T) {
-		all := rapid.SliceOfN(steps, 1, 40).Draw(rt, "steps")
-		var violation error
-		inBubble(t, func(e *env) { violation = runMultiSteps(e, all) })
-		if violation != nil {
-			rt.Fatal(violation)
-		}
-	})
+	checkSteps(t, rapid.SliceOfN(steps, 1, 40), runMultiSteps)
 }
 
 type multiModel struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/test/testutil/faulty"
 	"pgregory.net/rapid"
 )
 
@@ -28,7 +29,7 @@ var steps = rapid.Custom(func(t *rapid.T) step {
 	return step{
 		Op: rapid.SampledFrom([]string{
 			"lock", "lock", "unlock", "unlock", "extend", "sleep", "sleep", "sleep",
-			"lose", "revoke", "partition", "heal", "heal", "lose reply", "delay",
+			"lose", "revoke", "partition", "heal", "heal", "lose reply", "delay", "slow renewals",
 		}).Draw(t, "op"),
 		Client: rapid.IntRange(0, 1).Draw(t, "client"),
 		For:    time.Duration(rapid.IntRange(0, 40).Draw(t, "for")) * 250 * time.Millisecond,
@@ -38,28 +39,35 @@ var steps = rapid.Custom(func(t *rapid.T) step {
 // For any sequence of steps, at most one lease is valid, its hold outlasts its
 // deadline by the margin, tokens increase, and no state remains at the end.
 func TestAnyOrder(t *testing.T) {
-	setDefaultChecks(t, "200")
+	checkSteps(t, rapid.SliceOfN(steps, 1, 60), runSteps)
+}
+
+// checkSteps runs drawn steps in virtual time, on stores with drawn interfaces. It tries 200
+// sequences unless -rapid.checks is given.
+func checkSteps[S any](t *testing.T, steps *rapid.Generator[[]S], run func(*env, []S) error) {
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "rapid.checks" })
+	if !given {
+		if err := flag.Set("rapid.checks", "200"); err != nil {
+			t.Fatal(err)
+		}
+	}
 	rapid.Check(t, func(rt *rapid.T) {
-		all := rapid.SliceOfN(steps, 1, 60).Draw(rt, "steps")
-		var violation string
-		inBubble(t, func(e *env) { violation = runSteps(e, all) })
-		if violation != "" {
+		interfaces := faulty.Interfaces{
+			PatientRenewals: rapid.IntRange(0, 2).Draw(rt, "patient renewals"),
+			Watcher:         rapid.Bool().Draw(rt, "watcher"),
+			Refiller:        rapid.Bool().Draw(rt, "refiller"),
+		}
+		all := steps.Draw(rt, "steps")
+		var violation error
+		inBubble(t, func(e *env) {
+			e.interfaces = interfaces
+			violation = run(e, all)
+		})
+		if violation != nil {
 			rt.Fatal(violation)
 		}
 	})
-}
-
-// setDefaultChecks sets -rapid.checks unless it was given on the command line.
-func setDefaultChecks(t *testing.T, checks string) {
-	t.Helper()
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "rapid.checks" })
-	if given {
-		return
-	}
-	if err := flag.Set("rapid.checks", checks); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // model tracks the state needed to check the invariants.
@@ -81,24 +89,24 @@ type trackedLease struct {
 	unlocked     bool
 }
 
-// runSteps applies the steps and describes the first violation, or returns "".
-func runSteps(e *env, all []step) string {
+// runSteps applies the steps and returns the first violation.
+func runSteps(e *env, all []step) error {
 	m := &model{
 		env: e, start: time.Now(), lost: map[int64]bool{},
 		clients: [2]*client{e.open(nil), e.open(nil)},
 	}
 	for i, s := range all {
 		if err := m.apply(s); err != nil {
-			return fmt.Sprintf("step %d, %v, at %v: %v", i, s, time.Since(m.start), err)
+			return fmt.Errorf("step %d, %v, at %v: %w", i, s, time.Since(m.start), err)
 		}
 		if err := m.checkInvariants(); err != nil {
-			return fmt.Sprintf("after step %d, %v, at %v: %v", i, s, time.Since(m.start), err)
+			return fmt.Errorf("after step %d, %v, at %v: %w", i, s, time.Since(m.start), err)
 		}
 	}
 	if err := m.finish(); err != nil {
-		return fmt.Sprintf("at the end, at %v: %v", time.Since(m.start), err)
+		return fmt.Errorf("at the end, at %v: %w", time.Since(m.start), err)
 	}
-	return ""
+	return nil
 }
 
 func (m *model) apply(s step) error {
@@ -119,7 +127,10 @@ func (m *model) apply(s step) error {
 	case "sleep":
 		time.Sleep(s.For)
 	case "lose":
-		m.dropHold()
+		for _, h := range m.holdings() {
+			m.drop(h)
+			m.lost[h.Token] = true // the grant may still be in flight
+		}
 	case "revoke":
 		if h := m.holding(); h != nil {
 			return m.srv.Store().(driver.Breaker).Break(context.Background(), "k", h.Owner, h.Token, false)
@@ -127,13 +138,14 @@ func (m *model) apply(s step) error {
 	case "partition":
 		c.net.Partition(driver.ErrUnknown)
 	case "heal":
-		c.net.Heal()
-		c.net.Plan(nil)
+		c.heal()
 	case "lose reply":
 		m.duplicates[s.Client] = true
 		c.net.Next(drivertest.Try, lostReply(s.For))
 		c.net.Next(drivertest.Renew, lostReply(s.For))
 		c.net.Next(drivertest.Release, lostReply(s.For))
+	case "slow renewals":
+		c.delayRenewals(s.For)
 	case "delay":
 		c.net.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{Before: s.For / 8, After: s.For / 8} })
 	}
@@ -195,24 +207,24 @@ func (m *model) latest(client int) *trackedLease {
 	return nil
 }
 
-// holding returns the hold as the store records it, or nil.
-func (m *model) holding() *driver.Holding {
-	hs, err := m.srv.Store().(driver.Inspector).Inspect(context.Background(), "k")
-	if err != nil || len(hs) == 0 {
-		return nil
-	}
-	return &hs[0]
+// holdings returns the store's holds on "k".
+func (e *env) holdings() []driver.Holding {
+	hs, err := e.srv.Store().(driver.Inspector).Inspect(context.Background(), "k")
+	e.noErr(err)
+	return hs
 }
 
-func (m *model) dropHold() {
-	h := m.holding()
-	if h == nil {
-		return
+func (m *model) holding() *driver.Holding {
+	if hs := m.holdings(); len(hs) > 0 {
+		return &hs[0]
 	}
-	if _, err := m.srv.Store().Release(context.Background(), driver.Hold{Name: "k", Kind: h.Kind, Owner: h.Owner}); err != nil {
-		m.Error(err)
-	}
-	m.lost[h.Token] = true // the grant may still be in flight
+	return nil
+}
+
+// drop deletes h without notifying its client.
+func (e *env) drop(h driver.Holding) {
+	_, err := e.srv.Store().Release(context.Background(), driver.Hold{Name: h.Name, Kind: h.Kind, Owner: h.Owner})
+	e.noErr(err)
 }
 
 func (m *model) checkInvariants() error {
@@ -241,8 +253,7 @@ func (m *model) checkInvariants() error {
 // finish heals the network, releases all leases and checks that no state remains.
 func (m *model) finish() error {
 	for client, c := range m.clients {
-		c.net.Heal()
-		c.net.Plan(nil)
+		c.heal()
 		for l := m.latest(client); l != nil; l = m.latest(client) {
 			if err := l.Unlock(); errors.Is(err, holdfast.ErrUnavailable) {
 				time.Sleep(ttl)
@@ -253,13 +264,17 @@ func (m *model) finish() error {
 	}
 	time.Sleep(time.Minute)
 	synctest.Wait()
-	if h := m.holding(); h != nil {
-		return fmt.Errorf("the store has %+v", h)
+	return errors.Join(m.leftovers(m.clients[0]), m.leftovers(m.clients[1]))
+}
+
+// leftovers describes what c and the store still have of "k", or returns nil.
+func (e *env) leftovers(c *client) error {
+	tickets, err := e.srv.Store().(driver.QueueInspector).Tickets(context.Background(), "k")
+	if holds := e.holdings(); len(holds)+len(tickets) > 0 {
+		return fmt.Errorf("the store has the holds %+v and the tickets %+v", holds, tickets)
 	}
-	for _, c := range m.clients {
-		if engineOf(c.Client).Holds()+engineOf(c.Client).PendingReleases() > 0 {
-			return fmt.Errorf("leftover state: %d holds, %d background releases", engineOf(c.Client).Holds(), engineOf(c.Client).PendingReleases())
-		}
+	if own := engineOf(c.Client); own.Holds()+own.PendingReleases() > 0 {
+		return fmt.Errorf("a client has %d holds and %d background releases", own.Holds(), own.PendingReleases())
 	}
-	return nil
+	return err
 }

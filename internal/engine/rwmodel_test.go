@@ -21,19 +21,11 @@ type rwStep struct {
 // The lock behaves like a queue in which a caller holds the lock if it is first, or if it
 // and all before it are readers.
 func TestRWMutexMatchesModel(t *testing.T) {
-	setDefaultChecks(t, "200")
 	ops := []string{"read", "read", "write", "try read", "try write", "try mutex", "leave", "leave", "downgrade", "crash", "sleep"}
 	steps := rapid.Custom(func(t *rapid.T) rwStep {
 		return rwStep{rapid.SampledFrom(ops).Draw(t, "op"), rapid.IntRange(0, 7).Draw(t, "pick")}
 	})
-	rapid.Check(t, func(rt *rapid.T) {
-		all := rapid.SliceOfN(steps, 1, 60).Draw(rt, "steps")
-		var violation error
-		inBubble(t, func(e *env) { violation = runRWSteps(e, all) })
-		if violation != nil {
-			rt.Fatal(violation)
-		}
-	})
+	checkSteps(t, rapid.SliceOfN(steps, 1, 60), runRWSteps)
 }
 
 type rwModel struct {

@@ -23,21 +23,13 @@ const modelLimit = 4
 // The semaphore behaves like a queue in which a caller holds its permits if they fit within
 // the limit together with those of all callers before it.
 func TestSemaphoreMatchesModel(t *testing.T) {
-	setDefaultChecks(t, "200")
 	ops := []string{"acquire", "acquire", "acquire", "try", "other limit", "mutex", "leave", "leave", "crash", "sleep"}
 	steps := rapid.Custom(func(t *rapid.T) semaphoreStep {
 		return semaphoreStep{
 			rapid.SampledFrom(ops).Draw(t, "op"), rapid.IntRange(0, 7).Draw(t, "pick"), rapid.IntRange(1, modelLimit).Draw(t, "permits"),
 		}
 	})
-	rapid.Check(t, func(rt *rapid.T) {
-		all := rapid.SliceOfN(steps, 1, 60).Draw(rt, "steps")
-		var violation error
-		inBubble(t, func(e *env) { violation = runSemaphoreSteps(e, all) })
-		if violation != nil {
-			rt.Fatal(violation)
-		}
-	})
+	checkSteps(t, rapid.SliceOfN(steps, 1, 60), runSemaphoreSteps)
 }
 
 type semaphoreModel struct {

@@ -26,9 +26,11 @@ var storeErrors = []error{
 // brokenStore fails the methods that Faulty does not cover.
 type brokenStore struct {
 	*drivertest.Faulty
-	err error
+	err     error
+	patient int
 }
 
+func (s *brokenStore) PatientRenewals() int                               { return s.patient }
 func (s *brokenStore) Ping(context.Context) error                         { return s.err }
 func (s *brokenStore) Diagnose(context.Context) ([]driver.Finding, error) { return nil, s.err }
 func (s *brokenStore) Close(ctx context.Context) error {
@@ -122,30 +124,27 @@ func matchesSentinel(err error) bool {
 // Whatever the store does, an error matches a sentinel or reports the end of the caller's
 // context, and Wait is exceeded by at most the request in flight and the caller's own.
 func TestEveryErrorMatchesSentinel(t *testing.T) {
-	setDefaultChecks(t, "200")
-	rapid.Check(t, func(rt *rapid.T) {
-		calls := rapid.SliceOfN(faultyCalls, 5, 30).Draw(rt, "calls")
-		inBubble(t, func(e *env) {
-			s := &brokenStore{Faulty: drivertest.NewFaulty(e.srv.Store())}
-			c, err := holdfast.New(s, nil)
-			e.noErr(err)
-			defer c.Close(context.Background())
-			var held *holdfast.Lease
-			for _, call := range calls {
-				s.err = call.Fault.Err
-				s.Plan(func(drivertest.Call) drivertest.Fault { return call.Fault })
-				ctx, cancel := context.WithTimeout(e.Context(), call.Timeout)
-				start := time.Now()
-				err := call.run(ctx, c, &held)
-				if err != nil && !matchesSentinel(err) && !errors.Is(err, ctx.Err()) {
-					rt.Errorf("%s returned %q, which matches no sentinel", call.Method, err)
-				}
-				if took, wait := time.Since(start), call.Options.Wait; call.Method == "Lock" && wait > 0 && took > wait+6*time.Second {
-					rt.Errorf("Lock with Wait %v took %v", wait, took)
-				}
-				cancel()
-				time.Sleep(call.Sleep)
+	checkSteps(t, rapid.SliceOfN(faultyCalls, 5, 30), func(e *env, calls []faultyCall) (violation error) {
+		s := &brokenStore{Faulty: drivertest.NewFaulty(e.srv.Store()), patient: e.interfaces.PatientRenewals}
+		c, err := holdfast.New(s, nil)
+		e.noErr(err)
+		defer c.Close(context.Background())
+		var held *holdfast.Lease
+		for _, call := range calls {
+			s.err = call.Fault.Err
+			s.Plan(func(drivertest.Call) drivertest.Fault { return call.Fault })
+			ctx, cancel := context.WithTimeout(e.Context(), call.Timeout)
+			start := time.Now()
+			err := call.run(ctx, c, &held)
+			if err != nil && !matchesSentinel(err) && !errors.Is(err, ctx.Err()) {
+				violation = fmt.Errorf("%s returned %q, which matches no sentinel", call.Method, err)
 			}
-		})
+			if took, wait := time.Since(start), call.Options.Wait; call.Method == "Lock" && wait > 0 && took > wait+6*time.Second {
+				violation = fmt.Errorf("Lock with Wait %v took %v", wait, took)
+			}
+			cancel()
+			time.Sleep(call.Sleep)
+		}
+		return violation
 	})
 }

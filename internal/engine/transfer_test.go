@@ -41,28 +41,21 @@ type transferModel struct {
 
 // Only the latest handle works, until it is adopted, released or expires. Requests are repeated.
 func TestTransfersMatchModel(t *testing.T) {
-	setDefaultChecks(t, "100")
 	steps := rapid.Custom(func(t *rapid.T) transferStep {
 		ops := []string{"lock", "detach", "detach", "adopt", "renew", "release", "unlock", "sleep"}
 		return transferStep{rapid.SampledFrom(ops).Draw(t, "op"), rapid.IntRange(0, 5).Draw(t, "pick")}
 	})
-	rapid.Check(t, func(rt *rapid.T) {
-		all := rapid.SliceOfN(steps, 10, 60).Draw(rt, "steps")
-		var violation error
-		inBubble(t, func(e *env) {
-			m, clients := &transferModel{env: e}, []*client{e.open(nil), e.open(nil)}
-			for i := 0; i < len(all) && violation == nil; i++ {
-				c := clients[all[i].Pick%2]
-				c.net.Next(drivertest.Transfer, drivertest.Fault{Again: []time.Duration{time.Nanosecond}})
-				if err := m.apply(c, all[i]); err != nil || e.free("k") != (m.lease == nil && m.valid == "") {
-					violation = fmt.Errorf("step %d: %v; the model has the lease %v and the handle %q", i, err, m.lease.Token(), m.valid)
-				}
+	checkSteps(t, rapid.SliceOfN(steps, 10, 60), func(e *env, all []transferStep) (violation error) {
+		m, clients := &transferModel{env: e}, []*client{e.open(nil), e.open(nil)}
+		for i := 0; i < len(all) && violation == nil; i++ {
+			c := clients[all[i].Pick%2]
+			c.net.Next(drivertest.Transfer, drivertest.Fault{Again: []time.Duration{time.Nanosecond}})
+			if err := m.apply(c, all[i]); err != nil || e.free("k") != (m.lease == nil && m.valid == "") {
+				violation = fmt.Errorf("step %d: %v; the model has the lease %v and the handle %q", i, err, m.lease.Token(), m.valid)
 			}
-			_ = m.lease.Unlock()
-		})
-		if violation != nil {
-			rt.Fatal(violation)
 		}
+		_ = m.lease.Unlock()
+		return violation
 	})
 }
 

@@ -261,6 +261,21 @@ var engineMutants = []mutant{
 	{"renewals are not batched", test{engine, "TestRenewalsAreBatched"}, []edit{
 		{engine + "validity.go", "return c.BaseTTL / 6", "return 0"},
 	}},
+	{"an overdue renewal is canceled", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
+		{engine + "patient.go", "return !a.settled && a.hold.cause == nil", "return a.superseded == nil && !a.settled && a.hold.cause == nil"},
+	}},
+	{"a refill hands out tokens beyond its block", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
+		{engine + "refill.go", "h.turn.next, h.turn.spare = first,", "h.turn.next, h.turn.spare = first+1,"},
+	}},
+	{"only the call that noticed a loss stays out", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
+		{engine + "holdoff.go", "case refusal != nil:", "case false:"},
+	}},
+	{"a waiter that gives up leaves its ticket", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
+		{engine + "requester.go", "if r.strayUntil.IsZero() && !r.queued {", "if r.strayUntil.IsZero() {"},
+	}},
+	{"a waiter sleeps through the end of an outage", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
+		{engine + "acquisition.go", "lockerr.RetryDelay(err, a.failures)", "lockerr.RetryDelay(err, a.failures) + time.Hour"},
+	}},
 	{"a lease starts on a reservation", test{engine, "TestFirstTermOnlyReservesTheLock"}, []edit{
 		{engine + "validity.go", "v.TTL < c.TTL-roundingDrift || ", ""},
 	}},
