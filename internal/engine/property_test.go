@@ -214,6 +214,12 @@ func (e *env) holdings() []driver.Holding {
 	return hs
 }
 
+func (e *env) tickets() []driver.Ticket {
+	tickets, err := e.srv.Store().(driver.QueueInspector).Tickets(context.Background(), "k")
+	e.noErr(err)
+	return tickets
+}
+
 func (m *model) holding() *driver.Holding {
 	if hs := m.holdings(); len(hs) > 0 {
 		return &hs[0]
@@ -269,12 +275,11 @@ func (m *model) finish() error {
 
 // leftovers describes what c and the store still have of "k", or returns nil.
 func (e *env) leftovers(c *client) error {
-	tickets, err := e.srv.Store().(driver.QueueInspector).Tickets(context.Background(), "k")
-	if holds := e.holdings(); len(holds)+len(tickets) > 0 {
+	if holds, tickets := e.holdings(), e.tickets(); len(holds)+len(tickets) > 0 {
 		return fmt.Errorf("the store has the holds %+v and the tickets %+v", holds, tickets)
 	}
 	if own := engineOf(c.Client); own.Holds()+own.PendingReleases() > 0 {
 		return fmt.Errorf("a client has %d holds and %d background releases", own.Holds(), own.PendingReleases())
 	}
-	return err
+	return nil
 }

@@ -51,6 +51,7 @@ func TestWaitersRecoverFromAnyFaults(t *testing.T) {
 		for _, s := range steps {
 			m.apply(s)
 			e.sleepTo(time.Now(), s.Then)
+			m.check(m.strayTickets)
 		}
 		return m.finish()
 	})
@@ -77,6 +78,7 @@ type turn struct {
 
 type crowdClient struct {
 	*client
+	workers           atomic.Int32
 	disturbed         bool // a fault may have cost it a lease or a reply
 	recheck           time.Duration
 	losses            int64
@@ -159,6 +161,8 @@ func (c *crowdClient) disturb(s crowdStep) {
 // work takes several turns, because only the calls that come too late for a block cause a refill.
 func (m *crowd) work(ctx context.Context, c *crowdClient, s crowdStep) {
 	const turns = 3
+	c.workers.Add(1)
+	defer c.workers.Add(-1)
 	rw := c.RWMutex("k", &holdfast.RWMutexOptions{TTL: crowdTTL, Patience: -1})
 	lock := c.Mutex("k", &holdfast.MutexOptions{TTL: crowdTTL, Patience: -1, Fair: s.Op == "fair"}).Lock
 	switch s.Op {
@@ -226,6 +230,20 @@ func (m *crowd) leave(c *crowdClient, l *holdfast.Lease) {
 		}
 		return err
 	})
+}
+
+// strayTickets finds the tickets of workers that have left, which would expire before the end.
+func (m *crowd) strayTickets() error {
+	tickets := map[string]int32{}
+	for _, t := range m.tickets() {
+		tickets[t.Client.ID]++
+	}
+	for _, c := range m.clients {
+		if n := c.workers.Load(); !c.disturbed && tickets[c.ID()] > n {
+			return fmt.Errorf("a client has %d tickets for %d workers", tickets[c.ID()], n)
+		}
+	}
+	return nil
 }
 
 func (m *crowd) finish() error {
