@@ -181,6 +181,13 @@ func (l *Link) HoldReplies(patterns ...string) {
 	l.update(func() { l.setReplyFault(modeHold, patterns) })
 }
 
+// Stall holds the requests for longer than any default timeout of a client.
+func (l *Link) Stall() {
+	l.HoldRequests()
+	timer := time.AfterFunc(7*time.Second, l.Resume)
+	l.tb.Cleanup(func() { timer.Stop() })
+}
+
 // Resume clears the Drop and Hold faults and delivers each connection's buffered
 // data in order, even if the client has disconnected. A stream that has already
 // lost data stays blocked; see Heal.

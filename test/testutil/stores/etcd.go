@@ -17,6 +17,7 @@ var etcd = Store{
 	Name: "etcd", traits: Elected,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "tls=true",
 	SecretFiles:    []SecretFile{passwordFile},
 
 	share: func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },

@@ -20,6 +20,7 @@ var kubernetes = Store{
 	Name: "kubernetes", traits: Conditional,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "use https://",
 	SecretFiles: []SecretFile{
 		{Name: "token", content: "token: SECRET"},
 		{Name: "tokenFile", content: "tokenFile: token"},

@@ -20,6 +20,7 @@ var mongodb = Store{
 	Name: "mongodb", traits: Conditional,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "tls=true",
 	SecretFiles:    []SecretFile{passwordFile},
 
 	share: func(tb testing.TB) string { return mongotest.Shared(tb).URL(tb) },

@@ -15,7 +15,9 @@ var mysql = Store{
 	Name: "mysql", traits: Polling | Promoted,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrRefused,
+	TLSAdvice:      "whether the account requires TLS",
 	SecretFiles:    []SecretFile{passwordFile},
+	Exempt:         map[string]string{"LongTimeoutIsHonored": "each of several addresses gets two thirds of the timeout"},
 
 	share: func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
 	erase: func(tb testing.TB, d Deployment) { mysqltest.Exec(tb, d.URL, dropTables) },

@@ -15,11 +15,13 @@ var postgres = Store{
 	Name: "postgres", traits: Polling | Promoted,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrRefused,
+	TLSAdvice:      "sslmode and the server's pg_hba.conf",
 	SecretFiles: []SecretFile{
 		passwordFile,
 		{Name: "passfile", param: "passfile=FILE", content: "*:*:*:USER:SECRET"},
 		{Name: "service", param: "service=s&servicefile=FILE", content: "[s]\npassword=SECRET"},
 	},
+	Exempt: map[string]string{"SilenceNamesTheLimit": "the limit is connect_timeout, which the store's own tests cover"},
 
 	share: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
 	erase: func(tb testing.TB, d Deployment) { pgtest.Exec(tb, d.URL, dropTables) },

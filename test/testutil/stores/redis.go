@@ -18,6 +18,7 @@ var oneRedis = Store{
 	Name: "redis", traits: Handoff | Volatile,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "use rediss://",
 	SecretFiles:    []SecretFile{passwordFile},
 
 	start: startRedis, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),

@@ -13,6 +13,7 @@ var redlock = Store{
 	Name: "redlock", traits: Quorum | Volatile,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "use redlocks://",
 	SecretFiles:    []SecretFile{passwordFile},
 
 	start: startRedlock, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),

@@ -20,6 +20,7 @@ var s3 = Store{
 	Name: "s3", traits: Conditional,
 	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "use https://",
 	SecretFiles: []SecretFile{passwordFile, {
 		Name: "profile", Variable: "AWS_SHARED_CREDENTIALS_FILE",
 		param: "profile=p", content: "[p]\naws_access_key_id = USER\naws_secret_access_key = SECRET",

@@ -22,6 +22,7 @@ type Store struct {
 	// BadCertificate is the error of Open if it cannot verify the server. The command exits with 77
 	// after ErrRefused. After ErrUnavailable it exits with 69, or retries if it may wait.
 	BadCertificate error
+	TLSAdvice      string // what Open advises if the server requires TLS
 	SecretFiles    []SecretFile
 
 	base   string // the store that this one varies, if any

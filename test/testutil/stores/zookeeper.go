@@ -16,6 +16,7 @@ var zookeeper = Store{
 	Name: "zookeeper", traits: Elected,
 	Bounds:         Bounds{},
 	BadCertificate: holdfast.ErrUnavailable,
+	TLSAdvice:      "tls=true",
 	SecretFiles:    []SecretFile{passwordFile},
 
 	share: func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
