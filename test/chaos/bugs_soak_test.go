@@ -24,6 +24,7 @@ import (
 
 // TestSeededChaosFindsBugs runs one round on a store that has another bug for each lock.
 func TestSeededChaosFindsBugs(t *testing.T) {
+	t.Parallel()
 	r := newSeededRun(t, deploy(t, stores.Named("sqlite"), longTTL))
 	r.worker.Buggy = true
 	r.execute(1, roundTime)

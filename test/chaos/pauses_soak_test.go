@@ -26,6 +26,7 @@ const pausedEnv = "HOLDFAST_CHAOS_PAUSED"
 // brief holds. A holder, and then the servers, are paused for less than a third of the TTL, so no lease
 // may be lost.
 func TestBriefPauses(t *testing.T) {
+	t.Parallel()
 	var wg sync.WaitGroup
 	busy := make(chan struct{}, 4)
 	for _, s := range stores.All() {

@@ -22,7 +22,7 @@ const seededHeader = `| Store | Faults | Grants | Leaders observed, wrongly | Ru
 // TestSeededChaos runs all kinds of locks on each store while faults overlap and repeat.
 func TestSeededChaos(t *testing.T) {
 	seed, duration := seededSettings(t)
-	chosen := sample.Pick(t.Name(), 2, faultedStores())
+	chosen := sample.Pick(t.Name(), 1, faultedStores())
 	fmt.Printf("SEED=%d DURATION=%v\n\n%s\n", seed, duration, seededHeader)
 	for _, s := range chosen {
 		t.Run(s.Name, func(t *testing.T) {

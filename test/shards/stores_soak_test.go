@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/sample"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
@@ -54,10 +55,10 @@ func TestGroupOnEveryStore(t *testing.T) {
 			f.run(workers)
 		})
 	}
-	for _, s := range stores.Without(stores.Quorum) {
+	run("redis-1024", stores.Named("redis"), 1024, 32)
+	for _, s := range sample.Pick(t.Name(), 4, stores.Without(stores.Quorum)) {
 		run(s.Name, s, 24, 4)
 	}
-	run("redis-1024", stores.Named("redis"), 1024, 32)
 }
 
 func TestQuorumIsRefused(t *testing.T) {

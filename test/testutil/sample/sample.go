@@ -52,14 +52,20 @@ func Cover[T any](key string, list []T, properties ...func(T) string) []T {
 
 func cover[T any](s settings, key string, list []T, properties ...func(T) string) (picked []T) {
 	chosen := make([]bool, len(list))
-	for _, property := range properties {
-		groups := map[string][]int{}
-		for i, element := range list {
-			groups[property(element)] = append(groups[property(element)], i)
-		}
-		for value, group := range groups {
-			if !slices.ContainsFunc(group, func(i int) bool { return chosen[i] }) {
-				chosen[pick(s, key+"/"+value, 1, group)[0]] = true
+	order := s.random(key).Perm(len(list))
+	covered := map[[2]any]bool{}
+	// The elements that add the most values come first, which keeps the sample small.
+	for needed := len(properties); needed > 0; needed-- {
+		for _, i := range order {
+			added := map[[2]any]bool{}
+			for p, property := range properties {
+				if value := [2]any{p, property(list[i])}; !covered[value] {
+					added[value] = true
+				}
+			}
+			if len(added) == needed {
+				chosen[i] = true
+				maps.Copy(covered, added)
 			}
 		}
 	}
@@ -75,8 +81,7 @@ func pick[T any](s settings, key string, n int, list []T) []T {
 	if s.full || n >= len(list) {
 		return slices.Clone(list)
 	}
-	random := rand.New(rand.NewPCG(s.seed, uint64(crc32.ChecksumIEEE([]byte(key)))))
-	indexes := random.Perm(len(list))[:n]
+	indexes := s.random(key).Perm(len(list))[:n]
 	slices.Sort(indexes)
 	var picked []T
 	for _, i := range indexes {
@@ -88,6 +93,10 @@ func pick[T any](s settings, key string, n int, list []T) []T {
 type settings struct {
 	full bool
 	seed uint64
+}
+
+func (s settings) random(key string) *rand.Rand {
+	return rand.New(rand.NewPCG(s.seed, uint64(crc32.ChecksumIEEE([]byte(key)))))
 }
 
 func current() settings {
