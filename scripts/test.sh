@@ -21,7 +21,7 @@ run() {
 }
 
 # The slowest packages come first.
-run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/cases . ./cmd/... ./console/... ./driver/... \
+run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises . ./cmd/... ./console/... ./driver/... \
   ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./test/testutil/...
 
 if command -v redis-server >/dev/null; then

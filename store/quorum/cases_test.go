@@ -14,7 +14,7 @@ import (
 )
 
 // These tests cover problems reported for other quorum locks. The numbers refer to
-// test/cases/README.md.
+// test/promises/README.md.
 
 // Extend does not wait for the slowest node, and that node's late reply does not
 // extend the lease.

@@ -3,7 +3,7 @@ package main
 const promises = "test/promises/"
 
 var promiseMutants = []mutant{
-	{"a first hold trusts the date of an absent key", test{promises, "TestInVirtualTime/polled/FirstHoldOutlastsItsLease"}, []edit{
+	{"a first hold trusts the date of an absent key", test{promises, "TestFirstHoldOutlastsItsLease/polled"}, []edit{
 		{kv + "clock.go", " + s.absentLag", ""},
 		{kv + "round.go", "if err == nil && state.TimeOf", "if err == nil && cached && state.TimeOf"},
 	}},
@@ -13,7 +13,7 @@ var promiseMutants = []mutant{
 	{"a release recreates a deleted object", test{"store/s3store/", "TestReleaseDoesNotRecreateADeletedLock"}, []edit{
 		{"store/s3store/write.go", "f.recreates.Load()", "false"},
 	}},
-	{"a waiter does not hold off", test{promises, "TestInVirtualTime/exact/WaiterStaysOutAfterErasure"}, []edit{
+	{"a waiter does not hold off", test{promises, "TestWaiterStaysOutAfterErasure/exact"}, []edit{
 		{engine + "requester.go", " After: r.after,", ""},
 	}},
 	{"only the call that noticed holds off", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
@@ -81,7 +81,7 @@ var promiseMutants = []mutant{
 	{"a short extension succeeds without a session", test{engine, "TestExtendFailsIfTheStoreConfirmsLess"}, []edit{
 		{engine + "extend.go", "case !h.validity", "case h.session == 0 || !h.validity"},
 	}},
-	{"a busy record leaves no gap", test{promises, "TestInVirtualTime/exact/DistantClientGetsItsTurn"}, []edit{
+	{"a busy record leaves no gap", test{promises, "TestDistantClientGetsItsTurn/exact"}, []edit{
 		{kv + "internal/state/tx.go", "tx.updateRush()", ""},
 	}},
 	{"an error calls a waiter a holder", test{kv, "TestErrorCallsNoWaiterAHolder"}, []edit{

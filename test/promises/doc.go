@@ -1,10 +1,12 @@
-// Package promises tests each promise once, with the public API and default options, on every
-// store and for every kind of lock. The gate runs the scenarios in virtual time on the stores in
-// memory, and the soak runs them side by side on real servers:
+// Package promises tests each behavior once, on every store. It has the scenarios for the
+// guarantees, and the cases that README.md lists. The gate runs them in virtual time on the stores
+// in memory, and the soak also runs them side by side on real servers:
 //
-//	go test -tags soak -v -run 'TestOnServers/etcd/WaiterStaysOut' ./test/promises
+//	STORE=etcd go test -tags soak -v -run TestWaiterStaysOut ./test/promises
 //
-// scenarios_test.go lists the scenarios, and a site is what a store supplies to them.
+// A scenario is a test that calls one of the functions in run_test.go, and says whether it is
+// waiting, busy or alone. It never asks for a store's name. Its tolerances come from the store's
+// profile or from test/testutil/stores, which also has the reason for each exemption.
 //
 // The recovery scenario, in recovery_test.go, needs new servers for each fault. It logs a table of
 // the slowest client's time to recover, and needs an idle machine:

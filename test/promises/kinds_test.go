@@ -8,16 +8,16 @@ import (
 )
 
 // A mode is a way to hold a lock.
-type mode int
+type mode string
 
 const (
-	mutex mode = iota
-	fair
-	writer
-	reader
-	permit     // one of permitLimit
-	allPermits // all of them
-	leader
+	mutex      mode = "mutex"
+	fair       mode = "fair"
+	writer     mode = "writer"
+	reader     mode = "reader"
+	permit     mode = "permit"  // one of permitLimit
+	allPermits mode = "permits" // all of them
+	leader     mode = "leader"
 )
 
 const permitLimit = 4

@@ -6,71 +6,45 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
+
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/scenario"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-const defaultTTL = 30 * time.Second
+const defaultTTL = scenario.DefaultTTL
 
-// A site is an empty store, with the faults that it can have. A nil field is a fault that cannot occur.
+// A site is an empty store, with the kinds of locks that it has.
 type site struct {
-	*testing.T
+	*scenario.Env
 	mutexOnly bool // the store has no read-write locks and no semaphores
 	noQueue   bool // it has no fair calls and no atomic records either
-
-	open   opener
-	linked func() (opener, stores.Link)
-	erase  func()              // deletes all data, as the server's own tools do
-	pause  func(time.Duration) // stops the servers, and returns when they run again
-
-	// refusing returns a way to the store, and a function that makes it ask for retries for a while.
-	refusing func() (opener, func(time.Duration))
 }
-
-// An opener returns a new client with default options.
-type opener func() (*holdfast.Client, error)
 
 func newSite(t *testing.T, d stores.Deployment) *site {
-	at := func(d stores.Deployment) opener {
-		return func() (*holdfast.Client, error) { return d.Open(t.Context(), nil) }
-	}
-	s := &site{T: t, open: at(d), mutexOnly: d.MutexOnly(t), noQueue: d.Store.Has(stores.Quorum)}
-	s.pause = func(length time.Duration) { d.Pause(t, length) }
-	s.linked = func() (opener, stores.Link) { d, link := d.Remote(t); return at(d), link }
-	s.refusing = func() (opener, func(time.Duration)) { d, refuse := d.Refusing(t); return at(d), refuse }
-	if d.Store.Can(stores.Erasure) {
-		s.erase = func() { d.Erase(t) }
-	}
-	return s
+	return &site{Env: scenario.New(t, d), mutexOnly: d.MutexOnly(t), noQueue: d.Store.Has(stores.Quorum)}
 }
 
-// connect returns a client that is closed when the scenario ends.
-func (s *site) connect(open opener) *holdfast.Client {
-	s.Helper()
-	c, err := open()
-	servertest.Check(s, err)
-	s.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		_ = c.Close(ctx) // A scenario may leave lost leases.
-	})
-	return c
-}
+// client returns a client as a user opens it: with default options, and without a simulated network.
+func (s *site) client() *holdfast.Client { return s.Deployment.Client(s, nil) }
 
-func (s *site) client() *holdfast.Client { return s.connect(s.open) }
-
-// remote returns a client with a link of its own.
+// remote returns such a client with a link of its own.
 func (s *site) remote() (*holdfast.Client, stores.Link) {
-	open, l := s.link()
-	return s.connect(open), l
+	d, link := s.Remote(s)
+	return d.Client(s, nil), link
 }
 
-func (s *site) link() (opener, stores.Link) {
-	if s.linked == nil {
-		exempt(s.T, "the store uses no network")
+func (s *site) needQueue() {
+	if s.noQueue {
+		s.Skip("not applicable: the store has no fair calls, no latches and no runs")
 	}
-	return s.linked()
+}
+
+func (s *site) needKind(k driver.Kind) {
+	if !s.Direct().Profile().Supports(k) {
+		s.Skipf("not applicable: the store lacks the kind %v", k)
+	}
 }
 
 // eachKind calls f concurrently for the store's kinds.
@@ -106,3 +80,6 @@ func (s *site) within(d time.Duration) context.Context {
 	s.Cleanup(cancel)
 	return ctx
 }
+
+// afterFailure returns the time until a failed client's hold or place ends, which is d unless a session decides that.
+func (s *site) afterFailure(d time.Duration) time.Duration { return max(d, s.Bounds.Session) }

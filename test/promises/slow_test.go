@@ -4,37 +4,42 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-func leaseSurvivesSlowReplies(s *site) {
-	leaseSurvives(s, func(link stores.Link) {
-		time.Sleep(2 * time.Second)
-		link.Delay(5 * time.Second)
-		time.Sleep(time.Minute)
-		link.Delay(0)
-		time.Sleep(6 * time.Second)
+func TestLeaseSurvivesSlowReplies(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		leaseSurvives(s, func(link stores.Link) {
+			time.Sleep(2 * time.Second)
+			link.Delay(5 * time.Second)
+			time.Sleep(time.Minute)
+			link.Delay(0)
+			time.Sleep(6 * time.Second)
+		})
 	})
 }
 
 // A client that waits for slow replies must not wait on a dead connection until the deadline.
-func leaseSurvivesDeadConnections(s *site) {
-	leaseSurvives(s, func(link stores.Link) {
-		time.Sleep(2 * time.Second)
-		link.Forget()
-		time.Sleep(defaultTTL + 5*time.Second)
+func TestLeaseSurvivesDeadConnections(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		leaseSurvives(s, func(link stores.Link) {
+			time.Sleep(2 * time.Second)
+			link.Forget()
+			time.Sleep(defaultTTL + 5*time.Second)
+		})
 	})
 }
 
 // leaseSurvives gives each holder a client of its own, as the command does.
 func leaseSurvives(s *site, fault func(stores.Link)) {
-	open, link := s.link()
+	d, link := s.Remote(s)
 	holders := map[kind]*holdfast.Client{}
 	for _, k := range s.kinds() {
-		holders[k] = s.connect(open)
+		holders[k] = d.Client(s, nil)
 	}
 	ctx, rival := s.within(3*time.Minute), s.client()
 	s.around(func() { fault(link) }, func(k kind, fault func()) error {
@@ -55,50 +60,49 @@ func leaseSurvives(s *site, fault func(stores.Link)) {
 }
 
 // Each call starts while the server asks for a retry.
-func callsOutlastPassingRefusal(s *site) {
-	if s.refusing == nil {
-		exempt(s.T, "the store never asks for a retry")
-	}
-	const refusal = 300 * time.Millisecond
-	ctx := s.within(2 * time.Minute)
-	open, refuse := s.refusing()
-	check := func(call string, err error) {
-		if err != nil {
-			s.Fatalf("%s: %v", call, err)
+func TestCallsOutlastPassingRefusal(t *testing.T) {
+	eachStore(t, alone, func(s *site) {
+		const refusal = 300 * time.Millisecond
+		ctx := s.within(2 * time.Minute)
+		d, refuse := s.Refusing(s)
+		check := func(call string, err error) {
+			if err != nil {
+				s.Fatalf("%s: %v", call, err)
+			}
 		}
-	}
-	refuse(refusal)
-	c := s.connect(open)
-	for _, k := range s.kinds() {
-		_, try := k.calls(c)
 		refuse(refusal)
-		l, err := try(ctx)
-		check("the attempt of "+k.name, err)
+		c := d.Client(s, nil)
+		for _, k := range s.kinds() {
+			_, try := k.calls(c)
+			refuse(refusal)
+			l, err := try(ctx)
+			check("the attempt of "+k.name, err)
+			refuse(refusal)
+			check("Unlock of "+k.name, l.Unlock())
+		}
+		l, err := c.Mutex("held", nil).Lock(ctx)
+		check("Lock", err)
+		h, err := c.Holder(ctx, "held")
+		check("Holder", err)
+		calls := map[string]func(context.Context) error{
+			"Ping":    c.Ping,
+			"Holder":  func(ctx context.Context) error { return errorOf(c.Holder(ctx, "held")) },
+			"Holders": func(ctx context.Context) error { return errorOf(c.Holders(ctx)) },
+			"Records": func(ctx context.Context) error { return errorOf(c.Records(ctx)) },
+			"Extend":  func(ctx context.Context) error { return l.Extend(ctx, time.Minute) },
+		}
+		if !s.noQueue {
+			calls["Waiters"] = func(ctx context.Context) error { return errorOf(c.Waiters(ctx, "held")) }
+			calls["Latch.Set"] = func(ctx context.Context) error { return errorOf(c.Latch("latch", nil).Set(ctx, 1)) }
+		}
+		for name, call := range calls {
+			refuse(refusal)
+			check(name, call(ctx))
+		}
 		refuse(refusal)
-		check("Unlock of "+k.name, l.Unlock())
-	}
-	l, err := c.Mutex("held", nil).Lock(ctx)
-	check("Lock", err)
-	h, err := c.Holder(ctx, "held")
-	check("Holder", err)
-	calls := map[string]func(context.Context) error{
-		"Ping":    c.Ping,
-		"Holder":  func(ctx context.Context) error { return errorOf(c.Holder(ctx, "held")) },
-		"Holders": func(ctx context.Context) error { return errorOf(c.Holders(ctx)) },
-		"Records": func(ctx context.Context) error { return errorOf(c.Records(ctx)) },
-		"Extend":  func(ctx context.Context) error { return l.Extend(ctx, time.Minute) },
-	}
-	if !s.noQueue {
-		calls["Waiters"] = func(ctx context.Context) error { return errorOf(c.Waiters(ctx, "held")) }
-		calls["Latch.Set"] = func(ctx context.Context) error { return errorOf(c.Latch("latch", nil).Set(ctx, 1)) }
-	}
-	for name, call := range calls {
-		refuse(refusal)
-		check(name, call(ctx))
-	}
-	refuse(refusal)
-	check("Revoke", c.Revoke(ctx, h, nil))
-	check("Unlock", l.Unlock())
+		check("Revoke", c.Revoke(ctx, h, nil))
+		check("Unlock", l.Unlock())
+	})
 }
 
 func errorOf[T any](_ T, err error) error { return err }

@@ -3,6 +3,7 @@ package promises
 import (
 	"errors"
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -12,13 +13,17 @@ import (
 const shortPause = 8 * time.Second
 
 // To the store, a holder without a network is like a paused one. The fault run pauses real processes.
-func contendedLeaseSurvivesSilentHolder(s *site) {
-	holder, link := s.remote()
-	contendedLeaseSurvives(s, holder, func() { link.Silence(shortPause) })
+func TestContendedLeaseSurvivesSilentHolder(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		holder, link := s.remote()
+		contendedLeaseSurvives(s, holder, func() { link.Silence(shortPause) })
+	})
 }
 
-func contendedLeaseSurvivesPausedServer(s *site) {
-	contendedLeaseSurvives(s, s.client(), func() { s.pause(shortPause) })
+func TestContendedLeaseSurvivesPausedServer(t *testing.T) {
+	eachStore(t, alone, func(s *site) {
+		contendedLeaseSurvives(s, s.client(), func() { s.Pause(s, shortPause) })
+	})
 }
 
 // contendedLeaseSurvives hands a lock to a client whose holds have been brief, and causes the fault at once.
@@ -56,31 +61,33 @@ func contendedLeaseSurvives(s *site, holder *holdfast.Client, fault func()) {
 
 // A server's clock can be coarse, and its reply for a new name can differ from later ones. The
 // margin of the default TTL would hide both.
-func firstHoldOutlastsItsLease(s *site) {
-	ctx, holder, rival := s.within(2*time.Minute), s.client(), s.client()
-	s.eachKind(func(k kind) error {
-		if k.mode == leader {
-			return nil // A leader always renews.
-		}
-		for _, phase := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond, 800 * time.Millisecond} {
-			k := k.other(phase.String())
-			fixed := k
-			fixed.ttl, fixed.noRenew = 5*time.Second, true
-			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second + phase)))
-			l, err := fixed.lock(ctx, holder)
-			if err != nil {
-				return err
+func TestFirstHoldOutlastsItsLease(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		ctx, holder, rival := s.within(2*time.Minute), s.client(), s.client()
+		s.eachKind(func(k kind) error {
+			if k.mode == leader {
+				return nil // A leader always renews.
 			}
-			time.Sleep(200 * time.Millisecond)
-			next := <-k.rival().start(ctx, rival)
-			if err := next.unlock(); err != nil {
-				return err
+			for _, phase := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond, 800 * time.Millisecond} {
+				k := k.other(phase.String())
+				fixed := k
+				fixed.ttl, fixed.noRenew = 5*time.Second, true
+				time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second + phase)))
+				l, err := fixed.lock(ctx, holder)
+				if err != nil {
+					return err
+				}
+				time.Sleep(200 * time.Millisecond)
+				next := <-k.rival().start(ctx, rival)
+				if err := next.unlock(); err != nil {
+					return err
+				}
+				if gap := next.at.Sub(l.Deadline()); gap < l.Margin() {
+					return fmt.Errorf("the rival entered %v after the holder's deadline, want at least %v", gap, l.Margin())
+				}
+				_ = l.Unlock() // It is lost.
 			}
-			if gap := next.at.Sub(l.Deadline()); gap < l.Margin() {
-				return fmt.Errorf("the rival entered %v after the holder's deadline, want at least %v", gap, l.Margin())
-			}
-			_ = l.Unlock() // It is lost.
-		}
-		return nil
+			return nil
+		})
 	})
 }

@@ -5,15 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // Each call joins the queue behind the other client's, and gives up soon after it is first.
-func shortWaitsGetFreeLock(s *site) {
-	waitsGetFreeLock(s, time.Second, 10*time.Second)
-	waitsGetFreeLock(s, 5*time.Millisecond, 100*time.Millisecond)
+func TestShortWaitsGetFreeLock(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		waitsGetFreeLock(s, time.Second, 10*time.Second)
+		waitsGetFreeLock(s, 5*time.Millisecond, 100*time.Millisecond)
+	})
 }
 
 func waitsGetFreeLock(s *site, wait, hold time.Duration) {
@@ -57,47 +61,50 @@ func waitsGetFreeLock(s *site, wait, hold time.Duration) {
 	})
 }
 
-func distantClientGetsItsTurn(s *site) {
-	const work = 100 * time.Millisecond
-	far, link := s.remote()
-	link.Delay(100 * time.Millisecond)
-	near := []*holdfast.Client{s.client(), s.client(), s.client(), s.client()}
-	ctx := s.within(3 * time.Minute)
-	s.eachKind(func(k kind) error {
-		var wg sync.WaitGroup
-		defer wg.Wait()
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		busy := k
-		if k.mode == writer {
-			busy.mode = reader
-		}
-		for _, c := range near {
-			wg.Go(func() {
-				for ctx.Err() == nil {
-					if err := busy.hold(ctx, c, work); err != nil && ctx.Err() == nil {
-						s.Errorf("%s: a near client: %v", k.name, err)
+func TestDistantClientGetsItsTurn(t *testing.T) {
+	testutil.SkipIfShort(t, "ten seconds of a processor")
+	eachStore(t, busy, func(s *site) {
+		const work = 100 * time.Millisecond
+		far, link := s.remote()
+		link.Delay(100 * time.Millisecond)
+		near := []*holdfast.Client{s.client(), s.client(), s.client(), s.client()}
+		ctx := s.within(3 * time.Minute)
+		s.eachKind(func(k kind) error {
+			var wg sync.WaitGroup
+			defer wg.Wait()
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			busy := k
+			if k.mode == writer {
+				busy.mode = reader
+			}
+			for _, c := range near {
+				wg.Go(func() {
+					for ctx.Err() == nil {
+						if err := busy.hold(ctx, c, work); err != nil && ctx.Err() == nil {
+							s.Errorf("%s: a near client: %v", k.name, err)
+						}
 					}
+				})
+				time.Sleep(work / 4)
+			}
+			k.wait = 30 * time.Second
+			for range 3 {
+				time.Sleep(time.Second)
+				l, err := k.lock(ctx, far)
+				if err != nil {
+					return err
 				}
-			})
-			time.Sleep(work / 4)
-		}
-		k.wait = 30 * time.Second
-		for range 3 {
-			time.Sleep(time.Second)
-			l, err := k.lock(ctx, far)
-			if err != nil {
-				return err
+				time.Sleep(time.Second)
+				if l.SessionTimeout() == 0 { // A session renews all holds at once.
+					err = l.Extend(ctx, defaultTTL)
+					time.Sleep(700 * time.Millisecond)
+				}
+				if err := errors.Join(err, l.Unlock()); err != nil {
+					return err
+				}
 			}
-			time.Sleep(time.Second)
-			if l.SessionTimeout() == 0 { // A session renews all holds at once.
-				err = l.Extend(ctx, defaultTTL)
-				time.Sleep(700 * time.Millisecond)
-			}
-			if err := errors.Join(err, l.Unlock()); err != nil {
-				return err
-			}
-		}
-		return nil
+			return nil
+		})
 	})
 }

@@ -101,8 +101,8 @@ func (d Deployment) Profile(tb testing.TB) driver.Profile {
 	return s.Profile()
 }
 
-// MutexOnly reports whether the store lacks read-write locks and semaphores.
-func (d Deployment) MutexOnly(tb testing.TB) bool { return len(d.Profile(tb).Kinds) == 0 }
+// MutexOnly reports whether the store lacks read-write locks, so that tests of all kinds use only mutexes.
+func (d Deployment) MutexOnly(tb testing.TB) bool { return !d.Profile(tb).Supports(driver.Read) }
 
 func (d Deployment) initialize(tb testing.TB, o *holdfast.InitOptions) {
 	c, err := d.Open(tb.Context(), &holdfast.Options{NoPing: true})

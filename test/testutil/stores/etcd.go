@@ -15,7 +15,7 @@ import (
 
 var etcd = Store{
 	Name: "etcd", traits: Elected,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, Reconnect: 5 * time.Second, IdleGoroutines: 5, Slowdown: 5},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "tls=true",
 	SecretFiles:    []SecretFile{passwordFile},

@@ -11,19 +11,24 @@ import (
 
 // These backends of kvstore resemble Kubernetes, MongoDB and S3.
 var (
-	watched = backend("watched", kvmem.Watched)
-	exact   = backend("exact", kvmem.Exact)
-	polled  = backend("polled", func() *kvmem.Server {
+	watched = backend("watched", 3*time.Second, 100*time.Millisecond, kvmem.Watched)
+	exact   = backend("exact", time.Second, 100*time.Millisecond, kvmem.Exact)
+	polled  = backend("polled", 5*time.Second, 1500*time.Millisecond, func() *kvmem.Server {
 		server := kvmem.Polled()
 		server.Amazon, server.Recreates = true, true
 		return server
 	})
 )
 
-func backend(name string, server func() *kvmem.Server) Store {
+func backend(name string, lateExpiry, jitter time.Duration, server func() *kvmem.Server) Store {
 	return Store{
 		Name: name, traits: InMemory | Conditional,
-		Bounds: Bounds{DeadWaiter: 6 * time.Second},
+		Bounds: Bounds{DeadWaiter: 6 * time.Second, Listed: 30 * time.Second, LateExpiry: lateExpiry, Jitter: jitter, IdleGoroutines: 3, Slowdown: 10},
+		Exempt: map[string]string{
+			"B077LateAcquireAfterCancel/duplicate_after_cleanup": "a late acquire can block the name for one TTL",
+			"B087UnusedNamesExpire":                              "a record stays for a day, in the heap that the case measures",
+			"B177ForeignOwner":                                   textOwners,
+		},
 
 		start:  func(testing.TB, Options) Deployment { return Deployment{virtual: onBackend(server())} },
 		erase:  func(_ testing.TB, d Deployment) { d.virtual.erase() },

@@ -15,7 +15,7 @@ import (
 
 var memory = Store{
 	Name: "memory", traits: InMemory,
-	Bounds: Bounds{DeadWaiter: 6 * time.Second},
+	Bounds: Bounds{DeadWaiter: time.Second, IdleGoroutines: 2, Fast: true},
 
 	start: startMemory, faults: virtualFaults(),
 	lacks: because(map[string][]Fault{
@@ -28,7 +28,7 @@ var memory = Store{
 
 var memoryQuorum = Store{
 	Name: "quorum", traits: InMemory | Quorum,
-	Bounds: Bounds{DeadWaiter: 6 * time.Second},
+	Bounds: Bounds{DeadWaiter: time.Second, Jitter: 49 * time.Millisecond, IdleGoroutines: 20},
 
 	start: startMemoryQuorum, faults: virtualFaults(), lacks: memory.lacks,
 }

@@ -13,11 +13,15 @@ import (
 
 var mysql = Store{
 	Name: "mysql", traits: Polling | Promoted,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 5, Slowdown: 5},
 	BadCertificate: holdfast.ErrRefused,
 	TLSAdvice:      "whether the account requires TLS",
 	SecretFiles:    []SecretFile{passwordFile},
-	Exempt:         map[string]string{"LongTimeoutIsHonored": "each of several addresses gets two thirds of the timeout"},
+	Exempt: map[string]string{
+		"B037LostAcquireReply/tcp":       severalRequests,
+		"B037LostAcquireReply/retry/tcp": severalRequests,
+		"LongTimeoutIsHonored":           "each of several addresses gets two thirds of the timeout",
+	},
 
 	share: func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
 	erase: func(tb testing.TB, d Deployment) { mysqltest.Exec(tb, d.URL, dropTables) },

@@ -13,7 +13,7 @@ import (
 
 var postgres = Store{
 	Name: "postgres", traits: Polling | Promoted,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 5, Slowdown: 5},
 	BadCertificate: holdfast.ErrRefused,
 	TLSAdvice:      "sslmode and the server's pg_hba.conf",
 	SecretFiles: []SecretFile{
@@ -21,7 +21,10 @@ var postgres = Store{
 		{Name: "passfile", param: "passfile=FILE", content: "*:*:*:USER:SECRET"},
 		{Name: "service", param: "service=s&servicefile=FILE", content: "[s]\npassword=SECRET"},
 	},
-	Exempt: map[string]string{"SilenceNamesTheLimit": "the limit is connect_timeout, which the store's own tests cover"},
+	Exempt: map[string]string{
+		"B177ForeignOwner":     textOwners,
+		"SilenceNamesTheLimit": "the limit is connect_timeout, which the store's own tests cover",
+	},
 
 	share: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
 	erase: func(tb testing.TB, d Deployment) { pgtest.Exec(tb, d.URL, dropTables) },

@@ -16,7 +16,8 @@ import (
 
 var oneRedis = Store{
 	Name: "redis", traits: Handoff | Volatile,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 5},
+	Exempt:         map[string]string{"B177ForeignOwner": "store/redisstore/cases writes the key as the other program does"},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "use rediss://",
 	SecretFiles:    []SecretFile{passwordFile},

@@ -11,10 +11,16 @@ import (
 
 var redlock = Store{
 	Name: "redlock", traits: Quorum | Volatile,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 20, Slowdown: 3},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "use redlocks://",
 	SecretFiles:    []SecretFile{passwordFile},
+	Exempt: map[string]string{
+		"B177ForeignOwner":                  "a hash with such a field is other data, and no lock",
+		"ErasedMinimumHoldKeepsNobodyOut":   "the quarantine keeps all clients out",
+		"HolderAfterMinimumHoldIsProtected": "the quarantine keeps all clients out",
+		"FailedWaiters":                     "the store has no queue",
+	},
 
 	start: startRedlock, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),
 	faults: redisFaults(quarantined).with(faults{

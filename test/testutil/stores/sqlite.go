@@ -13,7 +13,7 @@ import (
 
 var sqlite = Store{
 	Name: "sqlite", traits: Embedded | Handoff,
-	Bounds: Bounds{DeadWaiter: 8 * time.Second},
+	Bounds: Bounds{DeadWaiter: 8 * time.Second, IdleGoroutines: 3},
 
 	start:  func(tb testing.TB, _ Options) Deployment { return Deployment{URL: "sqlite:" + tb.TempDir()} },
 	erase:  removeDirectory,

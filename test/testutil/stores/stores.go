@@ -16,8 +16,10 @@ type Store struct {
 	Name   string // of subtests; for the stores in All, it is also the scheme of the URL
 	Bounds Bounds
 
-	Exempt map[string]string // why a scenario does not apply, by its name; the guarantees give the same reason
-	Only   []string          // the scenarios of a variant that needs no others
+	// Exempt says why a scenario of test/promises does not apply. A key is the name of a test without
+	// "Test", and may end with a slash and a variant. The store's documents give the same reason.
+	Exempt map[string]string
+	Only   []string // the scenarios of a variant that needs no others
 
 	// BadCertificate is the error of Open if it cannot verify the server. The command exits with 77
 	// after ErrRefused. After ErrUnavailable it exits with 69, or retries if it may wait.
@@ -39,7 +41,18 @@ type Store struct {
 
 // Bounds are the limits that scenarios check. The times are those of docs/reference/guarantees.md.
 type Bounds struct {
-	DeadWaiter time.Duration // the longest delay that a failed waiter causes, or 0 if it is the session's timeout
+	DeadWaiter     time.Duration // the longest delay that a failed waiter causes, or 0 if it is the session's timeout
+	DeadFairWaiter time.Duration // the same for a waiter that keeps its place in the order, if that is longer
+	Session        time.Duration // the default timeout of a session plus a tick, if a failed client keeps its holds and places that long
+	Listed         time.Duration // how long a failed waiter stays listed, if its TTL does not decide that
+	LateExpiry     time.Duration // how much later than its end a new client sees that a hold has expired
+	Reconnect      time.Duration // the time for which calls may still fail after a server has refused connections
+
+	Jitter         time.Duration // in virtual time, the delay that latency, polls and random pauses add to a step
+	IdleGoroutines int           // those that a client may keep until it is closed
+
+	Fast     bool // scenarios run at their full scale
+	Slowdown int  // divides their large counts
 }
 
 // A Trait is a property by which tests select stores.
@@ -159,3 +172,9 @@ func (s Store) encrypted() Store {
 	s.traits |= Encrypted
 	return s.renamed(s.Name + "-tls")
 }
+
+// These reasons apply to several stores.
+const (
+	textOwners      = "owners are stored as text"
+	severalRequests = "an acquire takes several requests, so it has no effect on a link that drops all replies"
+)

@@ -14,10 +14,17 @@ import (
 
 var zookeeper = Store{
 	Name: "zookeeper", traits: Elected,
-	Bounds:         Bounds{},
+	Bounds:         Bounds{Session: 32 * time.Second, IdleGoroutines: 5, Slowdown: 5},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "tls=true",
 	SecretFiles:    []SecretFile{passwordFile},
+	Exempt: map[string]string{
+		"B037LostAcquireReply/tcp":       severalRequests,
+		"B037LostAcquireReply/retry/tcp": severalRequests,
+		"B063RenewalRestoresFullTTL":     "a hold lasts as long as its session, and has no TTL",
+		"B177ForeignOwner":               textOwners,
+		"FailedWaiters":                  "a failed waiter keeps its place until its session ends",
+	},
 
 	share: func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
 	start: startZooKeeper, erase: deleteNodes, rotate: rotatePassword(changeACLs),

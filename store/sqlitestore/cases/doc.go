@@ -1,0 +1,3 @@
+// Package cases has the parts of the cases in test/promises/README.md that concern only SQLite.
+// Its tests run in the soak.
+package cases

@@ -1,0 +1,51 @@
+package scenario
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"regexp"
+	"runtime/pprof"
+	"strconv"
+	"time"
+)
+
+// label gives this goroutine a pprof label. Goroutines inherit the label, so they can be
+// counted separately from those of parallel tests.
+func (e *Env) label() {
+	pprof.SetGoroutineLabels(pprof.WithLabels(context.Background(), pprof.Labels("case", e.Name())))
+}
+
+// WaitGoroutines waits until the test has at most limit goroutines.
+func (e *Env) WaitGoroutines(limit int) {
+	e.Helper()
+	for end := time.Now().Add(e.Sec(5) + e.Slack); e.Goroutines() > limit; time.Sleep(250 * time.Millisecond) {
+		if time.Now().After(end) {
+			e.Fatalf("%d goroutines remain, want at most %d", e.Goroutines(), limit)
+		}
+	}
+}
+
+// profileRecord matches the count and the labels of a goroutine profile record.
+var profileRecord = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)$`)
+
+// Goroutines returns the number of goroutines that carry the test's label.
+func (e *Env) Goroutines() (n int) {
+	e.Helper()
+	e.Holding("any") // Each count includes the connection of Direct.
+	var b bytes.Buffer
+	if err := pprof.Lookup("goroutine").WriteTo(&b, 1); err != nil {
+		e.Fatal(err)
+	}
+	label := fmt.Sprintf("{%q:%q}", "case", e.Name())
+	for _, m := range profileRecord.FindAllStringSubmatch(b.String(), -1) {
+		if m[2] == label {
+			count, _ := strconv.Atoi(m[1])
+			n += count
+		}
+	}
+	if n == 0 {
+		e.Fatal("this goroutine was not found in the profile")
+	}
+	return n
+}
