@@ -1,11 +1,8 @@
 package etcdstore
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,7 +12,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
@@ -332,44 +328,8 @@ func TestViewKeepsKeyThatWasCreatedAgain(t *testing.T) {
 }
 
 func TestPermitsStayWithinTheLimit(t *testing.T) {
-	const limit = 6
 	f := newFixture(t)
-	var inside atomic.Int64
-	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 8, 100)
-	for _, s := range []*Store{f.s, f.other} {
-		sem := newClient(t, s).Semaphore("a", limit, &holdfast.SemaphoreOptions{TTL: longTTL})
-		for n := 1; n <= 5; n++ {
-			wg.Go(func() {
-				for i := range rounds {
-					get, wait := sem.Acquire, testutil.Timeout
-					switch i % 4 {
-					case 0:
-						wait = rand.N(10 * time.Millisecond)
-					case 1:
-						get = sem.TryAcquire
-					}
-					ctx, cancel := context.WithTimeout(t.Context(), wait)
-					l, err := get(ctx, n)
-					cancel()
-					if err != nil {
-						if i%4 > 1 || i%4 == 1 && !errors.Is(err, holdfast.ErrHeld) {
-							t.Error(err)
-						}
-						continue
-					}
-					if held := inside.Add(int64(n)); held > limit {
-						t.Errorf("%d permits are held, want at most %d", held, limit)
-					}
-					extended := l.Extend(t.Context(), longTTL)
-					inside.Add(int64(-n))
-					if err := errors.Join(extended, storetest.Unlock(l)); err != nil {
-						t.Error(err)
-					}
-				}
-			})
-		}
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"a"}, Rounds: testutil.Rounds(t, 10, 125), TTL: longTTL, Extend: true}
+	c.PermitHolders(t, 6, 0, newClient(t, f.s), newClient(t, f.other))
 	testutil.Eventually(t, "no key is left", func() bool { return f.keys() == 0 })
 }

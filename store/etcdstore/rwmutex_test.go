@@ -1,12 +1,8 @@
 package etcdstore
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"runtime"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,7 +11,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -247,70 +242,19 @@ func TestDowngradeDuringExtension(t *testing.T) {
 
 func TestMixedHoldersExcludeEachOther(t *testing.T) {
 	f := newFixture(t)
-	const writing = 1 << 16
-	var inside atomic.Int64 // 1 for each reader, and writing for each other holder
-	enter := func(weight int64) {
-		if n := inside.Add(weight); n > writing {
-			t.Errorf("%d writers and %d readers hold the lock", n/writing, n%writing)
+	c := storetest.Contention{Names: []string{"a"}, Rounds: testutil.Rounds(t, 18, 150), TTL: longTTL, Extend: true}
+	idle := make(chan *concurrency.Mutex, 2)
+	idle <- f.foreignMutex()
+	idle <- f.foreignMutex()
+	c.Foreign = func(_ string, work func()) error {
+		m := <-idle
+		defer func() { idle <- m }()
+		if err := m.Lock(t.Context()); err != nil {
+			return err
 		}
-		runtime.Gosched()
+		work()
+		return m.Unlock(t.Context())
 	}
-	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 12, 100)
-	for _, s := range []*Store{f.s, f.other} {
-		c, foreign := newClient(t, s), f.foreignMutex()
-		rw := c.RWMutex("a", &holdfast.RWMutexOptions{TTL: longTTL})
-		for _, role := range []struct {
-			lock   func(context.Context) (*holdfast.Lease, error)
-			weight int64
-		}{{rw.RLock, 1}, {rw.RLock, 1}, {rw.TryRLock, 1}, {rw.Lock, writing}, {mutex(c, "a").Lock, writing}} {
-			wg.Go(func() {
-				for i := range rounds {
-					limit := testutil.Timeout
-					if i%3 == 0 {
-						limit = rand.N(10 * time.Millisecond)
-					}
-					ctx, cancel := context.WithTimeout(t.Context(), limit)
-					l, err := role.lock(ctx)
-					cancel()
-					if err != nil {
-						if limit == testutil.Timeout && (ctx.Err() == context.DeadlineExceeded || !errors.Is(err, holdfast.ErrHeld)) {
-							t.Error(err)
-						}
-						continue
-					}
-					weight := role.weight
-					if enter(weight); weight == writing && i%2 == 0 {
-						enter(1 - writing)
-						weight = 1
-						if err := l.Downgrade(t.Context()); err != nil && !errors.Is(err, holdfast.ErrInvalid) { // a mutex
-							t.Error(err)
-						}
-					}
-					if err := l.Extend(t.Context(), longTTL); err != nil {
-						t.Error(err)
-					}
-					inside.Add(-weight)
-					if err := storetest.Unlock(l); err != nil {
-						t.Error(err)
-					}
-				}
-			})
-		}
-		wg.Go(func() {
-			for range rounds {
-				if err := foreign.Lock(t.Context()); err != nil {
-					t.Error(err)
-					return
-				}
-				enter(writing)
-				inside.Add(-writing)
-				if err := foreign.Unlock(t.Context()); err != nil {
-					t.Error(err)
-				}
-			}
-		})
-	}
-	wg.Wait()
+	c.ReadersAndWriters(t, newClient(t, f.s), newClient(t, f.other))
 	testutil.Eventually(t, "no key is left", func() bool { return f.keys() == 0 })
 }

@@ -3,16 +3,11 @@
 package sqlitestore
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
@@ -271,55 +266,11 @@ func TestDatabaseWithoutSemaphores(t *testing.T) {
 	wantUsed(t, s, 2)
 }
 
-// usePermits holds a random number of permits for a moment. A quarter of the calls give up
-// early.
-func usePermits(ctx context.Context, sem *holdfast.Semaphore, used *atomic.Int64) error {
-	timeout := testutil.Timeout
-	if rand.N(4) == 0 {
-		timeout = rand.N(5 * time.Millisecond)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	n := 1 + rand.N(3)
-	l, err := sem.Acquire(ctx, n)
-	if err != nil {
-		if timeout < testutil.Timeout && errors.Is(err, context.DeadlineExceeded) {
-			return nil
-		}
-		return err
-	}
-	if sum := used.Add(int64(n)); sum > int64(sem.Limit()) {
-		err = fmt.Errorf("%d permits are in use", sum)
-	}
-	time.Sleep(2 * time.Millisecond)
-	used.Add(-int64(n))
-	return errors.Join(err, storetest.Unlock(l))
-}
-
 func TestSemaphoreKeepsItsLimit(t *testing.T) {
 	t.Parallel()
 	s := testStore(t, privateDir(t).Path)
-	var used atomic.Int64
-	var wg sync.WaitGroup
-	for range 3 {
-		c, err := New(&Options{Dir: s.dir.Path, Client: holdfast.Options{Timeout: testutil.Timeout}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close(context.Background())
-		sem := c.Semaphore("n", 4, &holdfast.SemaphoreOptions{TTL: time.Hour})
-		for range 3 {
-			wg.Go(func() {
-				for range testutil.Rounds(t, 6, 500) {
-					if err := usePermits(t.Context(), sem, &used); err != nil {
-						t.Error(err)
-						return
-					}
-				}
-			})
-		}
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"n"}, Rounds: testutil.Rounds(t, 5, 375), Work: 4 * time.Millisecond}
+	c.PermitHolders(t, 4, 0, threeClients(t, s)...)
 	testutil.Eventually(t, "no rows are left", func() bool {
 		return queryInt(t, s, `SELECT count(*) FROM (SELECT name FROM holds UNION SELECT name FROM shares
 			UNION SELECT name FROM semaphores UNION SELECT name FROM tickets UNION SELECT name FROM waiters)`) == 0

@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -295,83 +293,23 @@ func TestDatabaseWithoutShares(t *testing.T) {
 	}
 }
 
-// A section checks who is inside a lock.
-type section struct {
-	t                *testing.T
-	readers, writers atomic.Int32
-	written          atomic.Int64 // the latest writer's token
-}
-
-func (s *section) read(l *holdfast.Lease) {
-	s.readers.Add(1)
-	defer s.readers.Add(-1)
-	time.Sleep(100 * time.Microsecond)
-	if s.writers.Load() > 0 || l.Token() < s.written.Load() {
-		s.t.Error("a reader ran beside a writer, or with an older token")
-	}
-}
-
-func (s *section) write(l *holdfast.Lease) {
-	s.writers.Add(1)
-	defer s.writers.Add(-1)
-	time.Sleep(100 * time.Microsecond)
-	if s.writers.Load() > 1 || s.readers.Load() > 0 || l.Token() <= s.written.Swap(l.Token()) {
-		s.t.Error("a writer ran beside another holder, or with an older token")
-	}
-}
-
-// visit acquires the lock in a random way. A quarter of the calls give up early.
-func (s *section) visit(c *holdfast.Client) error {
-	timeout := testutil.Timeout
-	if rand.N(4) == 0 {
-		timeout = rand.N(5 * time.Millisecond)
-	}
-	ctx, cancel := context.WithTimeout(s.t.Context(), timeout)
-	defer cancel()
-	rw := c.RWMutex("n", &holdfast.RWMutexOptions{TTL: time.Hour})
-	lock, work, way := rw.Lock, s.write, rand.N(6)
-	switch way {
-	case 0:
-		lock = c.Mutex("n", &holdfast.MutexOptions{TTL: time.Hour}).Lock
-	case 1, 2, 3:
-		lock, work = rw.RLock, s.read
-	}
-	l, err := lock(ctx)
-	if err != nil {
-		if timeout < testutil.Timeout && errors.Is(err, context.DeadlineExceeded) {
-			return nil
-		}
-		return err
-	}
-	if work(l); way == 4 {
-		err = l.Downgrade(s.t.Context())
-		s.read(l)
-	}
-	return errors.Join(err, storetest.Unlock(l))
-}
-
-func TestReadersAndWriters(t *testing.T) {
-	t.Parallel()
-	s, sec := testStore(t, privateDir(t).Path), &section{t: t}
-	var wg sync.WaitGroup
+func threeClients(t *testing.T, s *Store) (clients []*holdfast.Client) {
 	for range 3 {
 		c, err := New(&Options{Dir: s.dir.Path, Client: holdfast.Options{Timeout: testutil.Timeout}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer c.Close(context.Background())
-		for range 3 {
-			wg.Go(func() {
-				for range testutil.Rounds(t, 15, 500) {
-					if err := sec.visit(c); err != nil {
-						t.Error(err)
-						return
-					}
-				}
-			})
-		}
+		t.Cleanup(func() { c.Close(context.Background()) })
+		clients = append(clients, c)
 	}
-	wg.Wait()
+	return clients
+}
+
+func TestReadersAndWriters(t *testing.T) {
+	t.Parallel()
+	s := testStore(t, privateDir(t).Path)
+	c := storetest.Contention{Names: []string{"n"}, Rounds: testutil.Rounds(t, 12, 375)}
+	c.ReadersAndWriters(t, threeClients(t, s)...)
 	testutil.Eventually(t, "no rows are left", func() bool {
 		return queryInt(t, s, `SELECT count(*) FROM (SELECT name FROM holds UNION SELECT name FROM shares
 			UNION SELECT name FROM tickets UNION SELECT name FROM waiters)`) == 0

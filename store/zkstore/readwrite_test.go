@@ -4,17 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"path"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -289,62 +284,8 @@ func TestWaitingReadersShareOneWatch(t *testing.T) {
 }
 
 func TestWriterIsNeverBesideAnotherHolder(t *testing.T) {
-	const writing = 1 << 20 // readers count 1 each
 	p := newPlace(t)
-	var inside, written atomic.Int64
-	enter := func(l *holdfast.Lease, weight int64) {
-		if n := inside.Add(weight); n != weight && n >= writing {
-			t.Errorf("%d writers and %d readers hold the lock", n/writing, n%writing)
-		}
-		if last := written.Load(); l.Token() <= last {
-			t.Errorf("token %d follows the writer's %d", l.Token(), last)
-		}
-		if weight == writing {
-			written.Store(l.Token())
-		}
-	}
-	use := func(c client, op int) error {
-		rw := c.RWMutex("k", &holdfast.RWMutexOptions{TTL: long, Wait: testutil.Timeout})
-		lock, weight := rw.RLock, int64(1)
-		switch op {
-		case 0:
-			lock, weight = c.mutex("k").Lock, writing
-		case 1, 2:
-			lock, weight = rw.Lock, writing
-		}
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		if rand.N(4) == 0 {
-			defer time.AfterFunc(rand.N(10*time.Millisecond), cancel).Stop()
-		}
-		l, err := lock(ctx)
-		if errors.Is(err, context.Canceled) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if enter(l, weight); op == 2 {
-			inside.Add(1 - weight)
-			weight, err = 1, l.Downgrade(t.Context())
-		}
-		time.Sleep(rand.N(time.Millisecond))
-		inside.Add(-weight)
-		return errors.Join(err, storetest.Unlock(l))
-	}
-	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 25, 1000)
-	for range 3 {
-		c := openClient(t, p.url)
-		for range 4 {
-			wg.Go(func() {
-				for range rounds {
-					if err := use(c, rand.N(6)); err != nil {
-						t.Error(err)
-					}
-				}
-			})
-		}
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"k"}, Rounds: testutil.Rounds(t, 25, 1000), TTL: long}
+	c.ReadersAndWriters(t, openClient(t, p.url).Client, openClient(t, p.url).Client, openClient(t, p.url).Client)
 	p.awaitChildren("k", 0)
 }

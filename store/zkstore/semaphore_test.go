@@ -3,20 +3,15 @@ package zkstore
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"path"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -328,47 +323,9 @@ func TestOnlyFirstWaitersWatchPermits(t *testing.T) {
 }
 
 func TestPermitsNeverExceedLimit(t *testing.T) {
-	const limit = 5
 	p := newPlace(t)
-	var inside atomic.Int64
-	use := func(sem *holdfast.Semaphore, n int) error {
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		acquire, expected := sem.Acquire, context.Canceled
-		switch rand.N(5) {
-		case 0:
-			defer time.AfterFunc(rand.N(20*time.Millisecond), cancel).Stop()
-		case 1:
-			acquire, expected = sem.TryAcquire, holdfast.ErrHeld
-		}
-		l, err := acquire(ctx, n)
-		if errors.Is(err, expected) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if held := inside.Add(int64(n)); held > limit {
-			t.Errorf("%d permits are held", held)
-		}
-		time.Sleep(rand.N(30 * time.Millisecond))
-		inside.Add(int64(-n))
-		return storetest.Unlock(l)
-	}
-	var wg sync.WaitGroup
-	rounds := testutil.Rounds(t, 10, 100)
-	for range 3 {
-		sem := openClient(t, p.url).Semaphore("k", limit, &holdfast.SemaphoreOptions{TTL: long, Wait: testutil.Timeout})
-		for range 4 {
-			wg.Go(func() {
-				for range rounds {
-					if err := use(sem, 1+rand.N(3)); err != nil {
-						t.Error(err)
-					}
-				}
-			})
-		}
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"k"}, Rounds: testutil.Rounds(t, 10, 100), TTL: long, Work: 30 * time.Millisecond}
+	c.PermitHolders(t, 5, 0, openClient(t, p.url).Client, openClient(t, p.url).Client, openClient(t, p.url).Client)
 	p.awaitChildren("k/locks", 0)
 	p.awaitChildren("k/leases", 0)
 }

@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,61 +26,8 @@ func (e *testEnv) newWaiterAs(kind driver.Kind, store *redisstore.Store, ttl tim
 
 // checkMixedUse lets several clients read, write, downgrade and cancel at once.
 func checkMixedUse(t *testing.T, clients ...*holdfast.Client) {
-	t.Helper()
-	const writer = 1000
-	var inside, lastWrite atomic.Int64 // inside counts 1 for a reader
-	enter := func(l *holdfast.Lease, weight int64) {
-		if inside.Add(weight) > writer {
-			t.Error("a writer holds the lock beside another holder")
-		}
-		if last := lastWrite.Load(); l.Token() <= last {
-			t.Errorf("token %d follows a writer's %d", l.Token(), last)
-		} else if weight == writer {
-			lastWrite.Store(l.Token())
-		}
-		time.Sleep(rand.N(time.Millisecond))
-	}
-	var wg sync.WaitGroup
-	for i := range 12 {
-		c := clients[i%len(clients)]
-		rw := c.RWMutex("k", nil)
-		wg.Go(func() {
-			for round := range testutil.Rounds(t, 16, 300) {
-				lock, weight, step := rw.RLock, int64(1), (i+round)%6
-				if step == 0 {
-					lock, weight = c.Mutex("k", nil).Lock, writer
-				} else if step <= 2 {
-					lock, weight = rw.Lock, writer
-				}
-				ctx, cancel := context.WithCancel(waitContext(t))
-				stop := func() bool { return true }
-				if rand.N(4) == 0 {
-					stop = time.AfterFunc(rand.N(3*time.Millisecond), cancel).Stop
-				}
-				l, err := lock(ctx)
-				if canceled := !stop(); err != nil && !(canceled && errors.Is(err, context.Canceled)) {
-					t.Error(err)
-				} else if err == nil {
-					if enter(l, weight); step == 2 {
-						weight = 1
-						inside.Add(1 - writer)
-						if err := l.Downgrade(t.Context()); err != nil {
-							t.Error(err)
-						}
-					}
-					inside.Add(-weight)
-					if err := storetest.Unlock(l); err != nil {
-						t.Error(err)
-					}
-				}
-				cancel()
-				if round%8 >= 4 { // lets the queue run empty
-					time.Sleep(rand.N(40 * time.Millisecond))
-				}
-			}
-		})
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"k"}, Rounds: testutil.Rounds(t, 16, 300), TTL: 30 * time.Second, Rest: 40 * time.Millisecond, Wait: waitTimeout}
+	c.ReadersAndWriters(t, clients...)
 }
 
 func TestReadersAndWritersExcludeEachOther(t *testing.T) {

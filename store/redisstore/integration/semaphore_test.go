@@ -1,14 +1,10 @@
 package integration
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -71,42 +67,8 @@ func (e *testEnv) checkPermits(name string, holds ...driver.Request) {
 
 // checkSemaphoreUse lets several clients acquire different numbers of permits and cancel at once.
 func checkSemaphoreUse(t *testing.T, clients ...*holdfast.Client) {
-	t.Helper()
-	const limit = 5
-	var inside atomic.Int64
-	var tokens sync.Map
-	var wg sync.WaitGroup
-	for i := range 8 {
-		s := clients[i%len(clients)].Semaphore("busy", limit, nil)
-		wg.Go(func() {
-			for range testutil.Rounds(t, 15, 40) {
-				n, impatient := 1+rand.IntN(limit), rand.IntN(4) == 0
-				ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-				if impatient {
-					time.AfterFunc(rand.N(2*time.Millisecond), cancel)
-				}
-				l, err := s.Acquire(ctx, n)
-				if cancel(); err != nil {
-					if !impatient || !errors.Is(err, context.Canceled) {
-						t.Error(err)
-					}
-					continue
-				}
-				if held := inside.Add(int64(n)); held > limit {
-					t.Errorf("%d permits are held", held)
-				}
-				if _, used := tokens.LoadOrStore(l.Token(), true); used {
-					t.Errorf("token %d was granted twice", l.Token())
-				}
-				time.Sleep(rand.N(300 * time.Microsecond))
-				inside.Add(-int64(n))
-				if err := storetest.Unlock(l); err != nil {
-					t.Error(err)
-				}
-			}
-		})
-	}
-	wg.Wait()
+	c := storetest.Contention{Names: []string{"busy"}, Rounds: testutil.Rounds(t, 15, 40), TTL: 30 * time.Second, Wait: waitTimeout}
+	c.PermitHolders(t, 5, 0, clients...)
 }
 
 func TestSemaphoreUnderContention(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -219,42 +218,12 @@ func (t countingTest) cleanup() {
 // PermitHolders uses two semaphores with mixed permits and cancellations, with four goroutines
 // for each client. All permits must be free at the end.
 func PermitHolders(t *testing.T, rounds int, clients ...*holdfast.Client) {
-	const limit = 5
-	var inside [2]atomic.Int64
-	semaphore := func(c *holdfast.Client, i int) *holdfast.Semaphore {
-		return c.Semaphore(fmt.Sprint("semaphore ", i), limit+1, &holdfast.SemaphoreOptions{TTL: time.Hour})
-	}
-	for i := range inside { // This hold keeps the count from starting again, which would hide a leak.
-		lease, err := semaphore(clients[0], i).Acquire(t.Context(), 1)
+	const limit = 6
+	c := storetest.Contention{Names: []string{"semaphore 0", "semaphore 1"}, Rounds: rounds, Extend: true}
+	for _, name := range c.Names { // This hold keeps the count from starting again, which would hide a leak.
+		lease, err := clients[0].Semaphore(name, limit, &holdfast.SemaphoreOptions{TTL: time.Hour}).Acquire(t.Context(), 1)
 		check(t, err)
 		defer lease.Unlock()
 	}
-	use := func(c *holdfast.Client, turn int) error {
-		i, n, timeout := turn/7%2, turn%3+1, testutil.Timeout
-		if turn%5 == 0 {
-			timeout = time.Duration(turn%11) * 500 * time.Microsecond
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), timeout)
-		defer cancel()
-		lease, err := semaphore(c, i).Acquire(ctx, n)
-		if err != nil && timeout < testutil.Timeout && ctx.Err() != nil {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if held := inside[i].Add(int64(n)); held > limit {
-			t.Errorf("%d of %d permits are held", held, limit)
-		}
-		err = lease.Extend(t.Context(), time.Duration(2+turn%3)*time.Hour)
-		inside[i].Add(-int64(n))
-		return errors.Join(err, storetest.Unlock(lease))
-	}
-	takeTurns(t, rounds, clients, use)
-	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
-	defer cancel()
-	for i := range inside {
-		lease, err := semaphore(clients[0], i).Acquire(ctx, limit)
-		check(t, err)
-		check(t, storetest.Unlock(lease))
-	}
+	c.PermitHolders(t, limit, 1, clients...)
 }

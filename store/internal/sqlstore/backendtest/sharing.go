@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -248,62 +246,5 @@ func (t sharingTest) missingTable() {
 
 // ReadersAndWriters uses two locks in every way at once, with four goroutines for each client.
 func ReadersAndWriters(t *testing.T, rounds int, clients ...*holdfast.Client) {
-	const writer = 1000
-	var locks [2]struct {
-		inside  atomic.Int64 // counts 1 for a reader
-		written atomic.Int64 // the token of the latest writer
-	}
-	use := func(c *holdfast.Client, turn int) error {
-		l, name := &locks[turn/7%2], fmt.Sprint(turn/7%2)
-		rw := c.RWMutex(name, &holdfast.RWMutexOptions{TTL: time.Hour})
-		lock, weight, limit := rw.RLock, int64(1), testutil.Timeout
-		switch turn % 7 {
-		case 0, 1:
-			lock, weight = rw.Lock, writer
-		case 2:
-			lock, weight = c.Mutex(name, &holdfast.MutexOptions{TTL: time.Hour}).Lock, writer
-		}
-		if turn%5 == 0 {
-			limit = time.Duration(turn%11) * 300 * time.Microsecond
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		defer cancel()
-		lease, err := lock(ctx)
-		if err != nil && limit < testutil.Timeout && ctx.Err() != nil {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		if l.inside.Add(weight) > writer || lease.Token() <= l.written.Load() {
-			t.Error("a writer holds the lock beside another holder, or a token fell")
-		}
-		if weight == writer {
-			l.written.Store(lease.Token())
-		}
-		if turn%7 == 0 {
-			l.inside.Add(1 - writer)
-			weight, err = 1, lease.Downgrade(t.Context())
-		}
-		err = errors.Join(err, lease.Extend(t.Context(), time.Duration(2+turn%3)*time.Hour))
-		l.inside.Add(-weight)
-		return errors.Join(err, storetest.Unlock(lease))
-	}
-	takeTurns(t, rounds, clients, use)
-}
-
-// takeTurns calls use repeatedly in four goroutines for each client, with distinct turns.
-func takeTurns(t *testing.T, rounds int, clients []*holdfast.Client, use func(c *holdfast.Client, turn int) error) {
-	var turns atomic.Int64
-	var wg sync.WaitGroup
-	for _, c := range slices.Repeat(clients, 4) {
-		wg.Go(func() {
-			for range rounds {
-				if err := use(c, int(turns.Add(1))); err != nil {
-					t.Error(err)
-					return
-				}
-			}
-		})
-	}
-	wg.Wait()
+	storetest.Contention{Names: []string{"0", "1"}, Rounds: rounds, Extend: true}.ReadersAndWriters(t, clients...)
 }
