@@ -37,6 +37,7 @@ func TestTLSErrors(t *testing.T) {
 }
 
 func TestAuthTokenExpires(t *testing.T) {
+	t.Parallel()
 	server := etcdtest.Start(t, etcdtest.Options{Password: "secret", Args: []string{"--auth-token-ttl=1"}})
 	stores := []*Store{openStore(t, server.URL(t))}
 	// clientv3 sends its expired token with the next login, which etcd 3.4.23 refuses.

@@ -17,9 +17,13 @@ func conform(t *testing.T, s *mongotest.Server) {
 	}})
 }
 
-func TestConformanceOnAReplicaSet(t *testing.T) { conform(t, mongotest.Start(t, mongotest.Options{})) }
+func TestConformanceOnAReplicaSet(t *testing.T) {
+	t.Parallel()
+	conform(t, mongotest.Start(t, mongotest.Options{}))
+}
 
 func TestConformanceOnAStandaloneServer(t *testing.T) {
+	t.Parallel()
 	conform(t, mongotest.Start(t, mongotest.Options{Standalone: true}))
 }
 

@@ -28,6 +28,7 @@ func wantOpenError(t *testing.T, url string, class error, text string) {
 }
 
 func TestLoginAndRightsAreExplained(t *testing.T) {
+	t.Parallel()
 	s := mongotest.Start(t, mongotest.Options{Password: "secret"})
 	wantOpenError(t, "mongodb://"+s.Addr(), driver.ErrRefused, "requires a login")
 	wantOpenError(t, "mongodb://app:secret2@"+s.Addr(), driver.ErrRefused, "the password")
@@ -63,6 +64,7 @@ func resetAndRead(t *testing.T, link *servertest.Link, b *backend) {
 }
 
 func TestPasswordFileRotates(t *testing.T) {
+	t.Parallel()
 	s := mongotest.Start(t, mongotest.Options{Password: "secret "}) // the second reading of the file
 	link, file := servertest.NewLink(t, s.Addr()), servertest.WriteFile(t, t.TempDir(), "password", "secret ")
 	b := openBackend(t, "mongodb://app@"+link.Addr()+"/?directConnection=true&timeout=20s&password_file="+file)
@@ -74,6 +76,7 @@ func TestPasswordFileRotates(t *testing.T) {
 }
 
 func TestTLSWorksAndItsMistakesAreExplained(t *testing.T) {
+	t.Parallel()
 	s := mongotest.Start(t, mongotest.Options{TLS: true, Standalone: true, Password: "secret"})
 	open(t, s.URL(t))
 	url := "mongodb://" + s.Addr()
@@ -86,6 +89,7 @@ func TestTLSWorksAndItsMistakesAreExplained(t *testing.T) {
 }
 
 func TestWrongAddressIsExplained(t *testing.T) {
+	t.Parallel()
 	s := mongotest.Shared(t)
 	wantOpenError(t, "mongodb://"+servertest.Addr(t), driver.ErrUnavailable, "MongoDB is running")
 	wantOpenError(t, "mongodb://"+s.Addr()+"?replicaSet=other", driver.ErrUnavailable, "replicaSet")
@@ -94,6 +98,7 @@ func TestWrongAddressIsExplained(t *testing.T) {
 }
 
 func TestLeaseSurvivesAPoolOfDeadConnections(t *testing.T) {
+	t.Parallel()
 	s := mongotest.Shared(t)
 	old := servertest.NewLink(t, s.Addr())
 	front := servertest.NewLink(t, old.Addr())
@@ -117,6 +122,7 @@ func TestLeaseSurvivesAPoolOfDeadConnections(t *testing.T) {
 }
 
 func TestDatabaseWithOtherCapitalsCannotBeRead(t *testing.T) {
+	t.Parallel()
 	url := "mongodb://" + mongotest.Start(t, mongotest.Options{}).Addr()
 	early := open(t, url+"/Shop")
 	servertest.Check(t, errorOf(create(t.Context(), openBackend(t, url+"/shop"), "k")))

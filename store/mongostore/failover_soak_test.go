@@ -102,6 +102,7 @@ func TestDeposedPrimaryAnswersNothing(t *testing.T) {
 }
 
 func TestFirstReadAfterACrashHasTheLastWrite(t *testing.T) {
+	t.Parallel()
 	for _, standalone := range []bool{false, true} {
 		s := mongotest.Start(t, mongotest.Options{Standalone: standalone})
 		b := openBackend(t, s.URL(t))

@@ -13,6 +13,7 @@ import (
 
 // The replica lags without end.
 func TestConformanceThroughSplittingProxy(t *testing.T) {
+	t.Parallel()
 	s := mysqltest.Start(t, mysqltest.Options{Binlog: true})
 	url, replica := s.URL(t), s.StartReplica(t)
 	proxy := replica.StartSplitter(t)
@@ -35,6 +36,7 @@ func TestConformanceThroughSplittingProxy(t *testing.T) {
 
 // Aurora marks its readers in this way.
 func TestReadOnlyEngineIsRefused(t *testing.T) {
+	t.Parallel()
 	s := mysqltest.Start(t, mysqltest.Options{})
 	url := s.URL(t)
 	open(t, url).init().acquire("a")
@@ -50,6 +52,7 @@ func TestReadOnlyEngineIsRefused(t *testing.T) {
 }
 
 func TestSemiSynchronousTimeout(t *testing.T) {
+	t.Parallel()
 	s := mysqltest.Start(t, mysqltest.Options{Binlog: true})
 	if !s.MariaDB() {
 		t.Skip("not applicable: MySQL needs a plugin; TestReplicationThatCanFallBack has its variables")

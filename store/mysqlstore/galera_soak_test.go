@@ -65,6 +65,7 @@ func TestConformanceAcrossGaleraNodes(t *testing.T) {
 
 // A latch that has been set on one node is closed on the other, although that lags.
 func TestGaleraReadsAreCurrent(t *testing.T) {
+	t.Parallel()
 	first, second := startGalera(t)
 	url := first.URL(t)
 	open(t, url).init()
@@ -94,6 +95,7 @@ func TestGaleraReadsAreCurrent(t *testing.T) {
 }
 
 func TestGaleraGetsNoSignals(t *testing.T) {
+	t.Parallel()
 	first, _ := startGalera(t)
 	_, err := open(t, first.URL(t)).init().backend.OpenSignals(t.Context())
 	wantError(t, err, errors.ErrUnsupported, "")

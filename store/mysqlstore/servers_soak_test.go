@@ -17,6 +17,7 @@ import (
 )
 
 func TestConformanceOnApplicationPool(t *testing.T) {
+	t.Parallel()
 	conform(t, mysqltest.Shared(t), func(tb testing.TB, url string) *fixture {
 		f := openDSN(tb, url, "autocommit=0&clientFoundRows=true&charset=latin1&time_zone='-08:00'")
 		f.backend.db.SetMaxOpenConns(1)
@@ -25,6 +26,7 @@ func TestConformanceOnApplicationPool(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	s := mysqltest.Start(t, mysqltest.Options{ClientCert: true, Password: "s3cret"})
 	base, _, _ := strings.Cut(s.URL(t), "?")
 	url := base + "?tls_cert=" + s.CertFile() + "&tls_key=" + s.KeyFile() + "&"
@@ -42,6 +44,7 @@ func TestTLS(t *testing.T) {
 
 // The address moves to a replica that lacks the latest grant. The old primary stays up.
 func TestAsynchronousFailover(t *testing.T) {
+	t.Parallel()
 	s := mysqltest.Start(t, mysqltest.Options{Binlog: true, Settings: []string{"binlog-format=MIXED"}})
 	url, replica, link := s.URL(t), s.StartReplica(t), servertest.NewLink(t, s.Addr())
 	admin := s.AdminURL() + mysqltest.Config(t, url).DBName
@@ -103,11 +106,13 @@ func TestB011B061B121PartitionedHolder(t *testing.T) {
 
 // A waiter that polls must get a turn beside a client that locks in a tight loop.
 func TestWaiterIsNotStarved(t *testing.T) {
+	t.Parallel()
 	db := mysqltest.Open(t, newURL(t))
 	backendtest.WaiterGetsTurns(t, newClient(t, db), newClient(t, db))
 }
 
 func TestClosedConnectionFailsNoLaterCall(t *testing.T) {
+	t.Parallel()
 	for _, tls := range []bool{false, true} {
 		s := mysqltest.Start(t, mysqltest.Options{TLS: tls})
 		f, admin := open(t, s.URL(t)), mysqltest.Open(t, s.AdminURL())

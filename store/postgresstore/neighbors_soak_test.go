@@ -13,6 +13,7 @@ import (
 )
 
 func TestFullNotifyQueueStopsNothing(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Start(t, pgtest.Options{})
 	if server.Exec(t, "SELECT count(*) FROM pg_settings WHERE name = 'max_notify_queue_pages'") == "0" {
 		t.Skip("not applicable: before PostgreSQL 17, the queue takes 8 GB to fill")

@@ -15,6 +15,7 @@ import (
 
 // The standby gets every read that Pgpool-II may balance, and lags without end.
 func TestConformanceThroughPgpool(t *testing.T) {
+	t.Parallel()
 	primary := pgtest.Start(t, pgtest.Options{})
 	p := newPlace(t, primary)
 	standby := primary.StartReplica(t)

@@ -43,6 +43,7 @@ func TestB003B011B061B121Outage(t *testing.T) {
 }
 
 func TestStaleConnections(t *testing.T) {
+	t.Parallel()
 	forEachOpener(t, func(t *testing.T, open func(place) store) {
 		p, link := linked(t)
 		s := open(p)
@@ -95,6 +96,7 @@ func TestNoClientStarves(t *testing.T) {
 
 // Behind PgBouncer, a waiter gets no notifications.
 func TestPollingWaiterIsNotStarved(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Start(t, pgtest.Options{})
 	p := newPlace(t, server).via(server.StartBouncer(t).Addr())
 	backendtest.WaiterGetsTurns(t, p.client(), p.client())

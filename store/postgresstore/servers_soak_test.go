@@ -18,12 +18,14 @@ import (
 )
 
 func TestConformanceOnUserPools(t *testing.T) {
+	t.Parallel()
 	for _, name := range sample.Pick(t.Name(), 1, []string{"pgxpool", "sql", "opaque"}) {
 		t.Run(name, func(t *testing.T) { conform(t, shared, openers[name]) })
 	}
 }
 
 func TestB047TransactionPooler(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Start(t, pgtest.Options{})
 	bouncer := server.StartBouncer(t, "default_pool_size=1", "server_idle_timeout=2")
 	pooled := func(tb testing.TB) place { return newPlace(tb, server).via(bouncer.Addr()) }
@@ -46,6 +48,7 @@ func TestB047TransactionPooler(t *testing.T) {
 }
 
 func TestAsynchronousFailover(t *testing.T) {
+	t.Parallel()
 	primary := pgtest.Start(t, pgtest.Options{})
 	p := newPlace(t, primary)
 	replica := primary.StartReplica(t)
@@ -79,6 +82,7 @@ func TestAsynchronousFailover(t *testing.T) {
 }
 
 func TestTLS(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Start(t, pgtest.Options{ClientCert: true})
 	p := newPlace(t, server)
 	p.open().acquire("a")
@@ -116,5 +120,6 @@ func TestPasswordRotation(t *testing.T) {
 }
 
 func TestClosedTLSConnectionFailsNoLaterCall(t *testing.T) {
+	t.Parallel()
 	testClosedConnections(t, pgtest.Start(t, pgtest.Options{TLS: true}))
 }

@@ -64,6 +64,7 @@ func TestFollowerCutOffFromLeader(t *testing.T) {
 }
 
 func TestEnsemble(t *testing.T) {
+	t.Parallel()
 	e := zktest.StartEnsemble(t, zktest.Options{Settings: []string{"syncLimit=25"}})
 	t.Run("conformance", func(t *testing.T) { conform(t, e.URL) })
 	wantFinding(t, openStore(t, e.URL(t)), "ensemble", driver.Fine)

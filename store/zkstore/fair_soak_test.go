@@ -38,6 +38,7 @@ func TestManyReaders(t *testing.T) {
 }
 
 func TestDeadWaitersExpireTogether(t *testing.T) {
+	t.Parallel()
 	const timeout = 4 * time.Second
 	p := newPlace(t)
 	c := openClient(t, p.url)

@@ -323,6 +323,7 @@ func TestOnlyFirstWaitersWatchPermits(t *testing.T) {
 }
 
 func TestPermitsNeverExceedLimit(t *testing.T) {
+	t.Parallel()
 	p := newPlace(t)
 	c := storetest.Contention{Names: []string{"k"}, Rounds: testutil.Rounds(t, 10, 100), TTL: long, Work: 30 * time.Millisecond}
 	c.PermitHolders(t, 5, 0, openClient(t, p.url).Client, openClient(t, p.url).Client, openClient(t, p.url).Client)

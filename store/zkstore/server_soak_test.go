@@ -16,6 +16,7 @@ import (
 )
 
 func TestTLSAndPassword(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t, zktest.Options{TLS: true, Password: "secret"})
 	t.Run("conformance", func(t *testing.T) { conform(t, server.URL) })
 	plain, _, _ := strings.Cut(server.URL(t), "?")
@@ -61,6 +62,7 @@ func TestB003WaitLongerThanSession(t *testing.T) {
 }
 
 func TestServerDeletesParentsOfClosedClient(t *testing.T) {
+	t.Parallel()
 	p := placeOn(t, zktest.Start(t, zktest.Options{JavaArgs: []string{"-Dznode.container.checkIntervalMs=10"}}))
 	s := openStore(t, p.url)
 	for i := range 1000 { // races with the server's deletions
@@ -71,6 +73,7 @@ func TestServerDeletesParentsOfClosedClient(t *testing.T) {
 }
 
 func TestServerWithoutItsData(t *testing.T) {
+	t.Parallel()
 	link, url := newPlace(t).link()
 	c := openClient(t, url)
 	lease := c.lock("k")

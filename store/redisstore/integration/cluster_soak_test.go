@@ -63,6 +63,7 @@ func TestClusterTLS(t *testing.T) {
 // replaces a dead master. It includes a default go-redis client, which by itself reloads
 // the slot map only once a minute.
 func TestClusterMasterFails(t *testing.T) {
+	t.Parallel()
 	for name, fail := range map[string]func(*redistest.Server){"killed": (*redistest.Server).Kill, "stopped": (*redistest.Server).Freeze} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

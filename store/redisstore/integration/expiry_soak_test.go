@@ -78,6 +78,7 @@ func (e *testEnv) remainingTTL(name string) time.Duration {
 // TestLockKeyLost checks that a holder detects a lost key at its next renewal, before
 // its deadline, and does not recreate it.
 func TestLockKeyLost(t *testing.T) {
+	t.Parallel()
 	for name, loseKey := range map[string]func(*testEnv){
 		"flushed": func(e *testEnv) { e.Do("FLUSHALL") },
 		"deleted": func(e *testEnv) { e.Do("DEL", e.key("k")) },

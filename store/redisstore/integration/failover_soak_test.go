@@ -25,6 +25,7 @@ import (
 // A waiter must be notified of a release on the new master, although the old one still
 // acts as a master.
 func TestB119FailoverWithLiveMaster(t *testing.T) {
+	t.Parallel()
 	const soon = 6 * time.Second // after that, a periodic registry write would reveal the new master
 	for name, client := range map[string]struct {
 		open   func(*testing.T, *redistest.Group) *holdfast.Client
@@ -118,6 +119,7 @@ func newFromClient(t *testing.T, rdb redis.UniversalClient) *holdfast.Client {
 // TestSentinelFailover checks that a Sentinel URL reaches the master before and after a
 // failover, also with TLS and passwords.
 func TestSentinelFailover(t *testing.T) {
+	t.Parallel()
 	for name, spec := range map[string]redistest.Spec{"plain": {}, "tls": {TLS: true, Password: "p/w"}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -17,6 +17,7 @@ import (
 // granting locks while a replica whose clock is behind replaces it. Every token of the
 // new master must be greater than every token of the old one.
 func TestTokensAfterFailover(t *testing.T) {
+	t.Parallel()
 	for name, behind := range map[string]time.Duration{"0s": 0, "2s": 2 * time.Second, "30m": 30 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

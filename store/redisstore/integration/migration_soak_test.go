@@ -22,6 +22,7 @@ import (
 // TestSlotMigration checks that locks can be acquired, renewed, inspected, revoked and
 // released at every stage of a slot migration.
 func TestSlotMigration(t *testing.T) {
+	t.Parallel()
 	for name, parameters := range map[string][]string{"plain": nil, "with replicas": {"replicas=1", "replicas_timeout=15s"}} {
 		t.Run(name, func(t *testing.T) { testSlotMigration(t, parameters...) })
 	}
