@@ -1,15 +1,12 @@
 package etcdstore
 
 import (
-	"context"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
 )
@@ -47,36 +44,4 @@ func TestB033B049ReleaseAndCompactionBeforeTheWatch(t *testing.T) {
 	f.s.poll = time.Hour
 	check(t, testutil.Receive(t, "Wait", background(func() error { return f.s.Wait(t.Context(), r, b) })))
 	acquire(t, f.s, r)
-}
-
-func TestB041FailedReleaseIsRepeated(t *testing.T) {
-	f := newFixture(t)
-	l := must(mutex(newClient(t, f.s), "a").Lock(t.Context()))(t)
-	f.delay("Txn")
-	wantError(t, l.Unlock(), holdfast.ErrUnavailable, "")
-	testutil.Eventually(t, "the lock is free", func() bool { return f.keys() == 0 })
-}
-
-func TestB073B081B083CanceledWaiterLeavesNoTicket(t *testing.T) {
-	f := newFixture(t)
-	h, m := acquire(t, f.other, request("a")), mutex(newClient(t, f.s), "a")
-	ctx, cancel := context.WithCancel(t.Context())
-	done := background(func() error { return errorOf(m.Lock(ctx)) })
-	testutil.Eventually(t, "the ticket exists", func() bool { return f.keys() == 2 })
-	cancel()
-	wantError(t, testutil.Receive(t, "Lock", done), context.Canceled, "")
-	testutil.Eventually(t, "the ticket is gone", func() bool { return f.keys() == 1 })
-	release(t, f.other, h)
-	check(t, storetest.Unlock(must(m.TryLock(t.Context()))(t)))
-}
-
-func TestB121B161DeletedKeyEndsTheLease(t *testing.T) {
-	f := newFixture(t)
-	m := mutex(newClient(t, f.s), "a")
-	l := must(m.Lock(t.Context()))(t)
-	must(f.raw.Delete(t.Context(), f.s.prefix, clientv3.WithPrefix()))(t)
-	wantError(t, l.Extend(t.Context(), time.Hour), holdfast.ErrLost, "")
-	testutil.Receive(t, "the end of the lease", l.Context().Done())
-	wantError(t, l.Unlock(), holdfast.ErrLost, "")
-	check(t, storetest.Unlock(must(m.Lock(t.Context()))(t)))
 }

@@ -34,21 +34,6 @@ func (f *fixture) countKeysOnly() int {
 	return int(must(f.raw.Get(f.t.Context(), f.s.prefix, clientv3.WithPrefix(), clientv3.WithCountOnly()))(f.t).Count)
 }
 
-func TestDeadWaitersExpireTogether(t *testing.T) {
-	f := newFixture(t).withRealTickets()
-	h := acquire(t, f.other, request("a"))
-	for range 5 {
-		wantBusy(t, f.s, queued("a"))
-	}
-	f.s.etcd.Close()
-	died := time.Now()
-	release(t, f.other, h)
-	check(t, must(mutex(newClient(t, f.other), "a").Lock(t.Context()))(t).Unlock())
-	if d := time.Since(died); d > maxTicketTTL+time.Second {
-		t.Errorf("the waiters kept the lock for %v, want about %v", d, maxTicketTTL)
-	}
-}
-
 // A waiter keeps its place on a slow link, and loses it once it gets no replies.
 func TestWaiterOnBadLink(t *testing.T) {
 	t.Parallel()

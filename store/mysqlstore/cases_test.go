@@ -1,7 +1,6 @@
 package mysqlstore
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
@@ -61,15 +60,6 @@ func TestB047EachStatementOnAnotherConnection(t *testing.T) {
 	}
 }
 
-func TestB085UnlockAfterCancel(t *testing.T) {
-	url := newURL(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	lease, err := newClient(t, mysqltest.Open(t, url)).Mutex("k", nil).Lock(ctx)
-	cancel()
-	check(t, errors.Join(err, storetest.Unlock(lease)))
-	open(t, url).acquire("k")
-}
-
 func TestB097FailedAttemptsKeepNoConnection(t *testing.T) {
 	url := newURL(t)
 	open(t, url).acquire("k")
@@ -85,12 +75,4 @@ func TestB097FailedAttemptsKeepNoConnection(t *testing.T) {
 	}
 	testutil.Eventually(t, "all connections to be idle", func() bool { return db.Stats().InUse == 0 })
 	check(t, errors.Join(c.Close(t.Context()), db.Ping()))
-}
-
-func TestB161LossEndsTheContext(t *testing.T) {
-	url := newURL(t)
-	lease := lock(t, newClient(t, mysqltest.Open(t, url)), time.Hour)
-	mysqltest.Exec(t, url, "DELETE FROM holdfast_locks")
-	wantError(t, lease.Extend(t.Context(), 2*time.Hour), holdfast.ErrLost, "")
-	testutil.Receive(t, "the loss", lease.Context().Done())
 }

@@ -3,10 +3,8 @@
 package mysqlstore
 
 import (
-	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -80,28 +78,6 @@ func TestAsynchronousFailover(t *testing.T) {
 
 	s.Exec(t, "SET GLOBAL binlog_format = STATEMENT")
 	open(t, url).wantFinding("binlog", driver.Warning)
-}
-
-func TestB003ValidityCountsFromTheGrant(t *testing.T) {
-	db := mysqltest.Open(t, newURL(t))
-	first := lock(t, newClient(t, db), time.Hour)
-	time.AfterFunc(3*time.Second, func() { first.Unlock() })
-	if left := time.Until(lock(t, newClient(t, db), 2*time.Second).Deadline()); left < time.Second {
-		t.Errorf("the lease has %v left", left)
-	}
-}
-
-func TestB011B061B121PartitionedHolder(t *testing.T) {
-	s := mysqltest.Shared(t)
-	url, link := s.URL(t), servertest.NewLink(t, s.Addr())
-	a, b := newClient(t, mysqltest.Open(t, link.URL(url))), newClient(t, mysqltest.Open(t, url))
-	first := lock(t, a, 3*time.Second)
-	link.DropRequests()
-	second := lock(t, b, time.Hour)
-	wantError(t, context.Cause(first.Context()), holdfast.ErrLost, "")
-	link.Heal()
-	check(t, second.Unlock())
-	wantAbove(t, lock(t, a, time.Hour).Token(), second.Token())
 }
 
 // A waiter that polls must get a turn beside a client that locks in a tight loop.

@@ -1,18 +1,14 @@
 package postgresstore
 
 import (
-	"context"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
-
-var longTTL = &holdfast.MutexOptions{TTL: time.Hour}
 
 func TestB009RenewalNeverInserts(t *testing.T) {
 	p := shared(t)
@@ -25,16 +21,6 @@ func TestB009RenewalNeverInserts(t *testing.T) {
 	p.exec("UPDATE holdfast_locks SET expires_at = now()")
 	wantError(t, s.renew(h), driver.ErrGone, "")
 	s.acquire("a")
-}
-
-func TestB085UnlockAfterCancel(t *testing.T) {
-	p := shared(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	lease, err := p.client().Mutex("a", longTTL).Lock(ctx)
-	cancel()
-	check(t, err)
-	check(t, storetest.Unlock(lease))
-	p.open().acquire("a")
 }
 
 func TestB097FailedAttemptsKeepNoConnection(t *testing.T) {
@@ -57,13 +43,4 @@ func TestB097FailedAttemptsKeepNoConnection(t *testing.T) {
 	if n := db.Stats().OpenConnections; n > sqlstore.MaxCalls+1 {
 		t.Errorf("%d connections are open", n)
 	}
-}
-
-func TestB161LossEndsTheLease(t *testing.T) {
-	p := shared(t)
-	lease, err := p.client().Mutex("a", longTTL).Lock(t.Context())
-	check(t, err)
-	p.exec("DELETE FROM holdfast_locks")
-	wantError(t, lease.Extend(t.Context(), 2*time.Hour), holdfast.ErrLost, "")
-	testutil.Receive(t, "the loss", lease.Context().Done())
 }

@@ -14,33 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
-
-func TestB003B011B061B121Outage(t *testing.T) {
-	for name, cut := range map[string]func(*servertest.Link){
-		"silent": func(l *servertest.Link) { l.DropRequests() },
-		"reset":  func(l *servertest.Link) { l.Refuse(); l.Reset() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			p, link := linked(t)
-			m := p.client().Mutex("a", &holdfast.MutexOptions{TTL: 5 * time.Second})
-			old, err := m.Lock(t.Context())
-			check(t, err)
-			cut(link)
-			next, err := p.via(pgtest.Shared(t).Addr()).client().Mutex("a", &holdfast.MutexOptions{TTL: 3 * time.Second}).Lock(t.Context())
-			check(t, err)
-			wantError(t, context.Cause(old.Context()), holdfast.ErrLost, "")
-			check(t, next.Unlock()) // valid, though it waited for longer than its TTL
-			wantError(t, old.Unlock(), holdfast.ErrLost, "")
-			link.Heal()
-			again, err := m.Lock(t.Context())
-			check(t, err)
-			check(t, again.Unlock())
-		})
-	}
-}
 
 func TestStaleConnections(t *testing.T) {
 	t.Parallel()

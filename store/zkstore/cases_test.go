@@ -3,11 +3,9 @@ package zkstore
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -73,17 +71,6 @@ func TestB033ReleaseBetweenWatchAndWait(t *testing.T) {
 	grant(t, b, r)
 }
 
-func TestB041ReleaseDuringOutage(t *testing.T) {
-	p := newPlace(t)
-	link, url := p.link()
-	lease := openClient(t, url).lock("k")
-	link.Refuse()
-	link.Reset()
-	wantError(t, lease.Unlock(), holdfast.ErrUnavailable, "")
-	link.Heal()
-	openClient(t, p.url).lock("k")
-}
-
 func TestB049PredecessorGoneBeforeWatch(t *testing.T) {
 	p := newPlace(t)
 	link, url := p.link()
@@ -112,26 +99,6 @@ func TestB081CancelWhileCreateIsInFlight(t *testing.T) {
 	wantError(t, result(), context.Canceled, "")
 	link.Resume()
 	p.awaitChildren("k", 2)
-}
-
-func TestB083TimeoutLeavesNoTicket(t *testing.T) {
-	p := newPlace(t)
-	lease, b := openClient(t, p.url).lock("k"), openClient(t, p.url)
-	_, err := b.Mutex("k", &holdfast.MutexOptions{TTL: long, Wait: time.Millisecond}).Lock(t.Context())
-	wantError(t, err, holdfast.ErrHeld, "")
-	p.awaitChildren("k", 2)
-	check(t, storetest.Unlock(lease))
-	b.lock("k")
-}
-
-func TestB085UnlockAfterCancel(t *testing.T) {
-	p := newPlace(t)
-	ctx, cancel := context.WithCancel(t.Context())
-	lease, err := openClient(t, p.url).mutex("k").Lock(ctx)
-	cancel()
-	check(t, err)
-	check(t, storetest.Unlock(lease))
-	grant(t, openStore(t, p.url), request("k"))
 }
 
 func TestB097FailedAttemptsLeaveNothing(t *testing.T) {

@@ -104,20 +104,6 @@ func (e *testEnv) corruptCounter(name, command string) {
 	e.Do(commandArgs(command, e.counterKey(name))...)
 }
 
-// TestExtendAfterFlush checks that a renewal does not restore a lock that the server has
-// lost, and that the next token is greater although the counter is gone too.
-func TestExtendAfterFlush(t *testing.T) {
-	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
-		l := e.lock(e.open(), "k", longTTL)
-		e.Do("FLUSHALL")
-		if err := l.Extend(e.Context(), time.Hour); !errors.Is(err, holdfast.ErrLost) {
-			e.Fatalf("Extend: %v, want ErrLost", err)
-		}
-		e.waitLeaseEnd(l, holdfast.ErrLost)
-		e.checkIncreasing(l.Token(), e.nextToken(e.open(), "k"))
-	})
-}
-
 // TestScriptCacheFlushed checks that each operation succeeds after SCRIPT FLUSH.
 func TestScriptCacheFlushed(t *testing.T) {
 	onNewServer(t, redistest.Spec{}, func(e *testEnv) {

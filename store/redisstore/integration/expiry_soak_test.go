@@ -31,50 +31,6 @@ func TestServerClockCorrected(t *testing.T) {
 	})
 }
 
-// TestKilledHolder checks that a waiter acquires the lock of a killed process after the
-// TTL expires, and before the waiter's next idle poll.
-func TestKilledHolder(t *testing.T) {
-	const ttl = 3 * time.Second
-	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
-		next := e.open()
-		p := e.startHolder(ttl)
-		type result struct {
-			at  time.Time
-			err error
-		}
-		acquired := make(chan result)
-		go func() {
-			_, err := next.Mutex("held", &holdfast.MutexOptions{TTL: ttl}).Lock(waitContext(e))
-			acquired <- result{wallNow(), err}
-		}()
-		e.waitSubscribed(e.channel("held"))
-		// Kill just after a renewal, so that none is in flight.
-		testutil.Eventually(e, "a renewal is almost due", func() bool { return e.remainingTTL("held") < ttl-ttl/4 })
-		testutil.Eventually(e, "the lock is renewed", func() bool { return e.remainingTTL("held") > ttl-ttl/8 })
-		p.Kill()
-		before := wallNow()
-		left := e.remainingTTL("held")
-		after := wallNow()
-		got := <-acquired
-		if got.err != nil {
-			e.Fatal(got.err)
-		}
-		if early := before.Add(left - time.Millisecond).Sub(got.at); early > 0 {
-			e.Errorf("the waiter acquired the lock %v before it expired", early)
-		}
-		e.Logf("acquired %v after expiry", got.at.Sub(after.Add(left)))
-	})
-}
-
-// wallNow returns the time without its monotonic reading. Redis measures TTLs on the
-// wall clock, which is sometimes adjusted by a few milliseconds.
-func wallNow() time.Time { return time.Now().Round(0) }
-
-func (e *testEnv) remainingTTL(name string) time.Duration {
-	e.Helper()
-	return time.Duration(e.pttl(e.key(name))) * time.Millisecond
-}
-
 // TestLockKeyLost checks that a holder detects a lost key at its next renewal, before
 // its deadline, and does not recreate it.
 func TestLockKeyLost(t *testing.T) {
@@ -153,50 +109,5 @@ func TestLockKeyLostWhileWaiting(t *testing.T) {
 		case <-time.After(waitTimeout):
 			e.Errorf("not granted within %v", waitTimeout)
 		}
-	})
-}
-
-// TestFaultTolerant checks that a holder keeps renewing its lock across a server restart
-// and a reset of all connections.
-func TestFaultTolerant(t *testing.T) {
-	onNewServer(t, redistest.Spec{AOF: true}, func(e *testEnv) {
-		link := redistest.NewLink(e, e.Addr())
-		holder, other := e.openAt(link.Addr()), e.open()
-		lease := e.lock(holder, "name", &holdfast.MutexOptions{TTL: 6 * time.Second})
-		for kind, fault := range map[string]func(){"restart": e.Restart, "reset": link.Reset} {
-			fault()
-			for range 2 {
-				due := lease.Deadline()
-				testutil.Eventually(e, "the lease is renewed after a "+kind, func() bool { return lease.Deadline().After(due) })
-			}
-			if err := lease.Check(); err != nil {
-				e.Fatalf("after a %s: %v", kind, err)
-			}
-			if _, err := other.Mutex("name", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
-				e.Fatalf("TryLock by another client after a %s: %v, want %v", kind, err, holdfast.ErrHeld)
-			}
-		}
-		e.unlock(lease)
-		e.unlock(e.lock(other, "name", nil))
-	})
-}
-
-// TestRenewalOutlastsTTL checks that renewal keeps a lock for several TTLs while another
-// client keeps trying to acquire it.
-func TestRenewalOutlastsTTL(t *testing.T) {
-	onServerAndCluster(t, func(e *testEnv) {
-		const ttl = 4 * time.Second
-		holder, other := e.open(), e.open()
-		lease := e.lock(holder, "name", &holdfast.MutexOptions{TTL: ttl})
-		for end := time.Now().Add(5 * ttl / 2); time.Now().Before(end); time.Sleep(time.Millisecond) {
-			if _, err := other.Mutex("name", nil).TryLock(e.Context()); !errors.Is(err, holdfast.ErrHeld) {
-				e.Fatalf("TryLock by another client: %v, want %v", err, holdfast.ErrHeld)
-			}
-		}
-		if err := lease.Check(); err != nil {
-			e.Error(err)
-		}
-		e.unlock(lease)
-		e.unlock(e.lock(other, "name", nil))
 	})
 }

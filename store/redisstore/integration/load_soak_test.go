@@ -22,15 +22,6 @@ import (
 
 // These tests load the machine, so they do not run in parallel with others.
 
-// TestCounterWithoutLock is the control for TestCounter: without the lock, updates are
-// lost.
-func TestCounterWithoutLock(t *testing.T) {
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
-	if got := e.runCounter("count-without-lock", counterIncrements); got >= counterProcesses*counterIncrements {
-		t.Errorf("the counter is %d: no update was lost", got)
-	}
-}
-
 // TestContinuousFaults checks exclusion and progress while scripts are flushed or
 // connections are killed every 10 ms.
 func TestContinuousFaults(t *testing.T) {

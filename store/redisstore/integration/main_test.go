@@ -6,13 +6,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
 )
 
 // TestMain sets the default of -parallel. The tests mostly wait for servers, so the
 // number of cores is too low a limit. The soak uses real TTLs and runs fewer at once.
 func TestMain(m *testing.M) {
-	worker.Main()
 	parallel := "12"
 	if testutil.Soak {
 		parallel = "4"
