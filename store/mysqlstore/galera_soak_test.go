@@ -65,7 +65,6 @@ func TestConformanceAcrossGaleraNodes(t *testing.T) {
 
 // A latch that has been set on one node is closed on the other, although that lags.
 func TestGaleraReadsAreCurrent(t *testing.T) {
-	t.Parallel()
 	first, second := startGalera(t)
 	url := first.URL(t)
 	open(t, url).init()
@@ -95,7 +94,6 @@ func TestGaleraReadsAreCurrent(t *testing.T) {
 }
 
 func TestGaleraGetsNoSignals(t *testing.T) {
-	t.Parallel()
 	first, _ := startGalera(t)
 	_, err := open(t, first.URL(t)).init().backend.OpenSignals(t.Context())
 	wantError(t, err, errors.ErrUnsupported, "")
