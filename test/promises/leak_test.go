@@ -78,7 +78,7 @@ func TestB089NoGoroutinePerLock(t *testing.T) {
 
 // Close stops all of the client's goroutines, even if leases are still held.
 func TestB091CloseEndsAllGoroutines(t *testing.T) {
-	eachStore(t, busy, func(e *site) {
+	eachStore(t, waiting, func(e *site) {
 		n := e.Rounds(100, 1000)
 		if e.Bounds.Fast {
 			n = 1000

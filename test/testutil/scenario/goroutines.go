@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"runtime/pprof"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -26,10 +27,11 @@ func (e *Env) WaitGoroutines(limit int) {
 	}
 }
 
-// profileRecord matches the count and the labels of a goroutine profile record.
-var profileRecord = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)$`)
+// profileRecord matches the count, the labels and the stack of a goroutine profile record.
+var profileRecord = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)\n((?:#.*\n)*)`)
 
-// Goroutines returns the number of goroutines that carry the test's label.
+// Goroutines returns the number of goroutines that carry the test's label. It leaves out those
+// of net/http's pool, whose size depends on timing; other scenarios count connections.
 func (e *Env) Goroutines() (n int) {
 	e.Helper()
 	e.Holding("any") // Each count includes the connection of Direct.
@@ -39,7 +41,7 @@ func (e *Env) Goroutines() (n int) {
 	}
 	label := fmt.Sprintf("{%q:%q}", "case", e.Name())
 	for _, m := range profileRecord.FindAllStringSubmatch(b.String(), -1) {
-		if m[2] == label {
+		if m[2] == label && !strings.Contains(m[3], "net/http.(*persistConn)") {
 			count, _ := strconv.Atoi(m[1])
 			n += count
 		}

@@ -104,13 +104,16 @@ func (e *Env) Waiters(name string) int {
 			n = max(n, len(tickets))
 		}
 	}
+	if e.Subscribers != nil {
+		n = max(n, e.Subscribers(name))
+	}
 	return max(n, 0)
 }
 
 // WaitNoWaiters waits until name has no waiters.
 func (e *Env) WaitNoWaiters(name string) {
 	e.Helper()
-	e.Eventually(e.Sec(1), "no waiters remain", func() bool { return e.Waiters(name) == 0 })
+	e.Eventually(max(e.Sec(1), e.Bounds.Linger), "no waiters remain", func() bool { return e.Waiters(name) == 0 })
 }
 
 // WaitOneWaiter waits until another process waits for the mutex name.
@@ -127,8 +130,8 @@ func (e *Env) WaitOneWaiter(name string) {
 func (e *Env) Remove(name string) {
 	e.Helper()
 	h := e.Hold(name, 0)
-	if e.Holding(name).Session { // Only its own session can release it.
-		servertest.Check(e, e.Direct().(driver.Breaker).Break(context.Background(), name, h.Owner, h.Token, true))
+	if e.Delete != nil {
+		e.Delete(e, e.Holding(name).Key)
 		return
 	}
 	r, err := e.Direct().Release(context.Background(), h)

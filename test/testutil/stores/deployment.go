@@ -29,6 +29,12 @@ type Deployment struct {
 	// Holder.Waiters tells.
 	Tickets func(name string) int
 
+	// Delete removes a Holding.Key with the server's own tools. It is nil if a release does the same.
+	Delete func(tb testing.TB, key string)
+
+	// Subscribers counts the connections that listen for the release of a name. It may be nil.
+	Subscribers func(name string) int
+
 	options Options
 	another func(testing.TB) string  // nil if the servers have room for only one store
 	group   interface{ WaitReady() } // the sentinels or the cluster of Redis

@@ -16,7 +16,7 @@ import (
 
 var oneRedis = Store{
 	Name: "redis", traits: Handoff | Volatile,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 5},
+	Bounds:         Bounds{DeadWaiter: 6 * time.Second, Linger: 6 * time.Second, IdleGoroutines: 5},
 	Exempt:         map[string]string{"B177ForeignOwner": "store/redisstore/cases writes the key as the other program does"},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "use rediss://",
@@ -47,6 +47,11 @@ func startRedis(tb testing.TB, o Options) Deployment {
 	s := redistest.Start(tb, redisSpec(o))
 	d := deployRedis(o, url.URL{Scheme: "redis"}, s)
 	// Redis counts subscribers as waiters, and a client stays subscribed between two waits.
+	d.Delete = func(_ testing.TB, key string) { s.Do("DEL", key) }
+	d.Subscribers = func(name string) int {
+		counts := s.Do("PUBSUB", "NUMSUB", "redisson_lock__channel:{"+name+"}", "{"+name+"}:hf:free").([]any)
+		return int(counts[1].(int64) + counts[3].(int64))
+	}
 	d.Tickets = func(name string) int {
 		return strings.Count(fmt.Sprint(s.Do("ZRANGE", "{"+name+"}:hf:queue", 0, -1)), " sg")
 	}

@@ -45,6 +45,7 @@ type Bounds struct {
 	DeadFairWaiter time.Duration // the same for a waiter that keeps its place in the order, if that is longer
 	Session        time.Duration // the default timeout of a session plus a tick, if a failed client keeps its holds and places that long
 	Listed         time.Duration // how long a failed waiter stays listed, if its TTL does not decide that
+	Linger         time.Duration // how long a client stays subscribed after its last waiter has left
 	LateExpiry     time.Duration // how much later than its end a new client sees that a hold has expired
 	Reconnect      time.Duration // the time for which calls may still fail after a server has refused connections
 

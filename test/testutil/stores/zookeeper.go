@@ -57,6 +57,7 @@ func startZooKeeper(tb testing.TB, o Options) (d Deployment) {
 	if o.Session > 0 {
 		d = d.WithParam("session_timeout=" + o.Session.String())
 	}
+	d.Delete = func(tb testing.TB, key string) { deleteTree(tb, d, key) }
 	return d
 }
 
@@ -70,11 +71,14 @@ func subtree(tb testing.TB, c *zk.Conn, path string) (paths []string) {
 	return append(paths, path)
 }
 
-// deleteNodes uses one transaction, as the command deleteall does.
-func deleteNodes(tb testing.TB, d Deployment) {
+func deleteNodes(tb testing.TB, d Deployment) { deleteTree(tb, d, parse(tb, d).Path) }
+
+// deleteTree uses one transaction, as the command deleteall does.
+func deleteTree(tb testing.TB, d Deployment, root string) {
 	c := d.Servers[0].(*zktest.Server).Client(tb)
+	defer c.Close()
 	var ops []any
-	for _, path := range subtree(tb, c, parse(tb, d).Path) {
+	for _, path := range subtree(tb, c, root) {
 		ops = append(ops, &zk.DeleteRequest{Path: path, Version: -1})
 	}
 	servertest.Check(tb, errorOf(c.Multi(ops...)))

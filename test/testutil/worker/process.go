@@ -65,7 +65,7 @@ func (p *Process) Reply() string {
 	p.tb.Helper()
 	line, err := p.out.ReadString('\n')
 	if err != nil {
-		p.tb.Fatalf("the worker has exited: %v", err)
+		p.tb.Fatalf("the worker has exited: %v, %v", err, p.Cmd.Wait())
 	}
 	return strings.TrimSuffix(line, "\n")
 }
