@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/dnstest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
 )
 
 // A route is a store, for the tests of how clients find a server that replies, and of what they
@@ -22,27 +21,12 @@ type route struct {
 	stores.Deployment
 }
 
-// onRoutes runs scenarios that leave the servers undisturbed. The gate has two stores that are quick to start.
-func onRoutes(t *testing.T, o stores.Options, scenarios map[string]func(route)) {
-	list := []stores.Store{stores.Named("redis"), stores.Named("etcd")}
-	if testutil.Soak {
-		list = stores.Without(stores.Embedded)
+// eachRoute runs a scenario on the stores in the list. The gate takes only those that are quick to start.
+func eachRoute(t *testing.T, list []stores.Store, f func(route)) {
+	if !testutil.Soak {
+		list = slices.DeleteFunc(list, func(s stores.Store) bool { return s.Name != "redis" && s.Name != "etcd" })
 	}
-	var group stores.Group
-	defer group.Wait()
-	for _, s := range list {
-		group.Run(t, s.Name, func(t *testing.T, started func()) {
-			d := s.StartWith(t, o)
-			servertest.Check(t, lockNewName(t, route{t, d}.with("timeout=1m").open())) // A new JVM is slow.
-			started()
-			for name, run := range scenarios {
-				t.Run(name, func(t *testing.T) {
-					s.SkipIfExempt(t, name)
-					run(route{t, d})
-				})
-			}
-		})
-	}
+	onServers(t, list, waiting, "", func(s *site) { f(route{s.T, s.Deployment}) })
 }
 
 func (r route) with(param string) route { return route{r.T, r.WithParam(param)} }
@@ -75,13 +59,6 @@ func (r route) byName(n int) (named route, addresses []address, keep func(addres
 		for i, host := range hosts {
 			dnstest.Set(host, a[i])
 		}
-	}
-}
-
-// needHostList ends a scenario unless the URL can list several hosts, of which any will do.
-func (r route) needHostList() {
-	if !r.Store.Has(stores.Elected) {
-		r.Skip("not applicable: the URL lists no ensemble")
 	}
 }
 

@@ -15,21 +15,19 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-func init() {
-	connectScenarios["SilentNameServerDelaysOnlyItsHost"] = silentNameServerDelaysOnlyItsHost
-	connectScenarios["LongTimeoutIsHonored"] = longTimeoutIsHonored
+func TestSilentNameServerDelaysOnlyItsHost(t *testing.T) {
+	eachRoute(t, stores.With(stores.Elected), func(r route) {
+		r.via(dnstest.Silent(r) + ":1," + r.Servers[0].Addr()).open()
+	})
 }
 
-func silentNameServerDelaysOnlyItsHost(r route) {
-	r.needHostList()
-	r.via(dnstest.Silent(r) + ":1," + r.Servers[0].Addr()).open()
-}
-
-func longTimeoutIsHonored(r route) {
-	r, addresses, _ := r.byName(2)
-	addresses[1].refuse()
-	addresses[0].do((*servertest.Link).Stall)
-	r.with("timeout=10s").open()
+func TestLongTimeoutIsHonored(t *testing.T) {
+	eachRoute(t, stores.Without(stores.Embedded), func(r route) {
+		r, addresses, _ := r.byName(2)
+		addresses[1].refuse()
+		addresses[0].do((*servertest.Link).Stall)
+		r.with("timeout=10s").open()
+	})
 }
 
 func TestLeaseSurvivesAFrozenServerBehindOneName(t *testing.T) {

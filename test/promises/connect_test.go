@@ -18,14 +18,8 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-func TestConnecting(t *testing.T) { onRoutes(t, stores.Options{}, connectScenarios) }
-
-// connectScenarios gains the slow ones in the soak.
-var connectScenarios = map[string]func(route){
-	"SilentAddressIsPassed":          silentAddressIsPassed,
-	"ChangedAddressesAreFollowed":    changedAddressesAreFollowed,
-	"HostsWithoutAnAddressArePassed": hostsWithoutAnAddressArePassed,
-	"SilenceNamesTheLimit":           silenceNamesTheLimit,
+func TestSilentAddressIsPassed(t *testing.T) {
+	eachRoute(t, stores.Without(stores.Embedded), silentAddressIsPassed)
 }
 
 func silentAddressIsPassed(r route) {
@@ -35,25 +29,30 @@ func silentAddressIsPassed(r route) {
 	servertest.Check(r, lockNewName(r.T, r.open()))
 }
 
-func changedAddressesAreFollowed(r route) {
-	r, addresses, keep := r.byName(2)
-	keep(addresses[0])
-	c := r.open()
-	keep(addresses[1])
-	addresses[0].refuse()
-	testutil.Eventually(r, "a lock is acquired", func() bool { return lockNewName(r.T, c) == nil })
+func TestChangedAddressesAreFollowed(t *testing.T) {
+	eachRoute(t, stores.Without(stores.Embedded), func(r route) {
+		r, addresses, keep := r.byName(2)
+		keep(addresses[0])
+		c := r.open()
+		keep(addresses[1])
+		addresses[0].refuse()
+		testutil.Eventually(r, "a lock is acquired", func() bool { return lockNewName(r.T, c) == nil })
+	})
 }
 
-func hostsWithoutAnAddressArePassed(r route) {
-	r.needHostList()
-	r.via("unknown.test:1").wantFailure("no such host")
-	r.via("unknown.test:1," + r.Servers[0].Addr()).open()
+func TestHostsWithoutAnAddressArePassed(t *testing.T) {
+	eachRoute(t, stores.With(stores.Elected), func(r route) {
+		r.via("unknown.test:1").wantFailure("no such host")
+		r.via("unknown.test:1," + r.Servers[0].Addr()).open()
+	})
 }
 
-func silenceNamesTheLimit(r route) {
-	r, addresses, _ := r.byName(2)
-	slices.Concat(addresses...).silence()
-	r.with("timeout=100ms").wantFailure("timeout in the URL", "tls=true", "TLS")
+func TestSilenceNamesTheLimit(t *testing.T) {
+	eachRoute(t, stores.Without(stores.Embedded), func(r route) {
+		r, addresses, _ := r.byName(2)
+		slices.Concat(addresses...).silence()
+		r.with("timeout=100ms").wantFailure("timeout in the URL", "tls=true", "TLS")
+	})
 }
 
 func TestProxyWithoutAServerIsNamed(t *testing.T) {

@@ -18,13 +18,22 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
+// The scenarios of a store take turns on servers of their own, because one of them edits the CA file.
 func TestConnectingWithTLS(t *testing.T) {
-	onRoutes(t, stores.Options{TLS: true, Password: "dummy-secret"}, map[string]func(route){
-		"NameIsKeptForTLS":           silentAddressIsPassed,
-		"TLSPortIsRecognized":        tlsPortIsRecognized,
-		"SlowHandshakeIsNotCutShort": slowHandshakeIsNotCutShort,
-		"BadCertificateIsRejected":   badCertificateIsRejected,
-	})
+	var group stores.Group
+	defer group.Wait()
+	for _, s := range stores.Without(stores.Embedded) {
+		group.Run(t, s.Name, func(t *testing.T, started func()) {
+			d := s.StartWith(t, stores.Options{TLS: true, Password: "dummy-secret"})
+			servertest.Check(t, lockNewName(t, route{t, d}.with("timeout=1m").open())) // A new JVM is slow.
+			started()
+			run := func(name string, f func(route)) { t.Run(name, func(t *testing.T) { f(route{t, d}) }) }
+			run("SlowHandshakeIsNotCutShort", slowHandshakeIsNotCutShort)
+			run("NameIsKeptForTLS", silentAddressIsPassed)
+			run("TLSPortIsRecognized", tlsPortIsRecognized)
+			run("BadCertificateIsRejected", badCertificateIsRejected)
+		})
+	}
 }
 
 func tlsPortIsRecognized(r route) {

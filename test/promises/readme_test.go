@@ -70,7 +70,7 @@ func findInTests(t *testing.T, dir string, pattern *regexp.Regexp) (found [][]st
 
 // An exemption with a wrong name would have no effect.
 func TestExemptionsNameScenarios(t *testing.T) {
-	tests := findInTests(t, ".", regexp.MustCompile(`(?m)(?:^func Test|")(\w+)`))
+	tests := findInTests(t, ".", regexp.MustCompile(`(?m)^func Test(\w+)`))
 	for _, s := range append(stores.Virtual(), stores.Variants()...) {
 		for _, key := range append(slices.Collect(maps.Keys(s.Exempt)), s.Only...) {
 			name, _, _ := strings.Cut(key, "/")

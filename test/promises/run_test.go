@@ -86,7 +86,9 @@ func inRealTime(t *testing.T, n need, variant string, f func(*site)) {
 
 func onServers(t *testing.T, list []stores.Store, n need, variant string, f func(*site)) {
 	if n&alone == 0 {
-		servertest.Command(t) // Later, the compiler would slow other scenarios.
+		if testutil.Soak {
+			servertest.Command(t) // Later, the compiler would slow other scenarios.
+		}
 		parallel(t)
 	}
 	limit := limits[n&^longTTL]

@@ -87,14 +87,6 @@ const (
 // Has reports whether the store has any of the traits.
 func (s Store) Has(t Trait) bool { return s.traits&t != 0 }
 
-// SkipIfExempt ends a scenario that does not apply to the store.
-func (s Store) SkipIfExempt(tb testing.TB, scenario string) {
-	tb.Helper()
-	if reason := s.Exempt[scenario]; reason != "" {
-		tb.Skip("not applicable: " + reason)
-	}
-}
-
 // Options say how to start a store, which ignores those that do not apply to it.
 type Options struct {
 	Password string // the servers require it, and the URL has it
