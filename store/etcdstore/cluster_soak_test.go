@@ -27,7 +27,6 @@ func startingAt(e *etcdtest.Ensemble, first *etcdtest.Server) string {
 }
 
 func TestConformanceOnSecuredCluster(t *testing.T) {
-	t.Parallel()
 	runConformance(t, etcdtest.StartEnsemble(t, etcdtest.Options{TLS: true, Password: "secret"}).URL)
 }
 

@@ -14,7 +14,6 @@ import (
 )
 
 func TestAgeAfterElection(t *testing.T) {
-	t.Parallel()
 	for name, fail := range map[string]func(*etcdtest.Ensemble){
 		"follower killed": func(e *etcdtest.Ensemble) { e.Follower().Kill() },
 		"leader killed":   func(e *etcdtest.Ensemble) { e.Leader().Kill() },
