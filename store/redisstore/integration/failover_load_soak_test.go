@@ -22,7 +22,6 @@ import (
 // writes after losing its lock. A resource that checks tokens must reject every write of
 // an earlier holder that follows a write of a later one.
 func TestFailoverUnderLoad(t *testing.T) {
-	t.Parallel()
 	for name, parameters := range map[string]string{"without replicas": "?timeout=3s", "with replicas": "?timeout=3s&replicas=1"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
