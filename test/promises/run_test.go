@@ -29,9 +29,11 @@ type need int
 const (
 	waiting need = 1 << iota // It mostly sleeps.
 	busy                     // It can keep a processor busy.
-	alone                    // It disturbs its servers or needs the whole machine, so nothing runs beside it.
+	alone                    // It needs the whole machine, and gets servers of its own.
 
-	longTTL // Added to one of the above, it lifts a quorum's limit on the TTL.
+	// These may be added to one of the above.
+	ownServers // It disturbs the servers.
+	longTTL    // It needs a quorum without the usual limit on the TTL.
 )
 
 // limits has the number of stores in a sample, and a slot for each scenario that may run on two cores.
@@ -91,9 +93,14 @@ func onServers(t *testing.T, list []stores.Store, n need, variant string, f func
 		}
 		parallel(t)
 	}
-	limit := limits[n&^longTTL]
+	limit := limits[n&(waiting|busy|alone)]
 	var wg sync.WaitGroup
-	for _, store := range sample.Pick(t.Name()+variant, limit.sample, applicable(t, list, variant)) {
+	list = applicable(t, list, variant)
+	picked := sample.PickBelow(t.Name()+variant, limit.sample, len(list))
+	for i, store := range list {
+		if !slices.Contains(picked, i) && store.Only == nil { // A store with few scenarios might not occur otherwise.
+			continue
+		}
 		wg.Go(func() {
 			limit.slots <- struct{}{}
 			defer func() { <-limit.slots }()
@@ -125,7 +132,7 @@ func deploy(t *testing.T, store stores.Store, n need) stores.Deployment {
 	deploying.Lock()
 	defer deploying.Unlock()
 	start := func(tb testing.TB) stores.Deployment { return store.StartWith(tb, n.options()) }
-	if n&alone != 0 || store.Has(stores.Quorum) {
+	if n&(alone|ownServers) != 0 || store.Has(stores.Quorum) {
 		return start(t)
 	}
 	if shared[store.Name] == nil {

@@ -61,7 +61,7 @@ func leaseSurvives(s *site, fault func(stores.Link)) {
 
 // Each call starts while the server asks for a retry.
 func TestCallsOutlastPassingRefusal(t *testing.T) {
-	eachStore(t, alone, func(s *site) {
+	eachStore(t, waiting|ownServers, func(s *site) {
 		const refusal = 300 * time.Millisecond
 		ctx := s.within(2 * time.Minute)
 		d, refuse := s.Refusing(s)

@@ -21,7 +21,7 @@ func TestContendedLeaseSurvivesSilentHolder(t *testing.T) {
 }
 
 func TestContendedLeaseSurvivesPausedServer(t *testing.T) {
-	eachStore(t, alone, func(s *site) {
+	eachStore(t, waiting|ownServers, func(s *site) {
 		contendedLeaseSurvives(s, s.client(), func() { s.Pause(s, shortPause) })
 	})
 }

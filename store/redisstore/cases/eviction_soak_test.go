@@ -40,7 +40,7 @@ func TestB149DroppedHoldIsLost(t *testing.T) {
 // fillUntilEvicted writes filler keys until the server evicts key. It ignores
 // errors, because the server rejects writes once nothing is left to evict.
 func (s *server) fillUntilEvicted(key string) {
-	const fill = `for i = 1, 200 do redis.Call('SET', KEYS[1] .. i, string.rep('x', 1000)) end`
+	const fill = `for i = 1, 200 do redis.call('SET', KEYS[1] .. i, string.rep('x', 1000)) end`
 	for n := 0; s.Do("EXISTS", key) != int64(0); n++ {
 		_, _ = s.TryDo("EVAL", fill, 1, fmt.Sprint("filler ", n, " "))
 	}

@@ -52,7 +52,7 @@ func TestB105CommandsRefusedInScripts(t *testing.T) {
 	for _, layout := range []redisstore.Layout{redisstore.HashLayout, redisstore.StringLayout} {
 		inRealTime(t, "time "+string(layout), func(e *env) {
 			s := redistest.Start(e, redistest.Spec{Args: []string{"--rename-command", "TIME", "emit"}})
-			if _, err := s.TryDo("EVAL", "return redis.Call('TIME')", 0); err == nil {
+			if _, err := s.TryDo("EVAL", "return redis.call('TIME')", 0); err == nil {
 				e.Error("test is ineffective: scripts can call TIME")
 			}
 			e.useRedis(&server{Server: s, layout: layout, prefix: "app:", addr: e.startProxy(s.Addr(), renameTime)})
@@ -109,7 +109,7 @@ func renameTime() (requests, replies rewriter) {
 // operation. A release succeeds even without permission to publish.
 func TestB139ACLRestrictedToPrefix(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/stores/redis.md")
+	doc, err := os.ReadFile("../../../docs/stores/redis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
