@@ -88,8 +88,10 @@ func expiryTimer(r driver.Request, b *driver.Busy) (<-chan time.Time, func()) {
 	if poll := min(r.TTL/3, maxTicketPoll); b.Position > 0 && (d < 0 || d > poll) {
 		d = poll
 	}
-	t := time.NewTimer(max(d, 1)) // see backoff.Sleep
-	return t.C, func() { t.Stop() }
+	// A timer's own channel could become due while nobody receives from it; see backoff.Sleep.
+	due := make(chan time.Time, 1)
+	t := time.AfterFunc(max(d, 1), func() { due <- time.Now() })
+	return due, func() { t.Stop() }
 }
 
 // waitEither blocks until a or b is ready, or until ctx is done.

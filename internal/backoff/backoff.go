@@ -19,7 +19,7 @@ func Delay(n int) time.Duration {
 func Sleep(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		// In testing/synctest, a select runs a timer that is already due, and two of those
-		// at once can crash the race detector (golang/go#78156).
+		// at once can crash the race detector (golang/go#78156). scripts/due-timers.sh finds them.
 		return
 	}
 	t := time.NewTimer(d)

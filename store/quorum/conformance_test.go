@@ -33,7 +33,6 @@ func onMemory(n int) func(testing.TB) func() driver.Store {
 }
 
 func TestConformance(t *testing.T) {
-	singleThreaded(t)
 	for _, n := range []int{3, 5} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			drivertest.Run(t, drivertest.Harness{Place: onMemory(n), Virtual: true, Slack: 50 * time.Millisecond})

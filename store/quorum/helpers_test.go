@@ -3,7 +3,6 @@ package quorum_test
 import (
 	"context"
 	"errors"
-	"runtime"
 	"testing"
 	"time"
 
@@ -21,20 +20,11 @@ type memQuorum struct {
 }
 
 func newMemQuorum(t *testing.T, n int) *memQuorum {
-	singleThreaded(t)
 	q := &memQuorum{T: t}
 	for range n {
 		q.servers = append(q.servers, memstore.NewServer())
 	}
 	return q
-}
-
-// singleThreaded sets GOMAXPROCS to 1 for a test in virtual time. Otherwise timers of
-// one bubble can fire concurrently, which sometimes crashes the race detector
-// (golang/go#78156). The test must not run in parallel with others.
-func singleThreaded(t *testing.T) {
-	n := runtime.GOMAXPROCS(1)
-	t.Cleanup(func() { runtime.GOMAXPROCS(n) })
 }
 
 // stores returns a store for each server.

@@ -124,6 +124,9 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 			return values, errs
 		}
 		if protocol.Confirmed(errs) && late == nil {
+			if grace == 0 { // see backoff.Sleep
+				break
+			}
 			timer := time.NewTimer(grace)
 			defer timer.Stop()
 			late = timer.C

@@ -3,7 +3,6 @@ package chaos
 import (
 	"context"
 	"errors"
-	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,8 +17,6 @@ import (
 // A known limit, which the fault run avoids with beginWithAllVotes: a lock that a bare
 // majority has granted depends on each of those servers until its first renewal.
 func TestServerOfBareMajorityFails(t *testing.T) {
-	// Concurrent timers in one bubble can crash the race detector (golang/go#78156).
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	const ttl = 30 * time.Second
 	t.Run("before the first renewal", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
