@@ -71,6 +71,9 @@ func everyMinute() gocron.JobDefinition { return gocron.CronJob("* * * * *", fal
 func (f *fleet) work(machine int, d time.Duration) func(context.Context, *holdfast.Lease) error {
 	return func(ctx context.Context, lease *holdfast.Lease) error {
 		f.runs.add(run{machine, time.Since(f.start), lease.Token()})
+		if d == 0 { // see backoff.Sleep
+			return nil
+		}
 		select {
 		case <-time.After(d):
 			return nil

@@ -72,7 +72,8 @@ type poller struct {
 
 func (p *poller) watch(name string, b *driver.Busy, wake func()) (stop func()) {
 	seen, _ := b.Seen.(observation)
-	w := &waiter{name: name, holder: b.Owner, seen: seen, wake: wake, expiry: time.AfterFunc(b.Left-time.Since(seen.at), wake)}
+	left := max(b.Left-time.Since(seen.at), 1) // see backoff.Sleep
+	w := &waiter{name: name, holder: b.Owner, seen: seen, wake: wake, expiry: time.AfterFunc(left, wake)}
 	p.add(w)
 	return func() { p.remove(w) }
 }

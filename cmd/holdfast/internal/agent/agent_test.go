@@ -95,6 +95,10 @@ func (r *rig) hold(d time.Duration) {
 	if err != nil {
 		r.Fatal(err)
 	}
+	if d == 0 { // see backoff.Sleep
+		_ = l.Unlock()
+		return
+	}
 	time.AfterFunc(d, func() { _ = l.Unlock() })
 }
 
