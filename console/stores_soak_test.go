@@ -39,7 +39,7 @@ func TestEveryStore(t *testing.T) {
 	for _, s := range sample.Pick(t.Name(), 3, stores.All()) {
 		t.Run(s.Name, func(t *testing.T) {
 			e, ctx := &env{T: t}, t.Context()
-			d := s.StartWithPassword(t, password)
+			d := s.StartWith(t, stores.Options{Password: password})
 			url := d.URL
 			e.startOn(e.connect(url, ""), console.Options{AllowRevoke: true, Refresh: 200 * time.Millisecond, Store: url})
 			e.get("/").status(200).shows("No locks are held")

@@ -10,7 +10,7 @@ import (
 // Sec converts seconds to a duration.
 func (e *Env) Sec(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// Sleep is for delays that are part of the
+// Sleep is for delays that are part of the scenario.
 func (e *Env) Sleep(d time.Duration) { <-time.After(d) }
 
 // Eventually stops the test unless cond becomes true within d.
