@@ -33,9 +33,9 @@ pick() {
 
 # tree_hash prints a hash of the files that git does not ignore, whether committed or not.
 tree_hash() (
-  GIT_INDEX_FILE=$(mktemp -d)/index
-  export GIT_INDEX_FILE
-  trap 'rm -rf "${GIT_INDEX_FILE%/*}"' EXIT
+  folder=$(mktemp -d) || exit
+  trap 'rm -rf "$folder"' EXIT
+  export GIT_INDEX_FILE=$folder/index
   git read-tree HEAD && git add -A && git write-tree
 )
 
@@ -63,8 +63,8 @@ open_records() {
   mkdir -p "$records"
 }
 
-# edited_since FILE reports whether the code has changed since the file was written, even if the
-# change has been undone.
+# edited_since FILE reports whether the code has changed since the file was written, even by an
+# edit that has been undone.
 edited_since() {
   local file
   [ "$(tree_hash)" = "$tree" ] || return 0
@@ -75,7 +75,7 @@ edited_since() {
 }
 
 # run_each AREA... runs the areas that have not passed yet, and leaves a file AREA.passed or
-# AREA.skipped for each one that succeeds. The latter lacked a tool, so the next run repeats it.
+# AREA.skipped for each one that succeeds. The latter listed skipped tests, so the next run repeats it.
 run_each() {
   local area record began result
   for area in "$@"; do
@@ -84,10 +84,11 @@ run_each() {
       echo "== $area: already passed in $(<"$record.passed") s"
       continue
     fi
+    kill -0 $$ || exit # The script was killed.
     touch "$record.started"
     (stage "$area" run_area "$area") 2>&1 | tee "$record.log" || continue
     ! edited_since "$record.started" || die "== the code changed while $area ran; start again, or edit in another git worktree"
-    ! grep -q '^SKIP .*missing ' "$record.log" || result=skipped
+    ! grep -q '^SKIP ' "$record.log" || result=skipped
     echo $((SECONDS - began)) >"$record.$result"
   done
 }
@@ -105,10 +106,16 @@ shard() {
     }'
 }
 
+# descendants PID prints the processes below a process, parents first.
+descendants() {
+  local child
+  for child in $(pgrep -P "$1"); do echo "$child" && descendants "$child"; done
+}
+
 # run_areas TARGET [AREA]... runs the named areas of a target of make, or all of them.
 # shellcheck disable=SC2154,SC2086 # the caller defines computing; one word for each area
 run_areas() {
-  local target=$1 names=("${areas[@]%:*}") area selected background='' foreground='' failed=''
+  local target=$1 names=("${areas[@]%:*}") area selected background='' foreground='' failed='' skipped=''
   shift
   [ $# -gt 0 ] || set -- "${names[@]}"
   for area in "$@"; do
@@ -125,25 +132,29 @@ run_areas() {
   local settings="SOAK_SEED=$SOAK_SEED FULL=$FULL${STORE:+ STORE=$STORE}"
   echo "== $settings SHARD=$SHARD:$foreground$background"
 
-  trap 'exit 130' INT
-  if [ -n "$background" ] && [ -n "$foreground" ]; then
-    # The other areas mostly wait, so these run beside them, at the lowest priority.
-    (
-      trap 'exit 130' INT
-      renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null
-      run_each $background
-    ) >"$records/background.log" 2>&1 &
-    (run_each $foreground) || true
-    wait $! || true
-    cat "$records/background.log"
-  else
-    run_each $background $foreground
-  fi
+  # Bash runs a trap during wait, but not during a command, so both lists run as jobs.
+  trap 'kill $(descendants $$) 2>/dev/null || true; exit 130' INT TERM HUP
+  [ -n "$foreground" ] || foreground=$background background=''
+  (
+    trap 'exit 130' INT # Otherwise a job and its tests would ignore this signal.
+    run_each $foreground
+  ) <&0 &
+  (
+    trap 'exit 130' INT
+    renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null # The other areas mostly wait, but must not be slowed.
+    run_each $background
+  ) >"$records/background.log" 2>&1 &
+  wait
+  cat "$records/background.log"
 
   for area in $foreground $background; do
-    [ -s "$records/$area.passed" ] || [ -s "$records/$area.skipped" ] || failed+=" $area"
+    if [ -s "$records/$area.skipped" ]; then
+      skipped+=" $area"
+    elif [ ! -s "$records/$area.passed" ]; then
+      failed+=" $area"
+    fi
   done
   [ -z "$failed" ] || die "== $target failed after $SECONDS s:$failed" "the logs are in $records" \
     "after a fix, run: make $target $settings AREA='${failed# }'"
-  echo "== $target: $SECONDS s"
+  echo "== $target: $SECONDS s${skipped:+; tests were skipped in$skipped}"
 }

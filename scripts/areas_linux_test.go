@@ -22,6 +22,7 @@ run_areas soak
 
 func TestRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 	testutil.NeedCommand(t, "git")
+	testutil.NeedCommand(t, "pgrep")
 	scripts, _ := os.Getwd()
 	for _, c := range []struct {
 		name, first string
@@ -30,6 +31,7 @@ func TestRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 	}{
 		{"passed", "bash soak", false, "bash soak", ""},
 		{"killed", "B='kill -9 0' bash soak", true, "bash soak", "bc"},
+		{"terminated", "B='kill $$; while [ $SECONDS -lt 60 ]; do :; done' bash soak", true, "bash soak", "bc"},
 		{"failed", "B=false bash soak", true, "bash soak", "b"},
 		{"failed in the background", "COMPUTING=b B=false bash soak", true, "bash soak", "b"},
 		{"lacked a tool", "B='echo SKIP p: missing etcd' bash soak", false, "bash soak", "b"},

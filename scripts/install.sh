@@ -19,6 +19,7 @@ packages_of() {
     mvn) echo maven ;;
     node) echo nodejs ;;
     pgpool) echo pgpool2 ;;
+    pgrep) echo procps ;;
     pip3) echo python3-pip ;;
     postgres) echo postgresql ;;
     promtool) echo prometheus ;;

@@ -113,5 +113,5 @@ list_files() {
 }
 
 # The areas in the background cannot install these, because apt-get runs only once at a time.
-try_install gcc spin unshare ip "${STORE_SERVERS[@]}"
+try_install gcc pgrep spin unshare ip "${STORE_SERVERS[@]}"
 run_areas release-check "$@"

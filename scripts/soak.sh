@@ -119,5 +119,5 @@ test_feature() {
 # tools TOOL... installs what only the tests without fixtures need.
 tools() { $only_fixtures || try_install redis-server "$@"; }
 
-try_install gcc # The areas in the background cannot install it, because apt-get runs only once at a time.
+try_install gcc pgrep # The areas in the background cannot install gcc, because apt-get runs only once at a time.
 run_areas soak "$@"
