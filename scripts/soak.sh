@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 export STORE=${STORE:-}
-IFS=, read -ra stores <<<"$STORE"
+IFS=, read -ra stores <<<"$STORE,"
 [ -n "$STORE" ] || stores=("${STORES[@]}")
 for store in "${stores[@]}"; do
   among "$store" "${STORES[@]}" || die "unknown store \"$store\" in STORE: expected one of ${STORES[*]}, or a list with commas"
@@ -66,7 +66,7 @@ run_area() {
     promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
-        gotest "${flags[@]}" ./test/settings && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
+        gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
       ;;
     fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest ./docs/... ;;
@@ -112,7 +112,7 @@ test_feature() {
         { $only_fixtures || (cd test/browser && gotest "${flags[@]}" ./...); }
       ;;
     schedulers) soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
-    examples) tools "${GATE_TOOLS[@]}" && soak gotest ./examples/... ;;
+    examples) tools postgres && soak gotest ./examples/... ;;
   esac
 }
 
