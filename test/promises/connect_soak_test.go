@@ -26,7 +26,7 @@ func TestLongTimeoutIsHonored(t *testing.T) {
 		r, addresses, _ := r.byName(2)
 		addresses[1].refuse()
 		addresses[0].do((*servertest.Link).Stall)
-		r.with("timeout=10s").open()
+		r.with("timeout=15s").open() // MySQL gives each address two thirds of it.
 	})
 }
 

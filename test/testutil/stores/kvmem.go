@@ -23,7 +23,7 @@ var (
 func backend(name string, lateExpiry, jitter time.Duration, server func() *kvmem.Server) Store {
 	return Store{
 		Name: name, traits: InMemory | Conditional,
-		Bounds: Bounds{DeadWaiter: 6 * time.Second, Listed: 30 * time.Second, LateExpiry: lateExpiry, Jitter: jitter, IdleGoroutines: 3, Slowdown: 10},
+		Bounds: Bounds{DeadWaiter: 3 * time.Second, Listed: 30 * time.Second, LateExpiry: lateExpiry, Jitter: jitter, IdleGoroutines: 3, Slowdown: 10},
 		Exempt: map[string]string{
 			"B077LateAcquireAfterCancel/duplicate_after_cleanup": "a late acquire can block the name for one TTL",
 			"B087UnusedNamesExpire":                              "a record stays for a day, in the heap that the case measures",

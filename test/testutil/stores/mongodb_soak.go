@@ -18,7 +18,7 @@ func init() { all, topologies = append(all, mongodb), append(topologies, replica
 
 var mongodb = Store{
 	Name: "mongodb", traits: Conditional,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second, DeadFairWaiter: 32 * time.Second, Listed: 30 * time.Second, LateExpiry: time.Second, IdleGoroutines: 5, Slowdown: 10},
+	Bounds:         Bounds{DeadWaiter: 3 * time.Second, DeadFairWaiter: 32 * time.Second, Listed: 30 * time.Second, LateExpiry: time.Second, IdleGoroutines: 5, Slowdown: 10},
 	Exempt:         conditionalExempt,
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "tls=true",

@@ -20,7 +20,6 @@ var mysql = Store{
 	Exempt: map[string]string{
 		"B037LostAcquireReply/tcp":       severalRequests,
 		"B037LostAcquireReply/retry/tcp": severalRequests,
-		"LongTimeoutIsHonored":           "each of several addresses gets two thirds of the timeout",
 	},
 
 	share: func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },

@@ -11,7 +11,7 @@ import (
 
 var redlock = Store{
 	Name: "redlock", traits: Quorum | Volatile,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second, IdleGoroutines: 20, Slowdown: 3},
+	Bounds:         Bounds{DeadWaiter: time.Second, IdleGoroutines: 20, Slowdown: 3},
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "use redlocks://",
 	SecretFiles:    []SecretFile{passwordFile},

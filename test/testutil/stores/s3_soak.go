@@ -18,7 +18,7 @@ func init() { all, variants = append(all, s3), append(variants, amazonDates()) }
 
 var s3 = Store{
 	Name: "s3", traits: Conditional,
-	Bounds:         Bounds{DeadWaiter: 6 * time.Second, DeadFairWaiter: 32 * time.Second, Listed: 30 * time.Second, LateExpiry: 5 * time.Second, IdleGoroutines: 5, Slowdown: 10},
+	Bounds:         Bounds{DeadWaiter: 3 * time.Second, DeadFairWaiter: 32 * time.Second, Listed: 30 * time.Second, LateExpiry: 5 * time.Second, IdleGoroutines: 5, Slowdown: 10},
 	Exempt:         conditionalExempt,
 	BadCertificate: holdfast.ErrUnavailable,
 	TLSAdvice:      "use https://",
