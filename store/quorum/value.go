@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -18,27 +18,15 @@ var _ driver.ValueStore = (*Store)(nil)
 // Get implements driver.ValueStore. It returns the latest value of the fastest majority, which
 // shares a node with the majority of every successful Put.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
-	get := func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Get(ctx, name) }
-	values, err := queryValues(ctx, s, 0, get)
+	values, err := s.readValues(ctx, func(ctx context.Context, n *node) ([]driver.Value, error) {
+		v, err := n.values.Get(ctx, name)
+		v.Name = name
+		return []driver.Value{v}, err
+	})
 	if err != nil {
 		return driver.Value{}, err
 	}
-	latest := slices.MinFunc(values, latestFirst)
-	tied := func(v driver.Value) bool { return latestFirst(v, latest) == 0 && !bytes.Equal(v.Data, latest.Data) }
-	if !slices.ContainsFunc(values, tied) {
-		return latest, nil
-	}
-	// The ages cannot order two writes within one instant, but a majority has the later one.
-	if values, err = queryValues(ctx, s, queryGrace, get); err != nil {
-		return driver.Value{}, err
-	}
-	copies := map[string]int{}
-	for _, v := range values {
-		copies[string(v.Data)]++
-	}
-	return slices.MaxFunc(values, func(a, b driver.Value) int {
-		return cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(copies[string(a.Data)], copies[string(b.Data)]))
-	}), nil
+	return values[0], nil
 }
 
 // Put implements driver.ValueStore. It succeeds if all nodes of the fastest majority accept
@@ -59,10 +47,42 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 
 // Values implements driver.ValueStore.
 func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
-	lists, err := queryValues(ctx, s, 0, func(ctx context.Context, n *node) ([]driver.Value, error) { return n.values.Values(ctx) })
-	values := slices.Concat(lists...)
-	slices.SortFunc(values, func(a, b driver.Value) int { return cmp.Or(strings.Compare(a.Name, b.Name), latestFirst(a, b)) })
-	return slices.CompactFunc(values, func(a, b driver.Value) bool { return a.Name == b.Name }), err
+	return s.readValues(ctx, func(ctx context.Context, n *node) ([]driver.Value, error) { return n.values.Values(ctx) })
+}
+
+// readValues returns the latest copy of each value that read finds, sorted by name.
+func (s *Store) readValues(ctx context.Context, read func(context.Context, *node) ([]driver.Value, error)) ([]driver.Value, error) {
+	lists, err := queryValues(ctx, s, 0, read)
+	values, tied := s.latestCopies(lists)
+	if tied { // The ages cannot order two writes within one instant, but a majority has the later one.
+		lists, err = queryValues(ctx, s, queryGrace, read)
+		values, _ = s.latestCopies(lists)
+	}
+	return values, err
+}
+
+// latestCopies returns a copy of the latest version of each name: that of a majority, or else the
+// youngest. It reports whether it chose among different copies of one age.
+func (s *Store) latestCopies(lists [][]driver.Value) (values []driver.Value, tied bool) {
+	copies := map[string][]driver.Value{}
+	for _, v := range slices.Concat(lists...) {
+		copies[v.Name] = append(copies[v.Name], v)
+	}
+	for _, name := range slices.Sorted(maps.Keys(copies)) {
+		latest, count := slices.MinFunc(copies[name], latestFirst), map[string]int{}
+		for _, v := range copies[name] {
+			if v.Version != latest.Version || bytes.Equal(v.Data, latest.Data) {
+				continue
+			}
+			tied = tied || v.Age == latest.Age
+			count[string(v.Data)]++
+			if count[string(v.Data)] > len(s.nodes)/2 {
+				latest = v
+			}
+		}
+		values = append(values, latest)
+	}
+	return values, tied
 }
 
 // latestFirst orders the nodes' copies of a value. A version can be written again, and a node

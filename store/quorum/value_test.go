@@ -83,6 +83,9 @@ func TestValueRewrittenWithinOneInstantIsRead(t *testing.T) {
 		if v, err := s.Get(t.Context(), "k"); err != nil || string(v.Data) != "rewritten" {
 			t.Errorf("Get = %q, %v; want the majority's copy", v.Data, err)
 		}
+		if vs, err := s.Values(t.Context()); err != nil || len(vs) != 1 || string(vs[0].Data) != "rewritten" {
+			t.Errorf("Values = %+v, %v; want the majority's copy", vs, err)
+		}
 	})
 }
 
