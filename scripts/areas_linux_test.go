@@ -31,7 +31,7 @@ func TestRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 	}{
 		{"passed", "bash soak", false, "bash soak", ""},
 		{"killed", "B='kill -9 0' bash soak", true, "bash soak", "bc"},
-		{"terminated", "B='kill $$; while [ $SECONDS -lt 60 ]; do :; done' bash soak", true, "bash soak", "bc"},
+		{"terminated", "B='kill $$; while [ $SECONDS -lt 60 ]; do :; done; touch survived' bash soak", true, "bash soak", "bc"},
 		{"failed", "B=false bash soak", true, "bash soak", "b"},
 		{"failed in the background", "COMPUTING=b B=false bash soak", true, "bash soak", "b"},
 		{"lacked a tool", "B='echo SKIP p: missing etcd' bash soak", false, "bash soak", "b"},
