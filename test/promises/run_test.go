@@ -132,7 +132,7 @@ func deploy(t *testing.T, store stores.Store, n need) stores.Deployment {
 	deploying.Lock()
 	defer deploying.Unlock()
 	start := func(tb testing.TB) stores.Deployment { return store.StartWith(tb, n.options()) }
-	if n&(alone|ownServers) != 0 || store.Has(stores.Quorum) {
+	if n&(alone|ownServers) != 0 || store.Has(stores.Quorum) || store.Only != nil {
 		return start(t)
 	}
 	if shared[store.Name] == nil {
