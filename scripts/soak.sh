@@ -112,7 +112,7 @@ test_feature() {
         { $only_fixtures || (cd test/browser && gotest "${flags[@]}" ./...); }
       ;;
     schedulers) soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
-    examples) tools postgres && soak gotest ./examples/... ;;
+    examples) soak gotest ./examples/... ;;
   esac
 }
 
