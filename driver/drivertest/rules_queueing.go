@@ -114,7 +114,7 @@ func queueOneClient(e *env) {
 	for i, t := range tickets {
 		next := <-grants
 		if next == nil || next.Hold.Owner != t.request.Owner {
-			e.fatalf("ticket %d was not the next to be granted", i+1)
+			e.fatalf("ticket %d was not the next to be granted, %v after the release was confirmed", i+1, time.Since(freed.to))
 		}
 		if next.at.from.After(e.deadlineFor(freed)) {
 			e.fatalf("ticket %d was granted %s", i+1, formatOffset(next.at, freed))

@@ -20,7 +20,8 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(*testing.T){}
 	for _, layout := range []string{"hash", "string"} {
-		s := redistest.Start(t, redistest.Spec{AOF: true})
+		// A write survives Kill without a sync, and a slow sync would stall the server until tickets expire.
+		s := redistest.Start(t, redistest.Spec{AOF: true, Args: []string{"--appendfsync", "no"}})
 		tests[layout] = conformanceWithRestart(s, urlStores(s.URL(), "layout="+layout))
 	}
 	// This is the longest test, and parallel subtests would queue behind all others.
