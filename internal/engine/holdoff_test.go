@@ -48,7 +48,8 @@ func (e *env) stayOut(s *lossyStore, n int) (*client, func()) {
 }
 
 func TestStayingOutSaysWhyAndUntilWhen(t *testing.T) {
-	for _, recheck := range []time.Duration{0, time.Minute} {
+	// The last interval does not divide the hour, so the final pause must be shorter.
+	for _, recheck := range []time.Duration{0, time.Minute, 7 * time.Minute} {
 		inBubble(t, func(e *env) {
 			c, wait := e.stayOut(&lossyStore{Store: e.srv.Store(), recheck: recheck}, 1)
 			until := time.Now().Add(time.Hour)
