@@ -70,6 +70,8 @@ func diagnoseMissing(ctx context.Context, d statedir.Dir) ([]driver.Finding, err
 	found, err := c.Diagnose(ctx)
 	for i, f := range found {
 		switch {
+		case f.Check == "folder":
+			found[i] = d.DiagnoseLocation()
 		case f.Check == "disk": // its remedy must name a path that remains
 			found[i] = statedir.Dir{Path: filepath.Dir(path)}.DiagnoseDisk()
 		case f.Check == "database" && f.Severity == driver.Fine:

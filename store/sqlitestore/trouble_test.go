@@ -143,6 +143,18 @@ func TestLookingLeavesNothing(t *testing.T) {
 	}
 }
 
+func TestMissingStoreInMissingTemporaryDirectoryGetsAWarning(t *testing.T) {
+	top, err := os.MkdirTemp("/dev/shm", "holdfast") // Everything below /tmp gets the warning anyway.
+	if err != nil {
+		t.Skip("not applicable: the system has no /dev/shm")
+	}
+	defer os.RemoveAll(top)
+	t.Setenv("TMPDIR", filepath.Join(top, "tmp"))
+	if got := diagnose(t, options(filepath.Join(top, "tmp", "locks")), "folder"); got != driver.Warning {
+		t.Errorf("the folder is %v, want a warning", got)
+	}
+}
+
 func TestOtherUsersDirectoryIsUnchecked(t *testing.T) {
 	t.Parallel()
 	if os.Geteuid() != 0 {
