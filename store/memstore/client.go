@@ -55,7 +55,7 @@ func parseURL(rawURL string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || len(u.Params) > 0 || strings.HasSuffix(rest, "?") {
+	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || len(u.Params) > 0 {
 		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch; use memory:NAME", holdfast.ErrInvalid)
 	}
 	return u.Path, nil
