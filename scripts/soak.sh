@@ -33,8 +33,8 @@ computing='kvstore quorum'
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
 many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
-# The race detector would make these several times slower. The gate uses it for a few seeds.
-many_seeds_tests='^Test(LimitHoldsUnderRandomFaults|EveryContenderGetsItsShare|Schedules)$'
+# The race detector would make this several times slower, like the simulations of kvstore. The gate uses it for a few seeds.
+many_seeds_tests='^TestSchedules$'
 
 source scripts/gotest.sh
 go build -o "$TMPDIR/soaktests" ./scripts/soaktests
@@ -61,7 +61,7 @@ run_area() {
         soak gotest_race -skip="$many_seeds_tests" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... &&
         gotest "${flags[@]}" -run "$many_seeds_tests" ./internal/deadlock && gotest "${flags[@]}" ./test/urls
       ;;
-    kvstore) soak gotest_race -skip="$many_seeds_tests" ./store/kvstore/... && gotest "${flags[@]}" -run "$many_seeds_tests" ./store/kvstore ;;
+    kvstore) soak gotest ./store/kvstore/... ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
     settings)
