@@ -135,6 +135,7 @@ run_areas() {
   # Bash runs a trap during wait, but not during a command, so both lists run as jobs.
   trap 'kill $(descendants $$) 2>/dev/null || true; exit 130' INT TERM HUP
   [ -n "$foreground" ] || foreground=$background background=''
+  : >"$records/background.log"
   (
     trap 'exit 130' INT # Otherwise a job and its tests would ignore this signal.
     run_each $foreground
@@ -142,8 +143,11 @@ run_areas() {
   (
     trap 'exit 130' INT
     renice -n 19 -p "$(exec sh -c 'echo $PPID')" >/dev/null # The other areas mostly wait, but must not be slowed.
-    run_each $background
-  ) >"$records/background.log" 2>&1 &
+    for area in $background; do
+      run_each $area >>"$records/background.log" 2>&1
+      [[ -s $records/$area.passed || -s $records/$area.skipped ]] || echo "== $area failed; see $records/$area.log"
+    done
+  ) &
   wait
   cat "$records/background.log"
 

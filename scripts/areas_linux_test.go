@@ -34,6 +34,7 @@ func TestRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 		{"terminated", "B='kill $$; while [ $SECONDS -lt 60 ]; do :; done; touch survived' bash soak", true, "bash soak", "bc"},
 		{"failed", "B=false bash soak", true, "bash soak", "b"},
 		{"failed in the background", "COMPUTING=b B=false bash soak", true, "bash soak", "b"},
+		{"reported from the background", "COMPUTING=b B=false bash soak | grep 'b failed; see'", false, "bash soak", "b"},
 		{"lacked a tool", "B='echo SKIP p: missing etcd' bash soak", false, "bash soak", "b"},
 		{"edited", "bash soak", false, "echo >>code; bash soak", "abc"},
 		{"new file", "bash soak", false, "touch new; bash soak", "abc"},
