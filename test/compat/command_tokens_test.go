@@ -44,7 +44,10 @@ func testClaims(t *testing.T, c cli) {
 		server.Do("ACL", "SETUSER", "default", "resetchannels") // makes waiters poll
 	}
 	token := c.hold(t, "job").token(t)
-	s.servers[0].Do("DEL", "app:job") // A slow node may lack the hold in any case.
+	// One node lacks the hold, as a slow one may in any case. With two, the waiter would get the lock.
+	if !slices.ContainsFunc(s.servers, func(server *redistest.Server) bool { return server.Do("EXISTS", "app:job") == int64(0) }) {
+		s.servers[0].Do("DEL", "app:job")
+	}
 	c.request(t, "job")
 	form := regexp.MustCompile(`^\d+ \d+ [^:]+:`)
 	pollCommand(t, "the overtaken waiter claims the lock", func() bool {
