@@ -145,7 +145,7 @@ func TestB081CancelledWaiterLeavesNothing(t *testing.T) {
 		_, err := p.Result(e.Sec(1))
 		e.WantErr(err, context.Canceled)
 		if e.Direct().Profile().Queue {
-			e.Sleep(e.Sec(3)) // the TTL of the ticket
+			e.Sleep(e.Sec(3) + e.Slack) // the TTL of the ticket
 		} else {
 			e.Eventually(e.Sec(1)+e.Bounds.Listed+e.Bounds.LateExpiry, "no waiters remain", func() bool { return e.Waiters("k") == 0 })
 		}
