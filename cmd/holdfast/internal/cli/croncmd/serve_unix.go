@@ -37,7 +37,7 @@ func (cmd *command) serve() error {
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
 	store := cmd.openStore(ctx, stop)
-	defer store.close()
+	defer store.Close()
 	stopHealth, err := cmd.serveHealth(ctx, store)
 	if err != nil {
 		stop(nil)
