@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"fmt"
 	"slices"
 	"unicode/utf8"
 
@@ -79,24 +80,48 @@ func screenName(c *cobra.Command, what, name string, out *output.Printer) error 
 		}
 		out.Abbreviate(name, argtext.Shorten(name))
 		if runsCommand(c) {
-			out.Warnf("the lock name appears to contain a password, which holdfast ls will show; choose another name")
+			out.Warnf(passwordInName)
 		}
 	}
-	first, _ := utf8.DecodeRuneInString(name)
-	last, _ := utf8.DecodeLastRuneInString(name)
-	const warning = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
-	switch slip, remedy := storeurl.NameSlip(name); {
-	case !valid && what != Pattern: // The subcommand reports it.
-	case isResourceURL(name) && (what == Pattern || !storeurl.Lookup(name).OrdinaryName):
-		out.Warnf("the URL is used as a %s; use --store URL to select the store", what)
-	case argtext.IsInvisible(first):
-		out.Warnf(warning, what, name, "starts", first)
-	case argtext.IsInvisible(last):
-		out.Warnf(warning, what, name, "ends", last)
-	case slip != "":
-		out.Warnf("%s %q %s, which selects a different lock; %s", what, name, slip, remedy)
+	if text := describeSlip(what, name); text != "" && (valid || what == Pattern) { // The subcommand reports an invalid name.
+		out.Warnf("%s", text)
 	}
 	return nil
+}
+
+const passwordInName = "the lock name appears to contain a password, which holdfast ls will show; choose another name"
+
+// NameWarning returns what "holdfast run" has against a valid lock name, or "". It reveals no secret.
+func NameWarning(name string) string {
+	switch {
+	case argtext.HasPassword(name):
+		return passwordInName
+	case argtext.HasHandle(name):
+		return "the lock name contains a handle, which holdfast ls will show; choose another name"
+	case argtext.IsStoreURL(name) && !isResourceURL(name):
+		return fmt.Sprintf(urlAsName, LockName)
+	}
+	return describeSlip(LockName, name)
+}
+
+const urlAsName = "the URL is used as a %s; use --store URL to select the store"
+
+// describeSlip says why name probably selects another lock than was meant, or returns "".
+func describeSlip(what, name string) string {
+	first, _ := utf8.DecodeRuneInString(name)
+	last, _ := utf8.DecodeLastRuneInString(name)
+	const invisible = "%s %q %s with the invisible character %U, which selects a different lock; remove it"
+	switch slip, remedy := storeurl.NameSlip(name); {
+	case isResourceURL(name) && (what == Pattern || !storeurl.Lookup(name).OrdinaryName):
+		return fmt.Sprintf(urlAsName, what)
+	case argtext.IsInvisible(first):
+		return fmt.Sprintf(invisible, what, name, "starts", first)
+	case argtext.IsInvisible(last):
+		return fmt.Sprintf(invisible, what, name, "ends", last)
+	case slip != "":
+		return fmt.Sprintf("%s %q %s, which selects a different lock; %s", what, name, slip, remedy)
+	}
+	return ""
 }
 
 // isResourceURL reports whether s is a store URL that is also a plausible lock name. Jobs

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
@@ -12,7 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
-	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // resetCommand ends the library's error about a recorded tick that lies in the future.
@@ -38,11 +36,7 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 		if l.Run, err = l.startOrResume(ctx, start); err != nil {
 			return nil, l.explainStart(err)
 		}
-		l.warnAboutSchedule(l.Run.Previous())
-		if text := l.Flags.explainLateness(false, cronZones()...); text != "" && l.Run.Attempt() == 1 {
-			l.Out.WarnOnce(text)
-		}
-		if text := timeline.MissedBefore(l.Run, l.Flags.Tick); text != "" {
+		for _, text := range l.Flags.runWarnings(l.Run) {
 			l.Out.WarnOnce(text)
 		}
 		return l.Run.Lease, nil
@@ -83,7 +77,7 @@ func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 	l.Out.Emit(output.Event{
 		Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Tick: skip.Tick.UTC(), Overtaken: skip.Overtaken, Message: text,
 	})
-	if doubt := l.doubtSkip(skip.Last); doubt != "" && !skip.Overtaken {
+	if doubt := l.Flags.doubtSkip(skip.Last, l.Program); doubt != "" && !skip.Overtaken {
 		l.Out.WarnOnce(text + ": " + doubt)
 	} else if skip.Overtaken {
 		l.Out.WarnOnce(text)
@@ -91,19 +85,4 @@ func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 		l.Out.Printf("skipped", "%s", text)
 	}
 	return exit.Silent(l.Flags.SkipExit.Code)
-}
-
-// doubtSkip says why a skipped start is probably not a duplicate of the last run, or returns "".
-func (l *Locker) doubtSkip(last holdfast.RunInfo) string {
-	if text := OtherProgram(last, l.Program); text != "" || l.Flags.Schedule == nil {
-		return text
-	}
-	if l.Flags.Schedule.Disagreement(last) != "" {
-		return "that run had another schedule; if it is another job, give each its own name"
-	}
-	text := l.Flags.explainLateness(true, cronZones()...)
-	if host, _ := os.Hostname(); text == "" && host == last.Host && l.Flags.start.Sub(last.Started) > minLateness*3/2 {
-		return "this host ran the tick itself, so the scheduler probably has more times than --schedule"
-	}
-	return text
 }
