@@ -4,7 +4,7 @@ info:
   version: "1"
   description: >-
     Leases on distributed locks. Durations are seconds, and bodies are at most 16 KiB. Every request
-    is safe to repeat. A client must follow the rules in README.md.
+    is safe to repeat, and a field that is null has its default. A client must follow the rules in README.md.
 servers:
   - url: http://127.0.0.1:7421
 security:
@@ -58,6 +58,53 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Leader" }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/hello:
+    post:
+      operationId: hello
+      summary: Check that the agent suits the program. Like batch and poll, this is missing in v0.4.0.
+      requestBody:
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Hello" }
+      responses:
+        "200":
+          description: The program may use this agent.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/HelloReply" }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/batch:
+    post:
+      operationId: batch
+      summary: Acquire, renew and release many leases without waiting. The body may have 4 MiB.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Batch" }
+      responses:
+        "200":
+          description: The replies, in the order of the requests
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BatchReply" }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/poll:
+    post:
+      operationId: poll
+      summary: Keep a caller's waits alive, and wait up to 2 s until one of its requests is worth repeating
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Poll" }
+      responses:
+        "200":
+          description: Poll again within 3 s, or the caller's waits are abandoned.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PollReply" }
+        default: { $ref: "#/components/responses/Problem" }
 components:
   securitySchemes:
     token: { type: http, scheme: bearer, description: The value of HOLDFAST_AGENT_TOKEN }
@@ -81,7 +128,7 @@ components:
         | 400 | The request is wrong, and has changed nothing. | `invalid` |
         | 401 | The token is missing or wrong. | `unauthorized` |
         | 404 | There is no such method and path. | `not_found` |
-        | 409 | The lease cannot be granted. | `held`, `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt` |
+        | 409 | The lease cannot be granted. | `held`, `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (the agent does not use the program's store) |
         | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `unknown`, or the code with which its PUT failed |
         | 413 | The body is too large. | `too_large` |
         | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
@@ -96,15 +143,15 @@ components:
       required: [name]
       additionalProperties: false
       properties:
-        name: { type: string }
+        name: { type: string, minLength: 1, maxLength: 1024, description: The limit is in bytes of UTF-8. }
         kind: { type: string, enum: [mutex, read, write, permit, election, once], default: mutex }
         ttl: { type: number, exclusiveMinimum: 0, maximum: 3600, default: 30 }
-        wait: { type: number, minimum: 0, description: 0 tries once. The default is no limit. }
-        max_hold: { type: number, minimum: 0.1, description: The lease ends this long after the grant. }
+        wait: { type: number, minimum: 0, maximum: 1000000000, description: 0 tries once. The default is no limit. }
+        max_hold: { type: number, minimum: 0.1, maximum: 1000000000, description: The lease ends this long after the grant. }
         fair: { type: boolean, description: Serves the callers of a mutex in order of arrival. }
-        limit: { type: integer, minimum: 1, description: The limit of a semaphore. The kind permit requires it. }
-        permits: { type: integer, minimum: 1, default: 1 }
-        value: { type: string, description: What the leader of an election publishes }
+        limit: { type: integer, minimum: 1, maximum: 10000, description: The limit of a semaphore. The kind permit requires it. }
+        permits: { type: integer, minimum: 1, maximum: 1000, default: 1 }
+        value: { type: string, maxLength: 4096, description: What the leader of an election publishes. The limit is in bytes. }
         schedule: { type: string, description: A cron expression. The kind once requires it and takes its current tick. }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1 }
     Grant:
@@ -115,6 +162,8 @@ components:
         valid: { type: number, description: How long after the request was sent the lease is valid }
         tick: { type: string, format: date-time }
         attempt: { type: integer }
+        final: { type: boolean, description: The lease reaches max_hold at this deadline. }
+        warnings: { type: array, items: { type: string }, description: Likely mistakes. Show each text once. }
     Report:
       type: object
       description: How the run of a tick has ended. Other kinds ignore it.
@@ -138,3 +187,58 @@ components:
       properties:
         code: { type: string }
         error: { type: string, description: A message for people }
+        warnings: { type: array, items: { type: string } }
+    Hello:
+      type: object
+      additionalProperties: false
+      properties:
+        store: { type: string, description: "The program's HOLDFAST_STORE if it starts with sqlite, and otherwise only its scheme, as in redis:" }
+    HelloReply:
+      type: object
+      required: [version, warnings]
+      properties:
+        version: { type: string }
+        warnings: { type: array, items: { type: string } }
+    Batch:
+      type: object
+      additionalProperties: false
+      properties:
+        caller: { type: string, pattern: '^[\w-]{16,64}$', description: A random ID for the waits that are polled together. Only renewals need none. }
+        program: { type: string, description: The name of the calling program }
+        pid: { type: integer }
+        linger: { type: boolean, description: Wait up to 100 ms for the result if there is only one request. }
+        requests: { type: array, maxItems: 10000, items: { $ref: "#/components/schemas/Operation" } }
+    Operation:
+      type: object
+      required: [op, id]
+      additionalProperties: false
+      properties:
+        op: { type: string, enum: [acquire, renew, release] }
+        id: { type: string, pattern: '^[\w-]{16,64}$' }
+        body: { type: object, description: A Spec for acquire and a Report for release }
+        within: { type: array, maxItems: 100, items: { type: string }, description: The IDs of the leases that the calling code holds. Deadlocks are found with them. }
+    BatchReply:
+      type: object
+      required: [replies]
+      properties:
+        replies: { type: array, items: { $ref: "#/components/schemas/Result" } }
+    Result:
+      type: object
+      required: [status]
+      properties:
+        status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
+        body: { type: object, description: A Grant or a Problem }
+    Poll:
+      type: object
+      required: [caller]
+      additionalProperties: false
+      properties:
+        caller: { type: string, pattern: '^[\w-]{16,64}$' }
+        cursor: { type: string, description: That of the last reply }
+    PollReply:
+      type: object
+      required: [cursor, ready, all]
+      properties:
+        cursor: { type: string }
+        ready: { type: array, items: { type: string }, description: The IDs whose requests to repeat }
+        all: { type: boolean, description: A reply may have been lost. Repeat every request that has got 202. }

@@ -5,7 +5,6 @@ package agent
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -21,10 +20,27 @@ const (
 	rememberFor   = 2 * time.Minute
 )
 
+// Config configures an Agent.
+type Config struct {
+	// Locks returns the client that keeps the leases, or why it is not open yet. Closing the
+	// client ends them all, so that must wait until [Agent.Leases] reports none.
+	Locks func() (*holdfast.Client, error)
+
+	// Warn tells the operator of a fault. It must not block.
+	Warn func(text string)
+
+	Version string
+
+	// Warnings are about the store, for every caller. MachineWarnings are for ticks and elections.
+	Warnings, MachineWarnings []string
+
+	// Overlooks reports whether a caller whose HOLDFAST_STORE has this value must be refused. It may be nil.
+	Overlooks func(store string) bool
+}
+
 // An Agent has the calls of all its callers, by the IDs that they have drawn.
 type Agent struct {
-	locks *holdfast.Client
-	log   *slog.Logger
+	config Config
 
 	accepting context.Context // ended by Stop
 	stop      context.CancelFunc
@@ -33,6 +49,8 @@ type Agent struct {
 	live   map[string]*call
 	ended  map[string]*problem // why each lease ended or was refused
 	oldest []endedID           // the keys of ended, in order
+
+	pollers map[string]*poller // by the IDs of their callers
 }
 
 type endedID struct {
@@ -40,16 +58,18 @@ type endedID struct {
 	at time.Time
 }
 
-// New returns an agent that keeps its leases in locks. Closing locks ends them all, so that must
-// wait until [Agent.Leases] reports none.
-func New(locks *holdfast.Client, log *slog.Logger) *Agent {
-	a := &Agent{locks: locks, log: log, live: make(map[string]*call), ended: make(map[string]*problem)}
+// New returns an agent without leases.
+func New(c Config) *Agent {
+	a := &Agent{config: c, live: make(map[string]*call), ended: make(map[string]*problem), pollers: make(map[string]*poller)}
 	a.accepting, a.stop = context.WithCancel(context.Background())
 	return a
 }
 
 // Stop refuses new leases and ends all waits. The leases that were granted go on.
 func (a *Agent) Stop() { a.stop() }
+
+// Accepting returns a context that Stop ends.
+func (a *Agent) Accepting() context.Context { return a.accepting }
 
 // Leases returns the number of calls that have not ended, and of those that a caller may rely on.
 func (a *Agent) Leases() (live, promised int) {
@@ -65,7 +85,7 @@ func (a *Agent) Leases() (live, promised int) {
 }
 
 // join returns the call with the given ID, and starts it if the ID is new.
-func (a *Agent) join(id string, s spec) (*call, *problem) {
+func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch c := a.live[id]; {
@@ -80,9 +100,29 @@ func (a *Agent) join(id string, s spec) (*call, *problem) {
 	case len(a.live) >= maxLive:
 		return nil, errFull
 	}
-	c := a.startCall(strings.Clone(id), s) // The ID would keep its request in memory.
+	c := a.startCall(a.contextLocked(s.Name, o), strings.Clone(id), s, o) // The ID would keep its request in memory.
 	a.live[c.id] = c
 	return c, nil
+}
+
+// An origin says where a call comes from.
+type origin struct {
+	program string
+	pid     int
+	within  []string // the IDs of the leases that its code holds
+}
+
+// contextLocked returns a context that carries the enclosing leases, so that the library finds
+// deadlocks. A lease on the name itself is left out, or the call would count as reentrant.
+func (a *Agent) contextLocked(name string, o origin) context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel() // Only the values are needed, and a lease forgets a context that has ended.
+	for _, id := range o.within {
+		if outer := a.live[id]; outer != nil && outer.spec.Name != name && isClosed(outer.decided) && outer.lease != nil {
+			ctx = outer.lease.Bind(ctx)
+		}
+	}
+	return context.WithoutCancel(ctx)
 }
 
 // find returns the call with the given ID, or why there is none. With block set, an unknown ID

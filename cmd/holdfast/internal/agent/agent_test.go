@@ -3,7 +3,6 @@ package agent
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -24,10 +23,11 @@ const (
 // A rig is an agent on a memory store, in virtual time.
 type rig struct {
 	*testing.T
-	lab     *holdfasttest.Lab
-	client  *holdfasttest.Client
-	agent   *Agent
-	handler http.Handler
+	lab      *holdfasttest.Lab
+	client   *holdfasttest.Client
+	agent    *Agent
+	handler  http.Handler
+	warnings chan string
 }
 
 func inBubble(t *testing.T, test func(*rig)) {
@@ -39,8 +39,12 @@ func inBubble(t *testing.T, test func(*rig)) {
 }
 
 func newRig(t *testing.T, lab *holdfasttest.Lab) *rig {
-	r := &rig{T: t, lab: lab, client: lab.Client(nil)}
-	r.agent = New(r.client.Client, slog.New(slog.DiscardHandler))
+	r := &rig{T: t, lab: lab, warnings: make(chan string, 100)}
+	r.agent = New(Config{
+		Locks: func() (*holdfast.Client, error) { return r.client.Client, nil },
+		Warn:  func(text string) { r.warnings <- text },
+	})
+	r.client = lab.Client(&holdfast.Options{Observer: r.agent.Observer()})
 	r.handler = r.agent.Handler(secret)
 	t.Cleanup(func() {
 		time.Sleep(2 * time.Minute)
@@ -54,7 +58,8 @@ func newRig(t *testing.T, lab *holdfasttest.Lab) *rig {
 type response struct {
 	grant
 	problem
-	Value string
+	Value    string
+	Warnings []string `json:"warnings"`
 }
 
 func (r response) validity() time.Duration { return seconds(r.Valid).duration() }

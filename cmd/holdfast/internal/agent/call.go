@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 )
 
 const (
-	pollLimit    = 20 * time.Second       // how long a request waits at most
+	pollLimit    = 2 * time.Second        // how long a request waits at most; a paused caller counts as alive meanwhile
 	releaseLimit = 4 * time.Second        // the same for a DELETE; Unlock takes up to 3 s
 	freshLimit   = 100 * time.Millisecond // a request that has waited longer carries no grant
 	abandonAfter = 3 * time.Second        // without an open request, if nothing was promised
@@ -30,59 +31,110 @@ type call struct {
 	agent  *Agent
 	id     string
 	spec   spec
+	origin origin
 	cancel context.CancelFunc
 
-	decided chan struct{} // closed when the wait is over, and the next three fields are set
-	lease   *holdfast.Lease
-	run     *holdfast.Run // for a tick
-	refusal *problem      // if there is no lease
+	decided  chan struct{} // closed when the wait is over, and the next four fields are set
+	lease    *holdfast.Lease
+	run      *holdfast.Run // for a tick
+	refusal  *problem      // if there is no lease
+	warnings []string
 
 	retired chan struct{} // closed when result is set
 	result  *problem
 
-	mu       sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
-	polls    int        // the open requests
-	promised bool
-	endsAt   time.Time // if promised, or without an open request
-	timer    *time.Timer
-	ending   *problem
+	silent atomic.Bool // the caller has stopped renewing
+
+	mu        sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
+	polls     int        // the open requests
+	poller    *poller    // set once a batch has postponed its reply
+	promised  bool
+	holdsFrom time.Time // when max_hold began to count
+	endsAt    time.Time // if promised, or without an open request
+	timer     *time.Timer
+	ending    *problem
 }
 
 // A grant is the reply that promises a lease.
 type grant struct {
-	Token   int64     `json:"token,string"`
-	Valid   float64   `json:"valid"`
-	Tick    time.Time `json:"tick,omitzero"`
-	Attempt int       `json:"attempt,omitzero"`
+	Token    int64     `json:"token,string"`
+	Valid    float64   `json:"valid"`
+	Tick     time.Time `json:"tick,omitzero"`
+	Attempt  int       `json:"attempt,omitzero"`
+	Final    bool      `json:"final,omitzero"`
+	Warnings []string  `json:"warnings,omitempty"`
 }
 
 // startCall waits for the lock outside any request, so that it keeps its place between polls.
-func (a *Agent) startCall(id string, s spec) *call {
-	ctx, cancel := context.WithCancel(a.accepting)
-	c := &call{agent: a, id: id, spec: s, cancel: cancel, decided: make(chan struct{}), retired: make(chan struct{})}
+func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *call {
+	c := &call{agent: a, id: id, spec: s, origin: o, decided: make(chan struct{}), retired: make(chan struct{})}
+	ctx, cancel := context.WithCancel(context.WithValue(ctx, callKey{}, c))
+	c.cancel = cancel
+	detach := context.AfterFunc(a.accepting, cancel)
 	c.timer = time.AfterFunc(abandonAfter, c.expire)
 	go func() {
 		defer cancel()
-		var err error
-		if c.lease, c.run, err = s.acquire(ctx, a.locks); err != nil {
-			c.refusal = problemOf(err)
-			if ctx.Err() != nil {
-				c.refusal = errStopping // unless the call is ending for another reason
-			}
-			defer c.end(c.refusal, report{})
-		}
-		close(c.decided)
+		defer detach()
+		c.decide(ctx)
 	}()
 	return c
 }
 
+func (c *call) decide(ctx context.Context) {
+	start := time.Now()
+	locks, err := c.agent.config.Locks()
+	if err == nil {
+		c.lease, c.run, err = c.spec.acquire(ctx, locks, start)
+	}
+	granted := time.Now()
+	if !errors.Is(err, holdfast.ErrInvalid) {
+		c.warnings = c.warningsFor(start, err)
+	}
+	if err != nil {
+		c.refusal = problemOf(err)
+		c.refusal.Warnings = c.warnings
+		if ctx.Err() != nil {
+			c.refusal = errStopping // unless the call is ending for another reason
+		}
+		defer c.end(c.refusal, report{})
+	}
+	c.mu.Lock()
+	c.holdsFrom = granted
+	c.followPollerLocked() // for the last time, so that a caller's polls keep no grant that it ignores
+	close(c.decided)
+	c.mu.Unlock()
+	if err == nil {
+		c.notify()
+	}
+}
+
+// followPollerLocked lets a waiting call last as long as the polls of its caller go on.
+func (c *call) followPollerLocked() {
+	if c.poller == nil {
+		return
+	}
+	if t := c.poller.seen().Add(abandonAfter); t.After(c.endsAt) {
+		c.endsAt = t // The timer is reset when it fires.
+	}
+}
+
+// notify tells a caller that polls to repeat its request.
+func (c *call) notify() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.poller != nil {
+		c.poller.add(c.id)
+		c.poller = nil
+	}
+}
+
 // poll serves a PUT. It returns neither a grant nor a problem if the request must be repeated.
-func (c *call) poll(ctx context.Context) (*grant, *problem) {
+func (c *call) poll(ctx context.Context, patience time.Duration) (*grant, *problem) {
 	start := time.Now()
 	c.addPolls(1)
 	defer c.addPolls(-1)
 	switch {
-	case !await(ctx, c.decided, pollLimit):
+	case !await(ctx, c.decided, patience):
 		return nil, nil
 	case c.refusal != nil:
 		<-c.retired
@@ -95,6 +147,9 @@ func (c *call) poll(ctx context.Context) (*grant, *problem) {
 
 // await reports whether done is closed within d, and while the caller is connected.
 func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
+	if d == 0 || isClosed(done) {
+		return isClosed(done) && ctx.Err() == nil
+	}
 	limit := time.NewTimer(d)
 	defer limit.Stop()
 	select {
@@ -104,6 +159,15 @@ func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
 	case <-limit.C:
 	}
 	return false
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }
 
 func (c *call) addPolls(n int) {
@@ -131,16 +195,23 @@ func (c *call) promise(mayBeFirst bool) (*grant, *problem) {
 		return nil, invalid("the lease was not granted yet; repeat the PUT until it returns 200")
 	}
 	deadline := c.lease.Deadline()
-	valid := time.Duration(float64(time.Until(deadline)) * (1 - drift))
 	if err := c.lease.Check(); err != nil {
 		return nil, problemOf(err)
 	}
-	if !c.promised {
-		c.promised = true
-		c.run.Begin()
+	if !c.promised && c.run != nil {
+		c.run.Begin() // This starts max_hold, which may come before the deadline.
+		c.holdsFrom, deadline = time.Now(), slices.MinFunc([]time.Time{deadline, c.lease.Deadline()}, time.Time.Compare)
 	}
+	c.promised = true
 	c.endAtLocked(deadline.Add(c.lease.Margin()))
-	return &grant{c.lease.Token(), float64(valid.Milliseconds()) / 1000, c.run.Tick(), c.run.Attempt()}, nil
+	valid := time.Duration(float64(time.Until(deadline)) * (1 - drift))
+	g := &grant{Token: c.lease.Token(), Valid: float64(valid.Milliseconds()) / 1000, Tick: c.run.Tick(), Attempt: c.run.Attempt()}
+	// The library's limit began a moment before holdsFrom.
+	g.Final = c.spec.MaxHold > 0 && deadline.Sub(c.holdsFrom) > c.spec.MaxHold.duration()-freshLimit
+	if mayBeFirst {
+		g.Warnings = c.warnings
+	}
+	return g, nil
 }
 
 func (c *call) isPromised() bool {
@@ -153,21 +224,26 @@ func (c *call) isPromised() bool {
 func (c *call) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if !isClosed(c.decided) {
+		c.followPollerLocked()
+	}
 	switch {
 	case time.Now().Before(c.endsAt):
 		c.timer.Reset(time.Until(c.endsAt))
 	case c.promised:
+		c.silent.Store(true)
 		c.endLocked(errExpired, report{Details: "the caller stopped renewing"})
 	case c.polls == 0:
 		c.endLocked(errAbandoned, report{})
 	}
 }
 
-// release serves a DELETE. Its result is errReleased if the lease was valid to the end.
-func (c *call) release(ctx context.Context, r report) *problem {
+// release serves a DELETE. Its result is errReleased if the lease was valid to the end, and nil
+// if the store has not replied within patience.
+func (c *call) release(ctx context.Context, r report, patience time.Duration) *problem {
 	c.end(errReleased, r)
-	if !await(ctx, c.retired, releaseLimit) {
-		return &problem{http.StatusServiceUnavailable, codeUnavailable, "the store has not confirmed the end of the lease yet; the agent keeps trying"}
+	if !await(ctx, c.retired, patience) {
+		return nil
 	}
 	return c.result
 }
@@ -196,6 +272,7 @@ func (c *call) endLocked(reason *problem, r report) {
 		}
 		c.agent.retire(c.id, c.result)
 		close(c.retired)
+		c.notify()
 	}()
 }
 
@@ -205,7 +282,7 @@ func (c *call) unlock(r report) *problem {
 	loss := c.lease.Check()
 	if c.run != nil {
 		if err := r.record(c.run, loss); err != nil {
-			c.agent.log.Warn("the outcome of a run was not recorded", "error", err)
+			c.agent.config.Warn("the outcome of a run was not recorded: " + err.Error())
 		}
 	}
 	expiredDuringReport := c.run != nil && !time.Now().Before(c.lease.Deadline())

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -25,35 +26,43 @@ type noFields struct{}
 
 func (noFields) check() *problem { return nil }
 
-// readRequest decodes and checks a request for a lease. An empty body has no fields.
+// readRequest decodes and checks a request for a lease.
 func readRequest(r *http.Request, body requestBody) (id string, p *problem) {
-	text, err := io.ReadAll(r.Body)
-	_, tooLarge := errors.AsType[*http.MaxBytesError](err)
-	switch id = r.PathValue("id"); {
-	case tooLarge:
-		return "", errTooLarge
+	id = r.PathValue("id")
+	return id, cmp.Or(checkID("ID", id), readBody(r, maxBodyBytes, body))
+}
+
+func checkID(what, id string) *problem {
+	if !idForm().MatchString(id) {
+		return invalid("the %s must be 16 to 64 random letters, digits, - or _, such as a UUID", what)
+	}
+	return nil
+}
+
+func readBody(r *http.Request, limit int64, body requestBody) *problem {
+	text, err := io.ReadAll(io.LimitReader(r.Body, limit+1))
+	switch {
+	case int64(len(text)) > limit:
+		return errTooLarge
 	case err != nil:
-		return "", invalid("the body is incomplete")
-	case !idForm().MatchString(id):
-		return "", invalid("the ID must be 16 to 64 random letters, digits, - or _, such as a UUID")
+		return invalid("the body is incomplete")
 	case r.URL.RawQuery != "":
-		return "", invalid("this request has no query parameters; put the fields into a JSON body")
+		return invalid("this request has no query parameters; put the fields into a JSON body")
 	case !utf8.Valid(text): // The decoder would replace such bytes, and so change a name.
-		return "", invalid("the body is not UTF-8")
+		return invalid("the body is not UTF-8")
 	}
-	if p := decode(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), body); p != nil {
-		return "", p
-	}
-	return id, body.check()
+	return decode(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), body)
 }
 
 var typeNames = map[reflect.Kind]string{
 	reflect.String: "a string", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Float64: "a number of seconds",
+	reflect.Slice: "an array", reflect.Struct: "an object",
 }
 
-func decode(text []byte, body any) *problem {
+// decode also checks the body. An empty text has no fields.
+func decode(text []byte, body requestBody) *problem {
 	if len(text) == 0 {
-		return nil
+		return body.check()
 	}
 	if text[0] != '{' {
 		return invalid("the body is not a JSON object")
@@ -69,5 +78,5 @@ func decode(text []byte, body any) *problem {
 	case d.InputOffset() < int64(len(text)):
 		return invalid("the body has text after its JSON object")
 	}
-	return nil
+	return body.check()
 }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"encoding/json"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 )
@@ -20,6 +22,9 @@ var routes = map[string]endpoint{
 	"POST /v1/leases/{id}/renew": (*Agent).renew,
 	"DELETE /v1/leases/{id}":     (*Agent).release,
 	"GET /v1/leader":             (*Agent).leader,
+	"POST /v1/batch":             (*Agent).batch,
+	"POST /v1/poll":              (*Agent).poll,
+	"POST /v1/hello":             (*Agent).hello,
 }
 
 // Handler returns the HTTP API, which requires the given bearer token.
@@ -42,7 +47,6 @@ func (a *Agent) Handler(token string) http.Handler {
 			reply(w, errToken.status, errToken)
 			return
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
 		mux.ServeHTTP(w, r)
 	})
 }
@@ -63,11 +67,11 @@ func (a *Agent) acquire(r *http.Request) (int, any, *problem) {
 	if p != nil {
 		return 0, nil, p
 	}
-	c, p := a.join(id, s)
+	c, p := a.join(id, s, origin{})
 	if p != nil {
 		return 0, nil, p
 	}
-	g, p := c.poll(r.Context())
+	g, p := c.poll(r.Context(), pollLimit)
 	if g == nil {
 		return http.StatusAccepted, nil, p
 	}
@@ -79,6 +83,10 @@ func (a *Agent) renew(r *http.Request) (int, any, *problem) {
 	if p != nil {
 		return 0, nil, p
 	}
+	return a.renewID(id)
+}
+
+func (a *Agent) renewID(id string) (int, any, *problem) {
 	c, p := a.find(id, false)
 	if p != nil {
 		return 0, nil, asGone(p)
@@ -94,11 +102,14 @@ func (a *Agent) release(r *http.Request) (int, any, *problem) {
 		return 0, nil, p
 	}
 	c, p := a.find(id, true)
-	if c != nil {
-		p = c.release(r.Context(), outcome)
-	} else {
-		p = asGone(p)
+	if c == nil {
+		return released(asGone(p))
 	}
+	return released(cmp.Or(c.release(r.Context(), outcome, releaseLimit), errUnconfirmed))
+}
+
+// released returns the reply to a release, given how the lease has ended.
+func released(p *problem) (int, any, *problem) {
 	if p == errReleased {
 		return http.StatusNoContent, nil, nil
 	}
@@ -110,8 +121,11 @@ func asGone(p *problem) *problem {
 	if p.status == http.StatusGone {
 		return p
 	}
-	return &problem{http.StatusGone, p.Code, p.Message}
+	return newProblem(http.StatusGone, p.Code, p.Message)
 }
+
+// leaderLimit is how long a request waits for another leader.
+const leaderLimit = 20 * time.Second
 
 // A leaderReply has the token 0 if there is no leader.
 type leaderReply struct {
@@ -120,14 +134,18 @@ type leaderReply struct {
 }
 
 func (a *Agent) leader(r *http.Request) (int, any, *problem) {
+	locks, err := a.config.Locks()
+	if err != nil {
+		return 0, nil, problemOf(err)
+	}
 	query := r.URL.Query()
-	election := a.locks.Election(query.Get("name"), nil)
+	election := locks.Election(query.Get("name"), nil)
 	if query.Has("token") {
 		known, err := strconv.ParseInt(query.Get("token"), 10, 64)
 		if err != nil {
 			return 0, nil, invalid("token is not a number; use the token of the last reply")
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), pollLimit)
+		ctx, cancel := context.WithTimeout(r.Context(), leaderLimit)
 		defer cancel()
 		defer context.AfterFunc(a.accepting, cancel)()
 		for l, err := range election.Observe(ctx) {

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -52,11 +53,19 @@ func TestOpenAPIFileMatchesHandler(t *testing.T) {
 		}
 	}
 	served := slices.Collect(maps.Keys(routes))
-	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number"}
-	for name, body := range map[string]any{"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{}} {
+	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number", reflect.Slice: "array", reflect.Interface: "object"}
+	for name, body := range map[string]any{
+		"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{},
+		"Hello": helloRequest{}, "HelloReply": helloReply{}, "Batch": batch{}, "Operation": operation{}, "BatchReply": batchReply{}, "Result": result{},
+		"Poll": pollRequest{}, "PollReply": pollReply{},
+	} {
 		for f := range reflect.TypeOf(body).Fields() {
 			if field, _, _ := strings.Cut(f.Tag.Get("json"), ","); field != "" {
-				served = append(served, name+"."+field+" "+cmp.Or(types[f.Type.Kind()], "string"))
+				kind := cmp.Or(types[f.Type.Kind()], "string")
+				if f.Type == reflect.TypeFor[json.RawMessage]() {
+					kind = "object"
+				}
+				served = append(served, name+"."+field+" "+kind)
 			}
 		}
 	}

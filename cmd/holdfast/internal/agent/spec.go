@@ -79,7 +79,7 @@ func (s spec) check() *problem {
 }
 
 // acquire returns the lease, and its run if it is for a tick.
-func (s spec) acquire(ctx context.Context, locks *holdfast.Client) (lease *holdfast.Lease, run *holdfast.Run, err error) {
+func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
 	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
 	if s.Wait == unlimited {
 		wait = 0
@@ -105,7 +105,7 @@ func (s spec) acquire(ctx context.Context, locks *holdfast.Client) (lease *holdf
 			return nil, nil, err
 		}
 		// Other callers must not skip a run that is undone because nobody collects it.
-		o := locks.OnceAt(s.Name, ticks.Tick(time.Now()), &holdfast.OnceOptions{
+		o := locks.OnceAt(s.Name, ticks.Tick(start), &holdfast.OnceOptions{
 			TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Setup: 2 * abandonAfter,
 		})
 		if run, err = waitOrTry(s, o.Start, o.TryStart)(ctx); err == nil {

@@ -60,6 +60,21 @@ func (f *Flags) warnings(url string) (list []storeWarning) {
 	return list
 }
 
+// Warnings returns the texts that [Store.PrintWarnings] would print. It does not need the store to be open.
+func (f *Flags) Warnings(quiet bool) (texts []string) {
+	for _, warning := range f.warnings(storeurl.Display(f.URL())) {
+		if warning.always || !quiet {
+			texts = append(texts, warning.text)
+		}
+	}
+	return texts
+}
+
+// Overlooks reports whether no store was chosen, although url names another place than the default.
+func (f *Flags) Overlooks(url string) bool {
+	return f.Given == "" && !f.System && !argtext.IsBlank(url) && embeddedScope(url) != embeddedScope(defaultStore)
+}
+
 // WarnAboutPlace prints the warnings about the URL itself, even with --quiet.
 func (f *Flags) WarnAboutPlace(out *output.Printer) {
 	for _, text := range storeurl.Warnings(f.URL()) {

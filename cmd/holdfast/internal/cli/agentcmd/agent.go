@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/daemon"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -37,9 +37,10 @@ type agentServer struct {
 	connect.Command
 	config         serve.Config
 	allowPlaintext bool
-	token          string
+	token, version string
 	program        proc.Spec // without Args for --listen
 
+	store *daemon.Store
 	agent *agent.Agent
 	sigs  chan os.Signal
 }
@@ -59,6 +60,7 @@ func NewAgent(out *output.Printer) *cobra.Command {
 		},
 		DisableFlagsInUseLine: true,
 		RunE: func(c *cobra.Command, args []string) error {
+			s.version = c.Root().Version
 			if err := s.validate(c, args); err != nil {
 				return exit.Wrap(err)
 			}
@@ -110,29 +112,30 @@ func (s *agentServer) run() (err error) {
 	if server.Exposed() && !s.allowPlaintext {
 		return exit.Usagef("other machines could connect without encryption; listen on 127.0.0.1, or add --tls-cert and --tls-key, or --allow-plaintext")
 	}
-	if s.Store, err = connect.Open(context.Background(), &s.Flags, s.Out, holdfast.Options{}); err != nil {
-		return err
-	}
 	if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
 		debug.SetGCPercent(50)
 	}
-	s.Store.PrintWarnings(s.Out)
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
-	s.agent, s.sigs = agent.New(s.Store.Client, log), proc.CatchSignals()
+	serving, stop := context.WithCancel(context.Background())
+	handler, err := s.start(serving)
+	if err != nil {
+		stop()
+		return err
+	}
+	s.sigs = proc.CatchSignals()
 	defer s.closeStore()
 
-	serving, stop := context.WithCancel(context.Background())
+	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
 	served := make(chan error, 1)
 	go func() {
 		defer close(served)
-		served <- server.Serve(serving, s.agent.Handler(s.token), log)
+		served <- server.Serve(serving, handler, log)
 	}()
 	defer func() { s.agent.Stop(); stop(); <-served }()
 	url := strings.TrimSuffix(server.URL(), "/")
 	if s.program.Args != nil {
 		return s.runProgram(url)
 	}
-	s.Out.Infof("serving", "listening on %s%s", url, s.Store.LocationSuffix())
+	s.Out.Infof("serving", "listening on %s%s", url, s.locationSuffix())
 	return s.awaitStop(served)
 }
 
@@ -172,6 +175,6 @@ func (s *agentServer) beginDrain() <-chan time.Time {
 // while their callers work.
 func (s *agentServer) closeStore() {
 	if live, _ := s.agent.Leases(); live == 0 {
-		s.Store.Close()
+		s.store.Close()
 	}
 }

@@ -23,7 +23,9 @@ func (s *agentServer) runProgram(url string) error {
 		return strings.HasPrefix(v, envAgent+"=") || strings.HasPrefix(v, envToken+"=")
 	})
 	p.Env = append(p.Env, envAgent+"="+url, envToken+"="+s.token)
-	p.Inherit = s.Store.Client.Inherit() // Otherwise SQLite would free a killed agent's locks at once.
+	if s.Store != nil {
+		p.Inherit = s.Store.Client.Inherit() // Otherwise SQLite would free a killed agent's locks at once.
+	}
 	p.Nested = len(outer) > 0
 	p.NoGroupSignals = true // A server stops or reloads its workers itself.
 	child, err := proc.Start(p, s.sigs)

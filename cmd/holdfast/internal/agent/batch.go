@@ -1,0 +1,145 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const (
+	maxBatchBytes = 4 << 20
+	maxWithin     = 100
+)
+
+// A batch carries the requests for many leases, so that a caller needs only a few connections.
+type batch struct {
+	Caller   string      `json:"caller"`
+	Program  string      `json:"program"`
+	PID      int         `json:"pid"`
+	Linger   bool        `json:"linger"`
+	Requests []operation `json:"requests"`
+}
+
+// An operation stands for the PUT, POST or DELETE of one lease.
+type operation struct {
+	Op     string          `json:"op"`
+	ID     string          `json:"id"`
+	Body   json.RawMessage `json:"body"`
+	Within []string        `json:"within"`
+}
+
+type batchReply struct {
+	Replies []result `json:"replies"`
+}
+
+// A result is the reply to an operation.
+type result struct {
+	Status int `json:"status"`
+	Body   any `json:"body,omitempty"`
+}
+
+func (b *batch) check() *problem {
+	b.Program = record.Cut(b.Program, record.MaxProgram)
+	if len(b.Requests) > maxLive {
+		return invalid("the batch has %d requests; send at most %d", len(b.Requests), maxLive)
+	}
+	for _, o := range b.Requests {
+		if o.Op == "acquire" || o.Op == "release" {
+			return checkID("caller", b.Caller)
+		}
+	}
+	return nil
+}
+
+func (a *Agent) batch(r *http.Request) (int, any, *problem) {
+	var b batch
+	if p := readBody(r, maxBatchBytes, &b); p != nil {
+		return 0, nil, p
+	}
+	var patience time.Duration
+	if b.Linger && len(b.Requests) == 1 { // Otherwise a wait would delay the other replies.
+		patience = freshLimit
+	}
+	replies := make([]result, len(b.Requests))
+	for i, o := range b.Requests {
+		replies[i] = resultOf(a.perform(r.Context(), &b, o, patience))
+	}
+	return http.StatusOK, batchReply{replies}, nil
+}
+
+func resultOf(status int, body any, p *problem) result {
+	if p != nil {
+		return result{p.status, p}
+	}
+	return result{status, body}
+}
+
+func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience time.Duration) (int, any, *problem) {
+	decodeBody := func(body requestBody) *problem {
+		if p := checkID("ID", o.ID); p != nil {
+			return p
+		}
+		if len(o.Body) > maxBodyBytes {
+			return errTooLarge
+		}
+		if string(o.Body) == "null" {
+			return body.check()
+		}
+		return decode(o.Body, body)
+	}
+	switch o.Op {
+	case "acquire":
+		s := defaultSpec
+		if p := decodeBody(&s); p != nil {
+			return 0, nil, p
+		}
+		if len(o.Within) > maxWithin {
+			return 0, nil, invalid("within has %d IDs; give at most %d", len(o.Within), maxWithin)
+		}
+		c, p := a.join(o.ID, s, origin{b.Program, b.PID, o.Within})
+		if p != nil {
+			return 0, nil, p
+		}
+		if g, p := c.poll(ctx, patience); g != nil || p != nil {
+			return http.StatusOK, g, p
+		}
+		return a.postpone(b.Caller, c, c.decided)
+	case "renew":
+		if p := decodeBody(&noFields{}); p != nil {
+			return 0, nil, p
+		}
+		return a.renewID(o.ID)
+	case "release":
+		var outcome report
+		if p := decodeBody(&outcome); p != nil {
+			return 0, nil, p
+		}
+		c, p := a.find(o.ID, true)
+		if c == nil {
+			return released(asGone(p))
+		}
+		if p := c.release(ctx, outcome, patience); p != nil {
+			return released(p)
+		}
+		return a.postpone(b.Caller, c, c.retired)
+	}
+	return 0, nil, invalid("unknown op %.40q; use acquire, renew or release", o.Op)
+}
+
+// postpone answers an operation whose call will be reported to the caller once done is closed.
+func (a *Agent) postpone(caller string, c *call, done <-chan struct{}) (int, any, *problem) {
+	poller, p := a.pollerOf(caller)
+	if p != nil {
+		return 0, nil, p
+	}
+	c.mu.Lock()
+	c.poller = poller
+	c.mu.Unlock()
+	if isClosed(done) { // The call has not seen the poller.
+		poller.add(c.id)
+	}
+	return http.StatusAccepted, nil, nil
+}

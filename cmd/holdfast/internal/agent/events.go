@@ -1,0 +1,47 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+)
+
+// callKey is the key of the call in the context of its events.
+type callKey struct{}
+
+var errSilent = fmt.Errorf("%w: its holder has stopped renewing it", holdfast.ErrLost)
+
+// Observer returns the observer for the agent's client. It warns of each loss, and passes the
+// events on as the callers have seen them: the release for a silent caller is a loss too.
+func (a *Agent) Observer(next ...func(context.Context, holdfast.Event)) func(context.Context, holdfast.Event) {
+	return func(ctx context.Context, e holdfast.Event) {
+		if c, ok := ctx.Value(callKey{}).(*call); ok && e.Ends && e.Name == c.spec.Name {
+			if e.Kind == holdfast.Released && c.silent.Load() {
+				e.Kind, e.Err = holdfast.Lost, errSilent
+			}
+			if e.Kind == holdfast.Lost {
+				a.config.Warn(fmt.Sprintf("the lease%s on %s has ended: %v", c.origin.describe(), quoteName(e.Name), e.Err))
+			}
+		}
+		for _, observe := range next {
+			observe(ctx, e)
+		}
+	}
+}
+
+func (o origin) describe() string {
+	if o.pid == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" of %q (pid %d)", o.program, o.pid)
+}
+
+// quoteName shortens a name that seems to contain a secret.
+func quoteName(name string) string {
+	if argtext.HasPassword(name) || argtext.HasHandle(name) {
+		return argtext.Quote(name)
+	}
+	return fmt.Sprintf("%q", name)
+}

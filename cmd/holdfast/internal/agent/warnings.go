@@ -1,0 +1,41 @@
+package agent
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/internal/duration"
+)
+
+// withoutFlags rewords the command's advice for callers, who have options instead of flags.
+var withoutFlags = strings.NewReplacer(
+	"give --schedule", "give the call's schedule", "--schedule", "the call's schedule", "; use --store URL to select the store", "; give it to connect to select the store",
+)
+
+// warningsFor returns what "holdfast run" would say about a call that began at start, and whose
+// wait has ended with err.
+func (c *call) warningsFor(start time.Time, err error) []string {
+	s := c.spec
+	var list []string
+	if text := cmdline.NameWarning(s.Name); text != "" {
+		list = append(list, text)
+	}
+	if s.Kind == kindOnce || s.Kind == kindElection {
+		list = append(list, c.agent.config.MachineWarnings...)
+	}
+	if s.Kind == kindOnce {
+		list = append(list, locker.TickWarnings(s.Schedule, start, c.run, err)...)
+	}
+	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {
+		list = append(list, fmt.Sprintf("the ZooKeeper session timeout is %v, so a dead agent's lock lasts that long instead of the ttl of %v",
+			duration.Format(session), duration.Format(ttl)))
+	}
+	for i, text := range list {
+		list[i] = withoutFlags.Replace(strings.ReplaceAll(text, strconv.Quote(s.Name), quoteName(s.Name)))
+	}
+	return list
+}
