@@ -108,6 +108,10 @@ type ClientInfo struct {
 	Program string
 	Label   string
 	Started time.Time
+
+	// Proxy means that the client locks for the process PID, which may outlive it. The store must
+	// not free the client's holds early because the client's own process has died.
+	Proxy bool
 }
 
 // Event is an asynchronous notification from a store to the engine.

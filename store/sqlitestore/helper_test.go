@@ -40,6 +40,9 @@ func serve(dir string, in io.Reader, out io.Writer) int {
 		fmt.Fprintln(out, "error", err)
 		return 1
 	}
+	if strings.HasSuffix(dir, "proxy") {
+		s.Attach(driver.ClientInfo{Proxy: true}, func(driver.Event) {})
+	}
 	h := &helper{dir: dir, s: s, holds: map[string]driver.Hold{}}
 	for lines := bufio.NewScanner(in); lines.Scan(); {
 		fmt.Fprintln(out, h.handle(strings.Fields(lines.Text())))

@@ -119,7 +119,11 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 		return nil, statedir.WrapError(err)
 	}
 	s.dir.RecordDefault()
-	if odb.liveness, err = liveness.Create(s.dir); err != nil {
+	create := liveness.Create
+	if s.info.Proxy {
+		create = liveness.CreateProxy
+	}
+	if odb.liveness, err = create(s.dir); err != nil {
 		return nil, statedir.WrapError(err)
 	}
 	odb.notifier = filewatch.NewNotifier(s.dir, liveness.FileName(odb.liveness.ID), odb.onFile, s.notify)

@@ -74,7 +74,11 @@ func (odb *openDB) sweep(ctx context.Context) {
 	}
 	dir := odb.store.dir
 	odb.removeDeadClients(ctx)
-	_ = odb.unregister(ctx, liveness.Closed(dir, idle)...)
+	if closed := liveness.Closed(dir, idle); odb.unregister(ctx, closed...) == nil {
+		for _, id := range closed {
+			liveness.RemoveProxy(dir, id)
+		}
+	}
 	pipes, _ := pipe.Clients(dir) // older clients leave the pipes of the dead
 	for _, id := range liveness.Closed(dir, pipes) {
 		pipe.Remove(dir, id)

@@ -3,6 +3,10 @@
 // Each client locks a file of its own in the state directory. A client whose file is not
 // locked is dead, and its locks are free. A client without a file has been closed, and its
 // locks last until they expire.
+//
+// A proxy locks for another process, so its death must not free its locks. In place of its
+// file it has a marker that no client of any release can open, and it locks a file of another
+// name. Once that is unlocked, the proxy counts as closed.
 package liveness
 
 import (
@@ -23,10 +27,11 @@ import (
 type File struct {
 	ID string // the client's ID in the database
 
-	file *os.File
+	file   *os.File
+	marker string // the path of a proxy's marker
 }
 
-const filePrefix = "client-"
+const filePrefix, proxyPrefix = "client-", "proxy-"
 
 // FileName returns the name of a client's liveness file.
 func FileName(id string) string { return filePrefix + id }
@@ -34,10 +39,26 @@ func FileName(id string) string { return filePrefix + id }
 // Create creates and locks this client's liveness file. Until the file is
 // locked, another client may mistake it for a dead client's and remove it. In that
 // case Create retries with a new ID.
-func Create(d statedir.Dir) (*File, error) {
+func Create(d statedir.Dir) (*File, error) { return create(d, filePrefix) }
+
+// CreateProxy is like Create for a proxy.
+func CreateProxy(d statedir.Dir) (*File, error) {
+	l, err := create(d, proxyPrefix)
+	if err != nil {
+		return nil, err
+	}
+	l.marker = d.File(FileName(l.ID))
+	if err := createMarker(l.marker); err != nil {
+		l.Discard()
+		return nil, err
+	}
+	return l, nil
+}
+
+func create(d statedir.Dir, prefix string) (*File, error) {
 	for {
 		id := strings.ToLower(rand.Text())
-		f, err := d.Create(FileName(id))
+		f, err := d.Create(prefix + id)
 		if err != nil {
 			return nil, err
 		}
@@ -57,6 +78,9 @@ func (l *File) OSFile() *os.File { return l.file }
 
 // Discard removes the file and releases its lock.
 func (l *File) Discard() {
+	if l.marker != "" {
+		_ = os.Remove(l.marker)
+	}
 	_ = os.Remove(l.file.Name())
 	_ = l.file.Close()
 }
@@ -110,13 +134,28 @@ func (c *DeadClient) Remove() {
 	c.Unlock()
 }
 
-// Closed returns those ids that have no liveness file. These clients are not
+// Closed returns those ids that have no liveness file, or are dead proxies. These clients are not
 // just starting, because a client creates its file before its row. It modifies ids.
 func Closed(d statedir.Dir, ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool {
-		_, err := os.Lstat(d.File(FileName(id)))
-		return !errors.Is(err, fs.ErrNotExist)
+		info, err := os.Lstat(d.File(FileName(id)))
+		return !errors.Is(err, fs.ErrNotExist) && (err != nil || info.Mode().IsRegular() || !isDeadProxy(d, id))
 	})
+}
+
+func isDeadProxy(d statedir.Dir, id string) bool {
+	f := openUnlocked(d.File(proxyPrefix + id))
+	if f != nil {
+		_ = f.Close()
+	}
+	return f != nil
+}
+
+// RemoveProxy removes the files of a closed client, which only a dead proxy has. Its rows
+// must be deleted first.
+func RemoveProxy(d statedir.Dir, id string) {
+	_ = os.Remove(d.File(FileName(id)))
+	_ = os.Remove(d.File(proxyPrefix + id))
 }
 
 // Clients lists the clients that have a liveness file, whether they are alive or dead.

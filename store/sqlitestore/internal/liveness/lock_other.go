@@ -24,3 +24,6 @@ func openUnlocked(path string) *os.File {
 	}
 	return f
 }
+
+// createMarker creates a symbolic link that leads nowhere.
+func createMarker(path string) error { return os.Symlink("proxy", path) }

@@ -17,3 +17,6 @@ func openUnlocked(path string) *os.File {
 	f, _ := statedir.OpenWithoutWriters(path)
 	return f
 }
+
+// createMarker creates a directory, which openUnlocked cannot open. A link would need a privilege.
+func createMarker(path string) error { return os.Mkdir(path, 0o700) }

@@ -2,6 +2,7 @@
 //
 //	locks.db, locks.db-wal, locks.db-shm   the database
 //	client-ID                              liveness file, locked while the client is alive
+//	proxy-ID                               the same for a proxy, whose client-ID is only a marker
 //	pipe-ID                                named pipe for messages to the client's waiters
 //	wake-XX                                wake file, touched for waiters without tickets and for values
 //	writers                                on Windows, the file in whose lock writers queue
