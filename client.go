@@ -47,6 +47,9 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	if host, ok := s.(driver.Host); ok {
 		host.Attach(info, c.engine.Notify)
 	}
+	if c.waits != nil && opts.Agent.hasCalls() {
+		c.engine.GoUntilClose(func(ctx context.Context) { c.waits.RecordCalls(ctx, c.id[:8], c.agentCalls) })
+	}
 	return c, nil
 }
 
@@ -74,17 +77,25 @@ func (c *Client) unsupported(kinds string) error {
 	return lockerr.Invalid("the %s store has no %s; %s", c.profile.Name, kinds, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
 }
 
+func (c *Client) isProxy() bool { return c.opts.Agent != nil && c.opts.Agent.PID != 0 }
+
 func (c *Client) hostAndPID() (string, int) {
 	host, _ := os.Hostname() // only displayed, so it may be empty
+	if c.isProxy() {
+		return host, c.opts.Agent.PID
+	}
 	return host, os.Getpid()
 }
 
 func (c *Client) info() driver.ClientInfo {
 	host, pid := c.hostAndPID()
-	return driver.ClientInfo{
-		ID: c.id, Host: host, PID: pid, Program: filepath.Base(os.Args[0]),
-		Label: c.opts.Label, Started: time.Now(),
+	program := filepath.Base(os.Args[0])
+	if c.isProxy() {
+		program = c.opts.Agent.Program
+	} else if c.opts.Agent.hasCalls() {
+		program += agentSuffix
 	}
+	return driver.ClientInfo{ID: c.id, Host: host, PID: pid, Program: program, Label: c.opts.Label, Started: time.Now(), Proxy: c.isProxy()}
 }
 
 // ID returns the UUID that prefixes all of the client's owner IDs.

@@ -76,8 +76,9 @@ func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
 	}
 	cycles, err := c.waits.List(ctx)
 	var found []Deadlock
+	callers := c.newCallerFinder()
 	for _, cycle := range cycles {
-		found = append(found, newDeadlock(cycle))
+		found = append(found, callers.withDeadlockedCallers(ctx, newDeadlock(cycle)))
 	}
 	return found, wrapContext(ctx, op, "", err)
 }
@@ -108,7 +109,7 @@ func (c *Client) setUpDeadlocks(info driver.ClientInfo) {
 
 // reportDeadlock implements deadlock.Config.Report.
 func (c *Client) reportDeadlock(ctx context.Context, key engine.Key, waited time.Duration, cycle deadlock.Cycle) error {
-	err := deadlockError{new(newDeadlock(cycle))}
+	err := deadlockError{new(c.newCallerFinder().withDeadlockedCallers(context.WithoutCancel(ctx), newDeadlock(cycle)))}
 	c.emit(ctx, Event{Kind: Deadlocked, Name: key.Name, LockKind: key.Kind.String(), Waited: waited, Deadlock: err.cycle, Err: err})
 	return err
 }

@@ -43,7 +43,8 @@ type Holder struct {
 }
 
 // Holder returns the first holder of the named lock, or [ErrNotHeld] if it is free. It
-// queries the store once, limited by Options.Timeout. A store that cannot be inspected
+// queries the store once, and again for an agent's caller. Options.Timeout limits each request.
+// A store that cannot be inspected
 // returns [ErrRefused].
 func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
 	hs, err := c.HoldersOf(ctx, name)
@@ -60,7 +61,10 @@ func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
 // lock has none, and only a read-write lock or a semaphore can have several.
 func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	hs, err := c.inspectName(ctx, name)
-	return newHolders(hs), wrap("look up", name, err)
+	if err != nil {
+		return nil, wrap("look up", name, err)
+	}
+	return c.withCallers(ctx, newHolders(hs)), nil
 }
 
 func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding, error) {
@@ -152,7 +156,7 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 	lister, ok := c.store.(driver.Lister)
 	if !ok {
 		hs, err := c.inspect(ctx, "")
-		return Listing{Holders: newHolders(hs)}, wrap(op, "", err)
+		return Listing{Holders: c.withCallers(ctx, newHolders(hs))}, wrap(op, "", err)
 	}
 	start := time.Now()
 	var found driver.Listing
@@ -164,7 +168,7 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 		return Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()
-	list := Listing{Holders: newHolders(found.Holdings), Omitted: found.Omitted}
+	list := Listing{Holders: c.withCallers(ctx, newHolders(found.Holdings)), Omitted: found.Omitted}
 	for _, err := range found.Failures {
 		list.Failures = append(list.Failures, wrap(op, "", requestError(ctx, err)))
 	}
@@ -200,7 +204,8 @@ type Waiter struct {
 // limited by Options.Timeout. A quorum does not know its waiters, and returns [ErrRefused].
 //
 // Each call of an [RWMutex], a [Semaphore] or a fair [Mutex] is one waiter. The other goroutines
-// of a client are one together, and none while that client holds the lock. A waiter may appear
+// of a client are one together, and none while that client holds the lock, unless it is an agent
+// (see [AgentOptions]). A waiter may appear
 // only after a second or two. On Redis, Holder.Waiters also counts Redisson's clients, which
 // cannot be listed.
 func (c *Client) Waiters(ctx context.Context, name string) ([]Waiter, error) {
@@ -219,6 +224,9 @@ func (c *Client) waiters(ctx context.Context, name string) ([]Waiter, error) {
 	tickets, err := query(ctx, c, func(ctx context.Context) ([]driver.Ticket, error) {
 		return inspector.Tickets(ctx, name)
 	})
+	if err != nil {
+		return nil, err
+	}
 	var ws []Waiter
 	for _, t := range tickets {
 		ws = append(ws, Waiter{
@@ -226,5 +234,5 @@ func (c *Client) waiters(ctx context.Context, name string) ([]Waiter, error) {
 			Host: t.Client.Host, PID: t.Client.PID, Program: t.Client.Program, Label: t.Client.Label,
 		})
 	}
-	return ws, err
+	return c.withWaitingCallers(ctx, name, ws), nil
 }

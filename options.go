@@ -51,6 +51,9 @@ type Options struct {
 	// The tokens of a [Holder], a [RunInfo] and a [Handle] are the store's own, without the epoch.
 	// A token with one does not fit a float64, so put it in JSON as a string.
 	Epoch uint8
+
+	// Agent is for a client that acquires locks for other processes, as "holdfast agent" does.
+	Agent *AgentOptions
 }
 
 // MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.
@@ -146,6 +149,11 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 		return r, lockerr.Invalid("Monitors[%d] is nil; remove it", i)
 	}
 	r.Monitors = slices.Clone(r.Monitors)
+	if r.Agent != nil {
+		if r.Agent = new(*r.Agent); r.Agent.PID < 0 || (r.Agent.PID > 0) == (r.Agent.Calls != nil) {
+			return r, lockerr.Invalid("Agent needs either a PID above 0 or Calls; set one of them")
+		}
+	}
 	if r.Deadlocks > IgnoreDeadlocks {
 		return r, lockerr.Invalid("Deadlocks %d is unknown; use ReportDeadlocks, BreakDeadlocks or IgnoreDeadlocks", r.Deadlocks)
 	}

@@ -115,8 +115,12 @@ const maxEncoded = driver.MaxValueBytes - 100
 // encode keeps the oldest waits that fit, because a wait in a deadlock outlasts the others.
 func encode(waits []*Wait) json.RawMessage {
 	slices.SortFunc(waits, func(a, b *Wait) int { return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID)) })
+	return encodeFitting(waits)
+}
+
+func encodeFitting[T any](entries []T) json.RawMessage {
 	kept, size := []json.RawMessage{}, 0
-	for _, w := range waits {
+	for _, w := range entries {
 		data, _ := json.Marshal(w) // cannot fail for these types
 		if size+len(data) < maxEncoded {
 			kept, size = append(kept, data), size+len(data)+1

@@ -7,6 +7,8 @@
 // Records can be stale, and are not read in one step. A cycle therefore counts only after each
 // member has found it and has written that into its own record. All members were then waiting
 // at the same moment: when the last of them was first recorded.
+//
+// An agent also records which of its callers each long wait or hold belongs to; see [Call].
 package deadlock
 
 import (

@@ -1,0 +1,144 @@
+package holdfast
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/deadlock"
+)
+
+// AgentOptions lets operators see the processes for which a client acquires locks, instead of
+// the client's own. Set either Program and PID, or Calls.
+type AgentOptions struct {
+	// Program and PID name the only process that the client serves. That process may outlive
+	// the client, so SQLite then keeps a dead client's locks until they expire.
+	Program string
+	PID     int
+
+	// Calls returns the current calls of a client that serves several processes. The client asks
+	// every two seconds, and records the oldest hundred in the store, unless that is a quorum.
+	// [Holder], [Waiter] and [DeadlockMember] then describe the caller of any call that has
+	// lasted for a few seconds.
+	Calls func() []AgentCall
+}
+
+// An AgentCall is a wait or a lease of another process.
+type AgentCall struct {
+	Host    string // empty for the client's own
+	PID     int
+	Program string
+
+	Name  string
+	Kind  string // as in Lease.Kind
+	Fair  bool
+	Since time.Time
+	Lease *Lease // nil while the call waits
+}
+
+// agentSuffix ends the program name of a client that records its calls.
+const agentSuffix = " agent"
+
+func (a *AgentOptions) hasCalls() bool { return a != nil && a.Calls != nil }
+
+// agentCalls returns the client's own calls in their stored form.
+func (c *Client) agentCalls() (calls []deadlock.Call) {
+	for _, a := range c.opts.Agent.Calls() {
+		calls = append(calls, deadlock.Call{
+			Host: a.Host, PID: a.PID, Program: a.Program, Name: a.Name, Kind: a.Kind,
+			Ticket: a.Fair || a.Kind != "mutex", Since: a.Since.UnixMilli(), Hold: a.Lease.Fingerprint(),
+		})
+	}
+	return calls
+}
+
+// A callerFinder looks up the callers of agents. That only refines a description, so it ignores
+// errors, and all its requests share one Options.Timeout.
+type callerFinder struct {
+	client *Client
+	until  time.Time
+	calls  map[string][]deadlock.Call // by the agent's short ID
+}
+
+func (c *Client) newCallerFinder() *callerFinder {
+	return &callerFinder{c, time.Now().Add(c.opts.Timeout), map[string][]deadlock.Call{}}
+}
+
+// callsOf returns the calls of a client, oldest first.
+func (f *callerFinder) callsOf(ctx context.Context, owner, program string) []deadlock.Call {
+	calls, known := f.calls[owner]
+	if !known && strings.HasSuffix(program, agentSuffix) && f.client.waits != nil {
+		ctx, cancel := context.WithDeadline(ctx, f.until)
+		defer cancel()
+		calls = f.client.waits.Calls(ctx, owner)
+		f.calls[owner] = calls
+	}
+	return calls
+}
+
+func (f *callerFinder) waitsOf(ctx context.Context, owner, program, name string) []deadlock.Call {
+	return slices.DeleteFunc(slices.Clone(f.callsOf(ctx, owner, program)), func(c deadlock.Call) bool { return c.Hold != "" || c.Name != name })
+}
+
+// waitsBehind returns the calls that wait for h inside its own client, of which the store knows nothing.
+func (f *callerFinder) waitsBehind(ctx context.Context, h Holder) []deadlock.Call {
+	if h.Kind != "mutex" {
+		return nil
+	}
+	return slices.DeleteFunc(f.waitsOf(ctx, h.Owner, h.Program, h.Name), func(c deadlock.Call) bool { return c.Ticket })
+}
+
+// withCallers replaces the agents among holders by their callers.
+func (c *Client) withCallers(ctx context.Context, holders []Holder) []Holder {
+	f := c.newCallerFinder()
+	for i := range holders {
+		h := &holders[i]
+		if h.Waiters >= 0 {
+			h.Waiters += len(f.waitsBehind(ctx, *h))
+		}
+		deadlock.HolderOf(f.callsOf(ctx, h.Owner, h.Program), h.Fingerprint).Describe(&h.Host, &h.PID, &h.Program)
+	}
+	return holders
+}
+
+// withWaitingCallers replaces the agents among waiters by their callers, and adds the callers that
+// wait for their own agent's hold.
+func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []Waiter) []Waiter {
+	f := c.newCallerFinder()
+	var behind []Waiter
+	holds, _ := c.inspect(ctx, name)
+	for _, h := range newHolders(holds) {
+		for _, call := range f.waitsBehind(ctx, h) {
+			w := Waiter{Kind: call.Kind, Owner: h.Owner, Host: h.Host, Program: h.Program, PID: h.PID, Label: h.Label, Since: time.UnixMilli(call.Since)}
+			call.Describe(&w.Host, &w.PID, &w.Program)
+			behind = append(behind, w)
+		}
+	}
+	unmatched := map[string][]deadlock.Call{}
+	for i := range waiters {
+		w := &waiters[i]
+		calls, known := unmatched[w.Owner]
+		if !known {
+			calls = f.waitsOf(ctx, w.Owner, w.Program, name)
+			if slices.ContainsFunc(behind, func(b Waiter) bool { return b.Owner == w.Owner }) {
+				calls = slices.DeleteFunc(calls, func(c deadlock.Call) bool { return !c.Ticket })
+			}
+		}
+		if j := slices.IndexFunc(calls, func(c deadlock.Call) bool { return c.Kind == w.Kind }); j >= 0 {
+			calls[j].Describe(&w.Host, &w.PID, &w.Program)
+			calls = slices.Delete(calls, j, j+1)
+		}
+		unmatched[w.Owner] = calls
+	}
+	return append(waiters, behind...)
+}
+
+// withDeadlockedCallers replaces the agents among the members by their callers.
+func (f *callerFinder) withDeadlockedCallers(ctx context.Context, d Deadlock) Deadlock {
+	for i := range d.Members {
+		m := &d.Members[i]
+		deadlock.HolderOf(f.callsOf(ctx, m.Owner, m.Program), m.Fingerprint).Describe(&m.Host, &m.PID, &m.Program)
+	}
+	return d
+}

@@ -1,0 +1,64 @@
+package promises
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+)
+
+// Operators see the processes that hold and wait through a shared agent, and not the agent.
+func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
+	eachStore(t, waiting, func(e *site) {
+		if e.Store.Has(stores.Quorum) {
+			e.Skip("not applicable: a quorum keeps no records")
+		}
+		var holding, queued atomic.Pointer[[]holdfast.AgentCall]
+		agentWith := func(calls *atomic.Pointer[[]holdfast.AgentCall]) *holdfast.Options {
+			calls.Store(new([]holdfast.AgentCall))
+			return &holdfast.Options{Agent: &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall { return *calls.Load() }}}
+		}
+		a, b, operator := e.ClientFor(e.NewStore(), agentWith(&holding)), e.ClientFor(e.NewStore(), agentWith(&queued)), e.Client()
+		call := func(pid int, l *holdfast.Lease) holdfast.AgentCall {
+			return holdfast.AgentCall{PID: pid, Program: "app.py", Name: "k", Kind: "mutex", Since: time.Now(), Lease: l}
+		}
+		l := a.Lock("k", nil)
+		ctx, cancel := context.WithCancel(context.Background())
+		p := b.StartWaiter(ctx, "k", nil)
+		holding.Store(&[]holdfast.AgentCall{call(1, l), call(2, nil), call(3, nil)})
+		queued.Store(&[]holdfast.AgentCall{call(4, nil)})
+		sees := func(holder int, waiters ...int) func() bool {
+			return func() bool {
+				h, _ := operator.Holder(context.Background(), "k")
+				ws, _ := operator.Waiters(context.Background(), "k")
+				return h.PID == holder && h.Program == "app.py" && h.Waiters == len(waiters) &&
+					slices.EqualFunc(ws, waiters, func(w holdfast.Waiter, pid int) bool { return w.PID == pid })
+			}
+		}
+		e.Eventually(e.Sec(5), "the callers are shown", sees(1, 4, 2, 3))
+		holding.Store(new((*holding.Load())[:1]))
+		e.Eventually(e.Sec(3), "the callers that have left are not shown", sees(1, 4))
+		if records, err := operator.Records(context.Background()); err != nil || len(records) > 0 {
+			e.Errorf("Records = %+v, %v; want none", records, err)
+		}
+		cancel()
+		_, err := p.Result(e.Sec(1))
+		e.WantErr(err, context.Canceled)
+	})
+}
+
+func TestOperatorsSeeTheProgramOfAPrivateAgent(t *testing.T) {
+	eachStore(t, waiting, func(e *site) {
+		a := e.ClientFor(e.NewStore(), &holdfast.Options{Agent: &holdfast.AgentOptions{Program: "app.py", PID: 42}})
+		a.Lock("k", nil)
+		operator := e.Client()
+		e.Eventually(e.Sec(3), "the program is shown", func() bool {
+			h, _ := operator.Holder(context.Background(), "k")
+			return h.PID == 42 && h.Program == "app.py"
+		})
+	})
+}
