@@ -22,6 +22,12 @@ var agentAndShardMutants = []mutant{
 	{"a tick that nobody has collected counts", test{agent, "TestUncollectedTickIsUndone"}, []edit{
 		{agent + "call.go", "r.Outcome = notStarted", ""},
 	}},
+	{"polls keep a grant that nobody collects", test{agent, "TestPollsDoNotKeepAGrantThatNobodyCollects"}, []edit{
+		{agent + "call.go", "if !isClosed(c.decided) {", "if true {"},
+	}},
+	{"SQLite frees the locks of a killed private agent", test{"store/sqlitestore/", "TestKilledProxyKeepsItsLocksUntilTheyExpire"}, []edit{
+		{"store/sqlitestore/opendb.go", "if s.info.Proxy {", "if false {"},
+	}},
 	{"a shard is unlocked while its function runs", test{shard, "TestShardMovesOnlyAfterItsFunctionHasReturned"}, []edit{
 		{shard + "tasks.go", "t.stop()", "_ = t.lease.Unlock()"},
 	}},

@@ -84,6 +84,38 @@ func (a *Agent) Leases() (live, promised int) {
 	return len(calls), promised
 }
 
+// ReleaseAll ends all calls without waiting for their promises. Every caller must be known to be dead.
+func (a *Agent) ReleaseAll() {
+	a.mu.Lock()
+	calls := slices.Collect(maps.Values(a.live))
+	a.mu.Unlock()
+	for _, c := range calls {
+		c.end(errStopping, report{Details: "the caller has exited"})
+	}
+}
+
+// Calls implements [holdfast.AgentOptions.Calls].
+func (a *Agent) Calls() (calls []holdfast.AgentCall) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, c := range a.live {
+		call := holdfast.AgentCall{
+			Host: c.origin.host, PID: c.origin.pid, Program: c.origin.program,
+			Name: c.spec.Name, Kind: c.spec.Kind, Fair: c.spec.Fair, Since: c.started,
+		}
+		if call.Kind == kindElection || call.Kind == kindOnce {
+			call.Kind = kindMutex
+		}
+		if isClosed(c.decided) {
+			if call.Lease = c.lease; c.lease == nil {
+				continue
+			}
+		}
+		calls = append(calls, call)
+	}
+	return calls
+}
+
 // join returns the call with the given ID, and starts it if the ID is new.
 func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 	a.mu.Lock()
@@ -107,6 +139,7 @@ func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 
 // An origin says where a call comes from.
 type origin struct {
+	host    string // empty for this machine
 	program string
 	pid     int
 	within  []string // the IDs of the leases that its code holds

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -21,6 +22,8 @@ type batch struct {
 	PID      int         `json:"pid"`
 	Linger   bool        `json:"linger"`
 	Requests []operation `json:"requests"`
+
+	host string // the caller's address, if that is another machine
 }
 
 // An operation stands for the PUT, POST or DELETE of one lease.
@@ -58,6 +61,9 @@ func (a *Agent) batch(r *http.Request) (int, any, *problem) {
 	var b batch
 	if p := readBody(r, maxBatchBytes, &b); p != nil {
 		return 0, nil, p
+	}
+	if peer, err := netip.ParseAddrPort(r.RemoteAddr); err == nil && !peer.Addr().IsLoopback() {
+		b.host = peer.Addr().String()
 	}
 	var patience time.Duration
 	if b.Linger && len(b.Requests) == 1 { // Otherwise a wait would delay the other replies.
@@ -99,7 +105,7 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if len(o.Within) > maxWithin {
 			return 0, nil, invalid("within has %d IDs; give at most %d", len(o.Within), maxWithin)
 		}
-		c, p := a.join(o.ID, s, origin{b.Program, b.PID, o.Within})
+		c, p := a.join(o.ID, s, origin{b.host, b.Program, b.PID, o.Within})
 		if p != nil {
 			return 0, nil, p
 		}

@@ -211,8 +211,8 @@ func TestDeadlockOfTwoCallersIsFound(t *testing.T) {
 			b.poll()
 			synctest.Wait()
 		}
-		if found, err := r.lab.Client(nil).Deadlocks(r.Context()); len(found) != 1 {
-			t.Errorf("got %v, %v; want one deadlock", found, err)
+		if found, err := r.lab.Client(nil).Deadlocks(r.Context()); len(found) != 1 || found[0].Members[0].PID+found[0].Members[1].PID != 3 {
+			t.Errorf("got %v, %v; want one deadlock of the processes 1 and 2", found, err)
 		}
 	})
 }

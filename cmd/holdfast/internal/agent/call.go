@@ -28,11 +28,12 @@ const (
 // lease is valid. From then on, only a DELETE or the end of that time unlocks it. In particular,
 // the end of the lease does not, because the caller may not have heard of that.
 type call struct {
-	agent  *Agent
-	id     string
-	spec   spec
-	origin origin
-	cancel context.CancelFunc
+	agent   *Agent
+	id      string
+	spec    spec
+	origin  origin
+	started time.Time
+	cancel  context.CancelFunc
 
 	decided  chan struct{} // closed when the wait is over, and the next four fields are set
 	lease    *holdfast.Lease
@@ -67,7 +68,7 @@ type grant struct {
 
 // startCall waits for the lock outside any request, so that it keeps its place between polls.
 func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *call {
-	c := &call{agent: a, id: id, spec: s, origin: o, decided: make(chan struct{}), retired: make(chan struct{})}
+	c := &call{agent: a, id: id, spec: s, origin: o, started: time.Now(), decided: make(chan struct{}), retired: make(chan struct{})}
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, callKey{}, c))
 	c.cancel = cancel
 	detach := context.AfterFunc(a.accepting, cancel)
@@ -81,14 +82,13 @@ func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *cal
 }
 
 func (c *call) decide(ctx context.Context) {
-	start := time.Now()
 	locks, err := c.agent.config.Locks()
 	if err == nil {
-		c.lease, c.run, err = c.spec.acquire(ctx, locks, start)
+		c.lease, c.run, err = c.spec.acquire(ctx, locks, c.started)
 	}
 	granted := time.Now()
 	if !errors.Is(err, holdfast.ErrInvalid) {
-		c.warnings = c.warningsFor(start, err)
+		c.warnings = c.warningsFor(err)
 	}
 	if err != nil {
 		c.refusal = problemOf(err)

@@ -16,9 +16,8 @@ var withoutFlags = strings.NewReplacer(
 	"give --schedule", "give the call's schedule", "--schedule", "the call's schedule", "; use --store URL to select the store", "; give it to connect to select the store",
 )
 
-// warningsFor returns what "holdfast run" would say about a call that began at start, and whose
-// wait has ended with err.
-func (c *call) warningsFor(start time.Time, err error) []string {
+// warningsFor returns what "holdfast run" would say about a call whose wait has ended with err.
+func (c *call) warningsFor(err error) []string {
 	s := c.spec
 	var list []string
 	if text := cmdline.NameWarning(s.Name); text != "" {
@@ -28,7 +27,7 @@ func (c *call) warningsFor(start time.Time, err error) []string {
 		list = append(list, c.agent.config.MachineWarnings...)
 	}
 	if s.Kind == kindOnce {
-		list = append(list, locker.TickWarnings(s.Schedule, start, c.run, err)...)
+		list = append(list, locker.TickWarnings(s.Schedule, c.started, c.run, err)...)
 	}
 	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {
 		list = append(list, fmt.Sprintf("the ZooKeeper session timeout is %v, so a dead agent's lock lasts that long instead of the ttl of %v",

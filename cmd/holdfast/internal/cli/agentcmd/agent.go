@@ -37,6 +37,7 @@ type agentServer struct {
 	connect.Command
 	config         serve.Config
 	allowPlaintext bool
+	private        bool
 	token, version string
 	program        proc.Spec // without Args for --listen
 
@@ -61,6 +62,15 @@ func NewAgent(out *output.Printer) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		RunE: func(c *cobra.Command, args []string) error {
 			s.version = c.Root().Version
+			if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
+				debug.SetGCPercent(50)
+			}
+			if s.private {
+				if len(args) > 0 || c.Flags().NFlag() > 1 {
+					return exit.Usagef("--private cannot be used with other arguments")
+				}
+				return s.runPrivate()
+			}
 			if err := s.validate(c, args); err != nil {
 				return exit.Wrap(err)
 			}
@@ -72,6 +82,8 @@ func NewAgent(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.config.Addr, "listen", "", "listen on `HOST:PORT` instead of running a command")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.allowPlaintext, "allow-plaintext", false, "allow an address beyond loopback without TLS")
+	f.BoolVar(&s.private, "private", false, "serve the program that has started this agent; see clients/README.md")
+	_ = f.MarkHidden("private")
 	return c
 }
 
@@ -111,9 +123,6 @@ func (s *agentServer) run() (err error) {
 	defer server.Close()
 	if server.Exposed() && !s.allowPlaintext {
 		return exit.Usagef("other machines could connect without encryption; listen on 127.0.0.1, or add --tls-cert and --tls-key, or --allow-plaintext")
-	}
-	if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
-		debug.SetGCPercent(50)
 	}
 	serving, stop := context.WithCancel(context.Background())
 	handler, err := s.start(serving)

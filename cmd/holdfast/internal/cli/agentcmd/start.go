@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -23,7 +24,7 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	s.newAgent()
 	registry := prometheus.NewRegistry()
 	metrics := prommonitor.New(&prommonitor.Options{Registerer: registry})
-	o := holdfast.Options{Observer: s.agent.Observer(connect.NewObserver(s.Out), metrics.Observe)}
+	o := holdfast.Options{Observer: s.agent.Observer(connect.NewObserver(s.Out), metrics.Observe), Agent: &holdfast.AgentOptions{Calls: s.agent.Calls}}
 	if s.program.Args != nil {
 		o.Label = locker.ProgramName(s.program.Args)
 	}
@@ -53,6 +54,11 @@ func (s *agentServer) newAgent() {
 		Warn:    func(text string) { s.Out.Printf("warning", "%s", text) },
 		Version: s.version, Overlooks: s.Overlooks,
 		MachineWarnings: slices.DeleteFunc(forMachines.Warnings(s.Quiet), func(text string) bool { return slices.Contains(warnings, text) }),
+	}
+	if s.private { // Its program has a URL instead of flags.
+		for i, text := range warnings {
+			warnings[i] = strings.ReplaceAll(text, "--store ", "the URL ")
+		}
 	}
 	if s.program.Args == nil { // A command shares the agent's standard error, which has them already.
 		c.Warnings = warnings
