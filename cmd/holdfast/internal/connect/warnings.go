@@ -70,9 +70,13 @@ func (f *Flags) Warnings(quiet bool) (texts []string) {
 	return texts
 }
 
-// Overlooks reports whether no store was chosen, although url names another place than the default.
+// Overlooks reports whether no store was chosen, although url names another place or epoch than the default.
 func (f *Flags) Overlooks(url string) bool {
-	return f.Given == "" && !f.System && !argtext.IsBlank(url) && embeddedScope(url) != embeddedScope(defaultStore)
+	if f.Given != "" || f.System || argtext.IsBlank(url) {
+		return false
+	}
+	epoch := storeurl.Epoch(url)
+	return embeddedScope(url) != embeddedScope(defaultStore) || epoch != nil && *epoch > 0
 }
 
 // WarnAboutPlace prints the warnings about the URL itself, even with --quiet.
