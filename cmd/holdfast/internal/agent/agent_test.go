@@ -44,7 +44,7 @@ func newRig(t *testing.T, lab *holdfasttest.Lab) *rig {
 		Locks: func() (*holdfast.Client, error) { return r.client.Client, nil },
 		Warn:  func(text string) { r.warnings <- text },
 	})
-	r.client = lab.Client(&holdfast.Options{Observer: r.agent.Observer(), Agent: &holdfast.AgentOptions{Calls: r.agent.Calls}})
+	r.client = lab.Client(&holdfast.Options{Monitors: []holdfast.Monitor{r.agent.Monitor(nil)}, Agent: &holdfast.AgentOptions{Calls: r.agent.Calls}})
 	r.handler = r.agent.Handler(secret)
 	t.Cleanup(func() {
 		time.Sleep(2 * time.Minute)

@@ -13,21 +13,26 @@ type callKey struct{}
 
 var errSilent = fmt.Errorf("%w: its holder has stopped renewing it", holdfast.ErrLost)
 
-// Observer returns the observer for the agent's client. It warns of each loss, and passes the
+// Monitor returns a monitor for the agent's client. It warns of each loss, and passes the
 // events on as the callers have seen them: the release for a silent caller is a loss too.
-func (a *Agent) Observer(next ...func(context.Context, holdfast.Event)) func(context.Context, holdfast.Event) {
-	return func(ctx context.Context, e holdfast.Event) {
-		if c, ok := ctx.Value(callKey{}).(*call); ok && e.Ends && e.Name == c.spec.Name {
-			if e.Kind == holdfast.Released && c.silent.Load() {
-				e.Kind, e.Err = holdfast.Lost, errSilent
-			}
-			if e.Kind == holdfast.Lost {
-				a.config.Warn(fmt.Sprintf("the lease%s on %s has ended: %v", c.origin.describe(), quoteName(e.Name), e.Err))
-			}
+func (a *Agent) Monitor(next holdfast.Monitor) holdfast.Monitor { return monitor{a, next} }
+
+type monitor struct {
+	agent *Agent
+	next  holdfast.Monitor // may be nil
+}
+
+func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
+	if c, ok := ctx.Value(callKey{}).(*call); ok && e.Ends {
+		if e.Kind == holdfast.Released && c.silent.Load() {
+			e.Kind, e.Err = holdfast.Lost, errSilent
 		}
-		for _, observe := range next {
-			observe(ctx, e)
+		if e.Kind == holdfast.Lost {
+			m.agent.config.Warn(fmt.Sprintf("the lease%s on %s has ended: %v", c.origin.describe(), quoteName(e.Name), e.Err))
 		}
+	}
+	if m.next != nil {
+		m.next.Observe(ctx, e)
 	}
 }
 

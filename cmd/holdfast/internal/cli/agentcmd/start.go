@@ -24,7 +24,7 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	s.newAgent()
 	registry := prometheus.NewRegistry()
 	metrics := prommonitor.New(&prommonitor.Options{Registerer: registry})
-	o := holdfast.Options{Observer: s.agent.Observer(connect.NewObserver(s.Out), metrics.Observe), Agent: &holdfast.AgentOptions{Calls: s.agent.Calls}}
+	o := holdfast.Options{Monitors: []holdfast.Monitor{s.agent.Monitor(metrics)}, Agent: &holdfast.AgentOptions{Calls: s.agent.Calls}}
 	if s.program.Args != nil {
 		o.Label = locker.ProgramName(s.program.Args)
 	}
