@@ -61,6 +61,8 @@ func TestOtherClientsURLsAreAccepted(t *testing.T) {
 		"postgresql+pg8000://h/shop", "postgresql+psycopg_async://h/shop", "pgsql://h/shop", "pgx5://h/shop",
 		"mysql+mysqlconnector://app@h/test", "mysql+aiomysql://app@h/test", "mariadb+pymysql://app@h/test", "trilogy://app@h/test",
 		"postgresql+asyncpg://h/shop?ssl=prefer&prepared_statement_cache_size=0", "postgres://h/shop?ssl=require&tls_insecure=true",
+		"redis://h/1?health_check_interval=30&socket_keepalive=yes&socket_timeout=0.5&retry_on_timeout=True&decode_responses=True&encoding=UTF-8",
+		"rediss://h?ssl_cert_reqs=required&ssl_check_hostname=false&max_connections=", "redis://h?family=0&maxRetriesPerRequest=null&connectTimeout=10000",
 		"mongodb://app:s3cr3t@a,b/shop?replicaSet=rs&authSource=admin&retryWrites=true&w=majority&appName=shop", "s3://bucket/locks/",
 	} {
 		if err := check(holdfast.Open, url); err != nil {
@@ -73,7 +75,7 @@ func TestOneErrorListsAllChanges(t *testing.T) {
 	for url, changes := range map[string][]string{
 		"jdbc:mysql://a,b/test?user=app&fooBar=1&useSSL=true&ssl_ca=f":              {"fooBar is unknown", "useSSL", "tls_ca", "several hosts"},
 		"jdbc:postgresql://h/shop?fooBar=1&sslfactory=x&hostaddr=a&sslMode=require": {"fooBar is unknown", "sslfactory", "hostaddr", "did you mean sslmode"},
-		"redis://h?decode_responses=True&socket_timeout=5&keyPrefix=a":              {"decode_responses", "use timeout", "use prefix"},
+		"redis://h?fooBar=True&encoding=latin-1&keyPrefix=a":                        {"fooBar", "utf-8", "use prefix"},
 		"zk://h?sessionTimeout=5000&retries=3":                                      {"session_timeout with a unit", "retries"},
 		"etcd://h?namespace=a&cacert=f&user=a":                                      {"use prefix", "use tls_ca", "USER:PASSWORD@"},
 		"k8s://a?namespace=a&contxt=b":                                              {"kubernetes://NAMESPACE", "did you mean context"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
@@ -102,11 +103,18 @@ func TestApplicationURLs(t *testing.T) {
 	s = redistest.Start(t, redistest.Spec{TLS: true})
 	open(t, "valkeys://"+s.Addr()+"?ssl=true&skip_verify=true&tls_cert="+s.CertFile()+"&tls_key="+s.KeyFile())
 
-	rejected(t, "tls_insecure=true", "rediss://h?ssl_cert_reqs=none", "rediss://h?ssl_cert_reqs=CERT_NONE")
-	rejected(t, "use rediss://", "redis://h?ssl=true", "redis://h?skip_verify=true")
+	for _, trust := range []string{"ssl_cert_reqs=none", "ssl_cert_reqs=CERT_NONE", "ssl_cert_reqs=required&ssl_ca_certs=" + s.CAFile()} {
+		open(t, "rediss://"+s.Addr()+"?ssl_certfile="+s.CertFile()+"&ssl_keyfile="+s.KeyFile()+"&"+trust)
+	}
+	if _, err := holdfast.Open(t.Context(), "rediss://"+s.Addr()+"?ssl_cert_reqs=optional&ssl_check_hostname=false&ssl_certfile="+s.CertFile()+"&ssl_keyfile="+s.KeyFile(), nil); err == nil {
+		t.Error("an unknown authority was trusted")
+	}
+	rejected(t, "tls_insecure=true", "rediss://h?rejectUnauthorized=false")
+	rejected(t, "separate parameters", "redis://h?family=0,db=2")
+	rejected(t, "use rediss://", "redis://h?ssl=true", "redis://h?skip_verify=true", "redis://h?ssl_cert_reqs=none")
 	rejected(t, "mean the same", "rediss://h?tls_insecure=false&skip_verify=true")
 	rejected(t, "use prefix", "redis://h?keyPrefix=a")
-	rejected(t, "decode_responses is unknown; use the form", "redis://h?decode_responses=True")
+	rejected(t, "compress is unknown; use the form", "redis://h?compress=True")
 	rejected(t, "put redis:// before", "127.0.0.1:6379/0", "[::1]:6379", "cache.example:6379", "localhost", "redis:6379")
 	rejected(t, "inner schemes", "redlock://redis://a:1,redis://b:1,redis://c:1", "redis://a:1,redis://b:1")
 	rejected(t, "for all hosts", "redlock://:s3cr3t@a,:s3cr3t@b,:s3cr3t@c")

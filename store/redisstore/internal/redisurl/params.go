@@ -49,6 +49,7 @@ func (p *parser) parseParams() error {
 	setters := p.ownParams()
 	maps.Copy(setters, p.goRedisParams())
 	optional := p.goRedisOptional()
+	maps.Copy(optional, p.pythonNodeParams())
 	maps.Copy(setters, optional)
 	return p.url.EachParam(func(v storeurl.Param) (err error) {
 		switch set := setters[v.Name]; {
@@ -69,7 +70,7 @@ func (p *parser) parseParams() error {
 func (s scheme) checkApplies(name string) error {
 	applies, to := true, ""
 	switch {
-	case strings.HasPrefix(name, "tls_"), name == "skip_verify":
+	case strings.HasPrefix(name, "tls_"), strings.HasPrefix(name, "ssl_"), name == "skip_verify":
 		return s.requireTLS(name)
 	case strings.HasPrefix(name, "sentinel_"), name == "master_name":
 		applies, to = s.topology == topologySentinel, "redis+sentinel://"
