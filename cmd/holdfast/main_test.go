@@ -29,6 +29,8 @@ func TestMain(m *testing.M) {
 		"stamp":    tool(stamp),
 		"catch":    tool(catch),
 		"lockdb":   tool(lockdb),
+		"take":     tool(take),
+		"notify":   tool(notify),
 	})
 }
 

@@ -3,12 +3,16 @@
 package main
 
 import (
+	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -100,7 +104,8 @@ func stamp(args []string) error {
 // signal to LOG, and exits after SIGHUP.
 func catch(args []string) error {
 	sigs := make(chan os.Signal, 64)
-	signal.Notify(sigs, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2)
+	signal.Notify(sigs, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2,
+		syscall.SIGTTIN, syscall.SIGTTOU)
 	f, err := os.OpenFile(args[1], os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -117,6 +122,39 @@ func catch(args []string) error {
 		}
 	}
 	return errors.New("no more signals")
+}
+
+// take implements "take NAME". It acquires a lock for an hour from the agent, and does not release it.
+func take(args []string) error {
+	url := os.Getenv("HOLDFAST_AGENT") + "/v1/leases/" + rand.Text()
+	for {
+		request, _ := http.NewRequest(http.MethodPut, url, strings.NewReader(`{"ttl": 3600, "name": "`+args[0]+`"}`))
+		request.Header.Set("Authorization", "Bearer "+os.Getenv("HOLDFAST_AGENT_TOKEN"))
+		reply, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return err
+		}
+		switch reply.Body.Close(); reply.StatusCode {
+		case http.StatusOK:
+			return nil
+		case http.StatusAccepted:
+		default:
+			return errors.New(reply.Status)
+		}
+	}
+}
+
+// notify implements "notify TEXT STOP". It sends TEXT with its standard input to NOTIFY_SOCKET, and
+// then acts as "hold notified STOP".
+func notify(args []string) error {
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Net: "unixgram"})
+	if err != nil {
+		return err
+	}
+	if _, _, err := conn.WriteMsgUnix([]byte(args[0]), syscall.UnixRights(0), &net.UnixAddr{Net: "unixgram", Name: os.Getenv("NOTIFY_SOCKET")}); err != nil {
+		return err
+	}
+	return hold([]string{"notified", args[1]})
 }
 
 // now returns the system-wide monotonic clock in nanoseconds.

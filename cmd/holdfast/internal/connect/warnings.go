@@ -111,7 +111,7 @@ func damagedDirVariable() string {
 func otherStoreVariable() string {
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
-		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && argtext.IsStoreURL(value) || isPasswordVariable(name) && value != "" {
+		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && name != EnvAgentStore && argtext.IsStoreURL(value) || isPasswordVariable(name) && value != "" {
 			return name
 		}
 	}

@@ -21,6 +21,7 @@ type Spec struct {
 	Inherit        []*os.File // extra files that the command and its descendants keep open
 	Nested         bool       // keep the command in this process's group
 	NoGroupSignals bool       // forward signals to the command alone
+	Server         bool       // the command serves under an agent; see Status.Term, AllGone and Leave
 	Deadline       time.Time  // when to kill the command even if this process is stopped; zero for never
 }
 
@@ -32,6 +33,9 @@ type Status struct {
 	Expired    bool           // the deadline has passed, and the command is being killed
 	Signaled   bool           // the watchdog has received a signal for the command
 	Unguarded  bool           // the watchdog died, so the caller must kill the command; no status follows
+
+	// Term is set only with Spec.Server. The watchdog then leaves SIGTERM to the caller.
+	Term Receivers
 }
 
 // Scope selects among the command and its descendants.

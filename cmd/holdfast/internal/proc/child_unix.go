@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -21,9 +22,12 @@ const killedCode = exit.SignalBase + int(syscall.SIGKILL)
 // Child is a running command and its descendants. It is not safe for concurrent use.
 type Child struct {
 	pid         int
-	nested      bool // the command shares this process's group
-	signalGroup bool // Forward signals the command's group
-	signalTree  bool // Forward sends SIGTERM to all of a nested command
+	nested      bool        // the command shares this process's group
+	signalGroup bool        // Forward signals the command's group
+	signalTree  bool        // Forward sends SIGTERM to all of a nested command
+	passStops   bool        // SIGTTIN, SIGTTOU and SIGCONT are forwarded, because there is no job control
+	adopts      atomic.Bool // the watchdog runs and adopts orphans
+	childless   atomic.Bool // it has reported that it has no child
 	told        tree.Told
 	exited      bool // set by WatchTerminal
 	watchdog    *watchdog.Watchdog
@@ -40,21 +44,29 @@ type Child struct {
 // Start starts the command under a watchdog; sigs is the channel from CatchSignals.
 // Its errors carry exit codes.
 func Start(s Spec, sigs chan os.Signal) (*Child, error) {
-	tree.AdoptOrphans() // The watchdog may die.
+	adopts := tree.AdoptOrphans() // The watchdog may die.
 	c := &Child{
 		nested: s.Nested, signalGroup: !s.Nested && !s.NoGroupSignals, sigs: sigs,
 		signalTree: s.Nested && !s.NoGroupSignals, told: tree.Told{},
 		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: tree.Children(),
 	}
+	c.adopts.Store(adopts)
 	signal.Notify(c.changes, syscall.SIGCHLD)
 	if !s.Nested {
 		c.tty = openTerminal()
 	}
+	if c.passStops = s.Server && !hasTerminal(); c.passStops {
+		catch(sigs, []os.Signal{syscall.SIGTTIN, syscall.SIGTTOU})
+	}
 	foreground := c.tty.startsInForeground()
 	err := execute(s, func(path string, args []string) (err error) {
+		path, args = withOwnPID(path, args, s.Env)
 		c.watchdog, err = watchdog.Start(Executable(), watchdog.Command{
 			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline, WholeJob: !s.NoGroupSignals,
-			Options: watchdog.Options{OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup},
+			Options: watchdog.Options{
+				OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup,
+				Server: s.Server, KeepFiles: s.Server && len(s.Inherit) > 0,
+			},
 		})
 		return err
 	})
@@ -108,7 +120,17 @@ func (c *Child) readStatuses() {
 			c.statuses <- Status{Expired: true}
 		case errors.Is(err, watchdog.ErrSignaled):
 			c.statuses <- Status{Signaled: true}
+		case errors.Is(err, watchdog.ErrTerm):
+			c.statuses <- Status{Term: toWatchdog}
+		case errors.Is(err, watchdog.ErrTermAlone):
+			c.statuses <- Status{Term: toWatchdog | noWitness}
+		case errors.Is(err, watchdog.ErrWitnessTerm):
+			c.statuses <- Status{Term: toWitness}
+		case errors.Is(err, watchdog.ErrChildless):
+			c.childless.Store(true)
+			c.statuses <- Status{}
 		case err != nil:
+			c.adopts.Store(false)
 			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
 			return
 		default:
@@ -222,6 +244,15 @@ func (c *Child) Kill(s Scope) {
 // Gone reports whether the processes have exited.
 func (c *Child) Gone(s Scope) bool { return c.tree(s).Gone() }
 
+// AllGone is like Gone(All), and also reports whether the system proves that no descendant is hidden
+// or has escaped. It needs Spec.Server.
+func (c *Child) AllGone() (gone, proven bool) {
+	if proven = c.childless.Load(); proven || c.adopts.Load() {
+		return proven, proven
+	}
+	return c.Gone(All), false
+}
+
 // Contains reports whether pid is a running process that Kill(All) would reach.
 func (c *Child) Contains(pid int) bool { return c.tree(All).Contains(pid) }
 
@@ -234,11 +265,17 @@ func (c *Child) tree(s Scope) tree.Tree {
 
 // Close ends the helper processes and reclaims the terminal. If restore is set, it
 // also restores the terminal's modes, which a killed command cannot do.
-func (c *Child) Close(restore bool) {
+func (c *Child) Close(restore bool) { c.close(restore, c.watchdog.Dismiss) }
+
+// Leave is like Close, but Spec.Inherit stays open for as long as a descendant may need it. It needs
+// Spec.Server.
+func (c *Child) Leave(restore bool) { c.close(restore, c.watchdog.Leave) }
+
+func (c *Child) close(restore bool, endWatchdog func()) {
 	signal.Stop(c.changes)
 	c.relay.disable()
 	c.tty.close(c.pid, restore)
-	c.watchdog.Dismiss()
+	endWatchdog()
 	for range c.statuses {
 	}
 	c.Reap() // Continues a stopped watchdog.

@@ -133,6 +133,12 @@ func (c *Child) Kill(Scope) { windows.TerminateJobObject(c.job, 1) }
 
 // Gone reports whether the command and its descendants have exited.
 func (c *Child) Gone(Scope) bool {
+	gone, _ := c.AllGone()
+	return gone
+}
+
+// AllGone is like Gone, and also reports whether the system proves it.
+func (c *Child) AllGone() (gone, proven bool) {
 	var info struct { // JOBOBJECT_BASIC_ACCOUNTING_INFORMATION
 		_               [4]int64
 		_, _, active, _ uint32
@@ -142,7 +148,7 @@ func (c *Child) Gone(Scope) bool {
 	defer pinner.Unpin()
 	err := windows.QueryInformationJobObject(c.job, windows.JobObjectBasicAccountingInformation,
 		uintptr(unsafe.Pointer(&info)), uint32(unsafe.Sizeof(info)), nil)
-	return err != nil || info.active == 0
+	return err != nil || info.active == 0, err == nil && info.active == 0
 }
 
 // Contains returns false, so a nested run supervises its own command.
@@ -183,6 +189,9 @@ func (c *Child) Close(bool) {
 		time.Sleep(time.Millisecond)
 	}
 }
+
+// Leave is the same as Close, because no descendant outlives the job object.
+func (c *Child) Leave(restore bool) { c.Close(restore) }
 
 // Wait does nothing, because Windows needs no watchdog.
 func (c *Child) Wait() {}

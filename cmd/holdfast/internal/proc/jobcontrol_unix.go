@@ -18,7 +18,9 @@ func (c *Child) initJobControl(foreground bool) {
 	if c.nested {
 		return
 	}
-	signal.Ignore(syscall.SIGTTOU) // Reclaiming the terminal would stop this process.
+	if !c.passStops {
+		signal.Ignore(syscall.SIGTTOU) // Reclaiming the terminal would stop this process.
+	}
 	c.stopSignal = syscall.SIGTSTP
 	if !foreground && !signal.Ignored(syscall.SIGTSTP) {
 		signal.Notify(c.sigs, syscall.SIGTSTP)
@@ -56,6 +58,9 @@ func (c *Child) ResumeTimer() <-chan time.Time { return c.resumeTimer }
 // Resume continues the command, in the foreground if this process has the terminal.
 func (c *Child) Resume() {
 	c.resumeTimer = nil
+	if c.passStops {
+		c.tree(ExceptDaemons).Signal(syscall.SIGCONT)
+	}
 	if c.tty == nil {
 		return
 	}

@@ -32,7 +32,11 @@ func forwardOnlySignals() []os.Signal {
 // process.
 func Terminating(s os.Signal) (syscall.Signal, bool) {
 	n, ok := s.(syscall.Signal)
-	return n, ok && n != syscall.SIGCONT && n != syscall.SIGWINCH && n != syscall.SIGTSTP
+	switch n {
+	case syscall.SIGCONT, syscall.SIGWINCH, syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU:
+		return n, false
+	}
+	return n, ok
 }
 
 // catchSIGPIPE prevents a broken pipe on standard error from killing this process

@@ -28,6 +28,14 @@ func openTerminal() *terminal {
 	return &terminal{f: f, state: state}
 }
 
+func hasTerminal() bool {
+	t := openTerminal()
+	if t != nil {
+		t.f.Close()
+	}
+	return t != nil
+}
+
 // startsInForeground reports whether the command is interactive and this process is
 // in the foreground. In a pipeline a pager may need the terminal, so the command gets
 // it only on first access.

@@ -9,10 +9,11 @@ import (
 )
 
 // AdoptOrphans reparents orphaned descendants to this process instead of init, so
-// that they remain its descendants. The caller must reap them.
-func AdoptOrphans() {
+// that they remain its descendants. The caller must reap them. It reports whether that worked.
+func AdoptOrphans() bool {
 	const setChildSubreaper = 36
-	syscall.RawSyscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
+	_, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
+	return errno == 0
 }
 
 // Children returns the children of this process's main thread.

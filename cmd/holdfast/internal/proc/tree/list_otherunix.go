@@ -3,7 +3,7 @@
 package tree
 
 // AdoptOrphans is implemented only on Linux.
-func AdoptOrphans() {}
+func AdoptOrphans() bool { return false }
 
 // Children is implemented only on Linux.
 func Children() []int { return nil }

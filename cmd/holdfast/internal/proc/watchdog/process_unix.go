@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -31,11 +32,17 @@ func openPipe(arg string) *os.File {
 type process struct {
 	requests, reports *os.File
 	job               tree.Tree
+	options           Options
+	witness           witness
+	exited            atomic.Bool   // the command has been reaped
+	childless         chan struct{} // closed when no descendant can be left; nil if orphans are not adopted
 }
 
 func (p *process) run() {
 	setName(processName)
-	tree.AdoptOrphans()
+	if tree.AdoptOrphans() {
+		p.childless = make(chan struct{})
+	}
 	sigs := catchSignals()
 	c, err := receiveCommand(p.requests)
 	if err != nil {
@@ -44,6 +51,9 @@ func (p *process) run() {
 	if !c.Deadline.IsZero() && time.Until(c.Deadline) <= 0 {
 		send(p.reports, msgExpired, 0)
 		return
+	}
+	if p.options = c.Options; c.Server {
+		p.witness.start()
 	}
 	pid, err := start(c)
 	if err != nil {
@@ -57,8 +67,10 @@ func (p *process) run() {
 	}
 	send(p.reports, msgStarted, int64(pid))
 	go p.reap()
-	go p.forward(sigs, c.SignalGroup)
-	p.watch(c.Deadline)
+	go p.forward(sigs)
+	if dismissed := p.watch(c.Deadline); !dismissed && c.KeepFiles {
+		p.keepFiles()
+	}
 }
 
 // catchSignals does not ignore signals, because the command would inherit that.
@@ -73,14 +85,22 @@ func catchSignals() <-chan os.Signal {
 }
 
 // forward serves scripts that signal the command's parent or the caller's children.
-func (p *process) forward(sigs <-chan os.Signal, toGroup bool) {
+func (p *process) forward(sigs <-chan os.Signal) {
 	target := p.job.Command
-	if toGroup {
+	if p.options.SignalGroup {
 		target = -target
 	}
 	for s := range sigs {
-		send(p.reports, msgSignaled, 0) // Must precede the exit status that the signal causes.
-		syscall.Kill(target, s.(syscall.Signal))
+		switch server := p.options.Server; {
+		case server && s == syscall.SIGTERM && p.witness.running():
+			send(p.reports, msgTerm, 0)
+		case server && s == syscall.SIGTERM:
+			send(p.reports, msgTerm, 1)
+		case server && p.exited.Load(): // Another process may have the command's ID by now.
+		default:
+			send(p.reports, msgSignaled, 0) // Must precede the exit status that the signal causes.
+			syscall.Kill(target, s.(syscall.Signal))
+		}
 	}
 }
 
@@ -101,18 +121,29 @@ func (p *process) reap() {
 	for {
 		var status syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED, nil)
-		if err != nil && err != syscall.EINTR {
+		switch {
+		case err == syscall.EINTR:
+		case err == syscall.ECHILD && p.options.Server && p.childless != nil:
+			close(p.childless)
+			send(p.reports, msgChildless, 0)
 			return
-		}
-		if pid == p.job.Command {
+		case err != nil:
+			return
+		case pid == p.job.Command && !p.exited.Load():
+			if status.Exited() || status.Signaled() {
+				p.exited.Store(true)
+				p.witness.stop()
+			}
 			send(p.reports, msgStatus, int64(status))
+		case p.witness.sawTerm(pid, status):
+			send(p.reports, msgWitnessTerm, 0)
 		}
 	}
 }
 
-// watch returns when the watchdog is dismissed, or when the caller has died and the
-// command's processes are gone.
-func (p *process) watch(deadline time.Time) {
+// watch returns when the watchdog is dismissed or left, or when the caller has died and the
+// command's processes are gone, except for daemons.
+func (p *process) watch(deadline time.Time) (dismissed bool) {
 	for {
 		stop := p.expireAt(deadline)
 		m, err := receive(p.requests)
@@ -122,11 +153,24 @@ func (p *process) watch(deadline time.Time) {
 			job := p.job
 			job.SkipDaemons = true
 			job.Kill() // The inherited files stay open meanwhile.
-			return
-		case m.Kind == msgDismiss:
-			return
+			return false
+		case m.Kind == msgDismiss, m.Kind == msgLeave:
+			return m.Kind == msgDismiss
 		}
 		deadline = fromMonotonic(m.Value)
+	}
+}
+
+// keepFiles waits until no descendant can rely on a lease. A descendant may have closed its own
+// copies of the files, as the children of a Python program do.
+func (p *process) keepFiles() {
+	const longestLease = time.Hour
+	for _, fd := range standardStreams() { // Their other ends must not wait for this process.
+		syscall.Close(int(fd))
+	}
+	select {
+	case <-p.childless:
+	case <-time.After(longestLease):
 	}
 }
 

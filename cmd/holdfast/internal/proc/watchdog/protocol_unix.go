@@ -35,6 +35,12 @@ const (
 	msgStatus  // a wait status
 	msgExpired
 	msgSignaled
+
+	// Only for a server:
+	msgLeave       // to the watchdog
+	msgTerm        // the watchdog has received SIGTERM; 1 if it has no witness
+	msgWitnessTerm // SIGTERM has ended the witness
+	msgChildless
 )
 
 // send ignores errors, because each side detects the other's exit when it reads.
@@ -45,7 +51,7 @@ func receive(r io.Reader) (m message, err error) {
 	return m, err
 }
 
-// sendCommand writes the first message: a byte for each option, the deadline, the number of
+// sendCommand writes the first message: three bytes of options, the deadline, the number of
 // arguments and the size of a text. That text has the path, the arguments and the
 // environment, separated by NUL bytes.
 func sendCommand(w io.Writer, c Command) {
@@ -54,9 +60,9 @@ func sendCommand(w io.Writer, c Command) {
 		text = append(append(text, 0), word...)
 	}
 	var options [3]byte
-	for i, set := range []bool{c.OwnGroup, c.Foreground, c.SignalGroup} {
-		if set {
-			options[i] = 1
+	for i, set := range c.Options.list() {
+		if *set {
+			options[i%3] |= 1 << (i / 3)
 		}
 	}
 	header := appendNumbers(options[:], toMonotonic(c.Deadline), int64(len(c.Args)), int64(len(text)))
@@ -80,10 +86,16 @@ func receiveCommand(r io.Reader) (Command, error) {
 	for word := range bytes.SplitSeq(text, []byte{0}) {
 		words = append(words, string(word))
 	}
-	return Command{
-		Path: words[0], Args: words[1 : 1+args], Env: words[1+args:], Deadline: fromMonotonic(deadline),
-		Options: Options{OwnGroup: options[0] != 0, Foreground: options[1] != 0, SignalGroup: options[2] != 0},
-	}, nil
+	c := Command{Path: words[0], Args: words[1 : 1+args], Env: words[1+args:], Deadline: fromMonotonic(deadline)}
+	for i, set := range c.Options.list() {
+		*set = options[i%3]&(1<<(i/3)) != 0
+	}
+	return c, nil
+}
+
+// list returns the options in the order of their bits.
+func (o *Options) list() []*bool {
+	return []*bool{&o.OwnGroup, &o.Foreground, &o.SignalGroup, &o.Server, &o.KeepFiles}
 }
 
 // appendNumbers encodes each number in eight bytes, the lowest first.

@@ -19,6 +19,14 @@ var (
 	ErrDied     = errors.New("the watchdog process died")
 )
 
+// Events that Next returns only with Options.Server.
+var (
+	ErrTerm        = errors.New("the watchdog received SIGTERM")
+	ErrTermAlone   = errors.New("the watchdog received SIGTERM and has no witness")
+	ErrWitnessTerm = errors.New("the witness received SIGTERM")
+	ErrChildless   = errors.New("the command and all its descendants have exited")
+)
+
 // Command describes a command to start.
 type Command struct {
 	Path      string
@@ -29,11 +37,13 @@ type Command struct {
 	Options
 }
 
-// Options place a command among the process groups.
+// Options place a command among the process groups, and say how the watchdog treats it.
 type Options struct {
 	OwnGroup    bool // start a process group instead of joining the caller's
 	Foreground  bool // give the terminal to that group
 	SignalGroup bool // forward signals to that group, not only to the command
+	Server      bool // report SIGTERM instead of forwarding it, and start a witness
+	KeepFiles   bool // unless dismissed, keep the inherited files open while a descendant may run
 }
 
 // Watchdog is a running watchdog process. The caller must reap it.
@@ -118,6 +128,14 @@ func (w *Watchdog) next() (int64, error) {
 		return 0, ErrExpired
 	case m.Kind == msgSignaled:
 		return 0, ErrSignaled
+	case m.Kind == msgTerm && m.Value == 0:
+		return 0, ErrTerm
+	case m.Kind == msgTerm:
+		return 0, ErrTermAlone
+	case m.Kind == msgWitnessTerm:
+		return 0, ErrWitnessTerm
+	case m.Kind == msgChildless:
+		return 0, ErrChildless
 	case m.Kind == msgFailed:
 		return 0, syscall.Errno(m.Value)
 	}
@@ -131,6 +149,12 @@ func (w *Watchdog) SetDeadline(t time.Time) { send(w.requests, msgDeadline, toMo
 // Dismiss makes the watchdog exit and leave any remaining processes running.
 func (w *Watchdog) Dismiss() {
 	send(w.requests, msgDismiss, 0)
+	w.close()
+}
+
+// Leave is like Dismiss, but the watchdog first applies Options.KeepFiles.
+func (w *Watchdog) Leave() {
+	send(w.requests, msgLeave, 0)
 	w.close()
 }
 

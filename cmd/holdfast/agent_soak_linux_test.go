@@ -1,0 +1,107 @@
+//go:build soak
+
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+// family returns a process and its descendants, parents first.
+func family(root int) []int {
+	found, all := []int{root}, allPIDs()
+	for i := 0; i < len(found); i++ {
+		for _, pid := range all {
+			if parent(pid) == found[i] {
+				found = append(found, pid)
+			}
+		}
+	}
+	return found
+}
+
+func TestSIGTERMToEveryProcessReachesAnAgentsProgramOnce(t *testing.T) {
+	t.Parallel()
+	for name, script := range map[string]string{"alone": "exec catch up log", "behind a shell": "catch up log; true"} {
+		for _, reverse := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/", reverse), func(t *testing.T) {
+				t.Parallel()
+				e := newTestEnv(t)
+				r := e.agent(script).start()
+				program := e.awaitPID("up")
+				want := ""
+				for range 2 { // The second signal finds no witness.
+					pids := family(r.Process.Pid)
+					if reverse {
+						slices.Reverse(pids)
+					}
+					for _, pid := range pids {
+						_ = syscall.Kill(pid, syscall.SIGTERM)
+						time.Sleep(10 * time.Millisecond)
+					}
+					time.Sleep(time.Second)
+					if want += "terminated\n"; e.read("log") != want {
+						t.Errorf("the program got %q, want %q", e.read("log"), want)
+					}
+				}
+				e.kill(program, syscall.SIGHUP)
+				r.awaitExit()
+			})
+		}
+	}
+}
+
+func TestAgentStopsServingADaemon(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.agent("setsid hold daemon stop & exit 3").start()
+	daemon := e.awaitPID("daemon")
+	watchdog := parent(daemon)
+	r.awaitStderr("serving its remaining processes for 30s")
+	time.Sleep(25 * time.Second)
+	if !alive(r.Process.Pid) {
+		t.Error("the agent has exited early")
+	}
+	r.wantExit(3)
+	r.awaitStderr("get no further locks")
+	if e.awaitDeath(watchdog); !alive(daemon) {
+		t.Error("the daemon was ended")
+	}
+}
+
+func TestAgentLeavesADaemonsLeaseToExpire(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.agent(detachedWorker).start()
+	worker := e.awaitPID("worker")
+	time.Sleep(5*time.Minute - 10*time.Second)
+	if !alive(r.Process.Pid) {
+		t.Error("the agent has exited early")
+	}
+	r.wantExit(0)
+	time.Sleep(time.Second)
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	e.kill(worker, syscall.SIGKILL)
+	e.holdfast("--wait", "10s", "job", "--", "true").start().wantExit(0)
+}
+
+func TestCtrlCEndsAnAgentsWaitForDescendants(t *testing.T) {
+	t.Parallel()
+	for _, script := range []string{"setsid hold up stop & read x", "hold up stop & read x"} { // Both miss the SIGINT.
+		e := newTestEnv(t)
+		r := e.command("holdfast", "agent", "--", "sh", "-c", script)
+		r.startOnTerminal()
+		r.sendKeys("one\n")
+		e.awaitOutput(r, "serving its remaining processes")
+		r.sendKeys("\x03")
+		if r.wantExit(0); strings.Contains(r.out.String(), "no further locks") {
+			t.Errorf("%s: the agent waited for its limit", script)
+		}
+	}
+}
