@@ -2,7 +2,7 @@
 # Works on the Python and Node clients. Their tools go into build/venv and clients/node/node_modules.
 #
 #   scripts/clients.sh python   installs the Python tools
-#   scripts/clients.sh node     installs the Node tools, and compiles the client
+#   scripts/clients.sh node     installs the Node tools, and builds clients/node/dist, which is committed
 #   scripts/clients.sh lint     checks all Python, JavaScript and TypeScript
 #   scripts/clients.sh pack     builds a wheel and a tarball into build/clients
 set -euo pipefail
@@ -28,7 +28,8 @@ lint() {
   git ls-files -z '*.py' | xargs -0 ruff format --no-cache --check
   mypy --strict --cache-dir build/mypy clients/python/src bench/agent/*.py
   tsc --noEmit --project clients/node
-  git ls-files -z '*.[jt]s' '*.[cm]js' | xargs -0 eslint --config clients/node/eslint.config.mjs
+  node clients/node/build.mjs --check
+  git ls-files -z '*.[jt]s' '*.[cm]js' ':!clients/node/dist' | xargs -0 eslint --config clients/node/eslint.config.mjs
 }
 
 pack() {
@@ -41,7 +42,7 @@ pack() {
 
 case ${1:-} in
   python) python_tools ;;
-  node) node_tools && npm --prefix clients/node run --silent prepare ;;
+  node) node_tools && node clients/node/build.mjs ;;
   lint) lint ;;
   pack) pack ;;
   *) die "usage: $0 python|node|lint|pack" ;;

@@ -1,111 +1,100 @@
-// Requests to the agent. All of them are safe to repeat, and all times are in seconds.
+// The requests of the program's thread to one agent.
 
-import * as http from "node:http";
-import * as https from "node:https";
-import { text } from "node:stream/consumers";
-import { setTimeout as sleep } from "node:timers/promises";
+import { abortable } from "./abort";
+import { Batcher } from "./batcher";
+import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
+import { type Address, Connections, type Request } from "./connections";
+import { errorOf, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
+import { warnOnce } from "./warnings";
 
-import { startStopwatch, type Stopwatch } from "./clock";
-import { HeldError, HoldfastError, LostError, NotDueError, UnavailableError } from "./errors";
-
-export const pollTimeout = 25; // The agent answers a waiting request after 20 s.
-export const patience = 3; // for how long a request without a reply is repeated
-export const retryDelay = 0.05;
-const howToStart = "start this program with: holdfast agent -- node app.js";
-
-// These pools use no proxy, and have no limit, so no wait can delay a renewal.
-const pools: Record<string, http.Agent | undefined> = {
-  "http:": new http.Agent({ keepAlive: true, maxFreeSockets: 16 }),
-  "https:": new https.Agent({ keepAlive: true, maxFreeSockets: 16 }),
-};
-
-export interface Request {
-  method: string;
-  path: string;
-  body?: object;
-  timeout: number;
-  signal?: AbortSignal;
-}
-
-/** The fields of a reply, and the time since its request was sent. 202 and 204 have none. */
-export type Reply<T> = (T & { age: Stopwatch }) | undefined;
-
-export function hasCode(error: unknown, ...codes: string[]): boolean {
-  return error instanceof HoldfastError && codes.includes(error.code);
-}
-
-/** The agent that the environment names. */
 export class Agent {
-  readonly #url: URL;
-  readonly #token = (process.env.HOLDFAST_AGENT_TOKEN ?? "").trim();
+  /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
+  batches = true;
+  /** The agent's process has ended, so no request is worth repeating. */
+  gone = false;
+  readonly #connections: Connections;
+  readonly #batcher: Batcher;
+  #greeting?: { store: string | undefined; done: boolean; reply: Promise<void> };
 
-  constructor() {
-    const address = (process.env.HOLDFAST_AGENT ?? "").trim();
-    const url = address.includes("://") ? address : `http://${address}`;
-    if (!address) {
-      throw new UnavailableError(`HOLDFAST_AGENT is not set; ${howToStart}`, "no_agent");
-    }
-    if (!URL.canParse(url) || !pools[new URL(url).protocol]) {
-      throw new HoldfastError("HOLDFAST_AGENT is not an address like http://127.0.0.1:7421", "invalid");
-    }
-    if (!/^[!-~]+$/.test(this.#token)) {
-      throw new HoldfastError("HOLDFAST_AGENT_TOKEN is missing or invalid; set it to the agent's token", "unauthorized");
-    }
-    this.#url = new URL(url);
+  constructor(readonly address: Address) {
+    this.#connections = new Connections(address, 16);
+    this.#batcher = new Batcher(this.#connections, () => this.gone);
   }
 
-  /** Like send, but repeats a request without a reply for a while. */
-  async persist<T>(request: Request): Promise<Reply<T>> {
-    for (let failing: Stopwatch | undefined; ; await sleep(retryDelay * 1000)) {
+  /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
+  async greet(store: string | undefined, { timeout, signal }: Limits): Promise<void> {
+    if (!this.#greeting || this.#greeting.store !== store) {
+      const greeting = { store, done: false, reply: this.#hello(store, timeout) };
+      greeting.reply.then(
+        () => (greeting.done = true),
+        () => (this.#greeting = undefined),
+      );
+      this.#greeting = greeting;
+    }
+    if (this.#greeting.done) return;
+    // The request is shared and may outlast an aborted call, so it does not keep the program alive.
+    const keepAlive = after(4 * longestWait, () => {});
+    await abortable(this.#greeting.reply, signal).finally(() => clearTimeout(keepAlive));
+  }
+
+  async #hello(store: string | undefined, timeout: number): Promise<void> {
+    const body = JSON.stringify({ store: withoutSecrets(store) });
+    try {
+      await this.#persist({ method: "POST", path: "/v1/hello", body, timeout, background: true }, "version");
+      this.batches = true;
+    } catch (error) {
+      if (!hasCode(error, "not_found")) throw error;
+      this.batches = false;
+    }
+  }
+
+  /** Returns the final reply to an operation, or throws its problem. */
+  async perform(operation: Operation, limits: Limits): Promise<Reply<Grant>> {
+    try {
+      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), "token");
+      const method = operation.op === "acquire" ? "PUT" : "DELETE";
+      const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ...limits };
+      for (;;) {
+        const reply = await this.#persist<Grant>(request, "token");
+        if (reply.status !== 202) return reply;
+      }
+    } catch (error) {
+      // Another agent may take this address, or has done so.
+      if (hasCode(error, "no_agent", "not_found")) this.#greeting = undefined;
+      throw error;
+    }
+  }
+
+  async leader(query: URLSearchParams, signal?: AbortSignal): Promise<{ token?: string; value?: string }> {
+    const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: longestWait, signal };
+    return (await this.#persist<{ token: string; value: string }>(request, "token")).body ?? {};
+  }
+
+  /** Repeats a request without a reply for a while. */
+  async #persist<T>(request: Request & Limits, field: string): Promise<Reply<T>> {
+    for (let failingSince: Instant | undefined; ; await sleep(retryDelay, request.background)) {
       try {
-        return await this.send<T>(request);
+        return this.#accept(await this.#connections.send<T>(request), field);
       } catch (error) {
         request.signal?.throwIfAborted();
-        failing ??= startStopwatch();
-        if (!hasCode(error, "no_agent") || failing() >= patience) throw error;
+        failingSince ??= now();
+        if (!hasCode(error, "no_agent") || request.once || this.gone || since(failingSince) >= patience) throw error;
       }
     }
   }
 
-  async send<T>(request: Request): Promise<Reply<T>> {
-    const age = startStopwatch();
-    const [status, body] = await this.#exchange(request).catch((error: NodeJS.ErrnoException) => {
-      throw this.#noReply(error.message || String(error.code));
-    });
-    if (status === 202 || status === 204) return undefined;
-    const fields = parse(body);
-    if (status === 200 && fields.token) return { ...(fields as T), age };
-    if (!fields.error || !fields.code) throw this.#noReply(`something else answered with HTTP status ${status}`);
-    const byCode = { held: HeldError, not_due: NotDueError }[fields.code] ?? HoldfastError;
-    throw new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(fields.error, fields.code);
-  }
-
-  #exchange({ method, path, body, timeout, signal }: Request): Promise<[number, string]> {
-    const data = JSON.stringify(body ?? {});
-    const headers = {
-      Authorization: `Bearer ${this.#token}`,
-      "Content-Type": "application/json",
-      "Content-Length": body ? Buffer.byteLength(data) : 0,
-    };
-    const options = { method, path, headers, signal, agent: pools[this.#url.protocol], timeout: Math.ceil(timeout * 1000) };
-    return new Promise((resolve, reject) => {
-      const request = (this.#url.protocol === "https:" ? https : http).request(this.#url, options, (response) => {
-        text(response).then((reply) => resolve([response.statusCode ?? 0, reply]), reject);
-      });
-      request.on("error", reject).on("timeout", () => request.destroy(new Error("timed out")));
-      request.end(body && data);
-    });
-  }
-
-  #noReply(cause: string): UnavailableError {
-    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${howToStart}`, "no_agent");
+  /** Shows a reply's warnings, and throws its problem. With the status 200, it must have the given field. */
+  #accept<T>(reply: Reply<T>, field: string): Reply<T> {
+    reply.body?.warnings?.forEach(warnOnce);
+    if (reply.status === 202 || reply.status === 204) return reply;
+    if (reply.status === 200 && Object.hasOwn(reply.body ?? {}, field)) return reply;
+    throw errorOf(reply) ?? this.#connections.strangeReply(reply);
   }
 }
 
-function parse(body: string): { token?: string; error?: string; code?: string } {
-  try {
-    return { ...(JSON.parse(body) as object) };
-  } catch {
-    return {};
-  }
+/** Only the URL of the embedded store has no password. */
+function withoutSecrets(store = ""): string | undefined {
+  const url = store.trim();
+  if (!url) return undefined;
+  return /^sqlite/i.test(url) ? store : (/^[a-z][a-z\d+.-]{0,31}:(?=\/\/|$)/i.exec(url)?.[0] ?? "unknown:");
 }

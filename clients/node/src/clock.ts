@@ -1,12 +1,52 @@
+// Real time, in seconds. The fake timers of a program's tests do not affect it.
+
 import { uptime } from "node:os";
+import * as timers from "node:timers";
 
-/** A stopwatch returns the seconds since it was started. */
-export type Stopwatch = () => number;
+// Fake timers replace these in their module, too.
+export const { setTimeout, clearTimeout } = timers;
 
-// On Linux, only the uptime counts the time in which the machine is suspended. It has steps of 10 ms.
-const sinceBoot: () => number = process.platform === "linux" ? uptime : () => 0;
+/** A reading of two clocks, which are the same in all threads. */
+export interface Instant {
+  fine: number;
+  /** On Linux, only this one counts the time in which the machine is suspended. */
+  coarse: number;
+}
 
-export function startStopwatch(): Stopwatch {
-  const [fine, coarse] = [performance.now(), sinceBoot()];
-  return () => Math.max((performance.now() - fine) / 1000, sinceBoot() - coarse - 0.01);
+export const coarseStep = 0.01;
+
+export function now(): Instant {
+  const fine = process.uptime();
+  return { fine, coarse: process.platform === "linux" ? uptime() : fine };
+}
+
+export function since(start: Instant): number {
+  const { fine, coarse } = now();
+  return Math.max(fine - start.fine, coarse - start.coarse - coarseStep);
+}
+
+export function after(seconds: number, action: () => void): NodeJS.Timeout {
+  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1000));
+}
+
+/** A sleep in the background does not keep the program alive. */
+export function sleep(seconds: number, background = false): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = after(seconds, resolve);
+    if (background) timer.unref();
+  });
+}
+
+/**
+ * Like after, but allows another second if the event loop was blocked, because what the timer guards
+ * had no chance to finish. It keeps no program alive, and returns a function that cancels it.
+ */
+export function timeLimit(seconds: number, action: () => void): () => void {
+  let timer: NodeJS.Timeout;
+  const arm = (delay: number): void => {
+    const due = process.uptime() + delay;
+    timer = after(delay, () => (process.uptime() > due + 0.5 ? arm(1) : action())).unref();
+  };
+  arm(seconds);
+  return () => clearTimeout(timer);
 }

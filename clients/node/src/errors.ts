@@ -1,23 +1,44 @@
 /** The base of all errors of this package. */
 export class HoldfastError extends Error {
+  // The names are spelled out, because a minifier renames classes.
+  static {
+    this.prototype.name = "HoldfastError";
+  }
+
   /** The cause, as in the agent's API. */
   readonly code: string;
 
   constructor(message: string, code: string, options?: { cause?: unknown }) {
     super(message, options);
-    this.name = new.target.name;
+    this.name = new.target.prototype.name;
     this.code = code;
   }
 }
 
 /** Another owner held the lock for the whole of `wait`. */
-export class HeldError extends HoldfastError {}
+export class HeldError extends HoldfastError {
+  static {
+    this.prototype.name = "HeldError";
+  }
+}
 
 /** Another caller has run this tick, or is running it. */
-export class NotDueError extends HoldfastError {}
+export class NotDueError extends HoldfastError {
+  static {
+    this.prototype.name = "NotDueError";
+  }
+}
 
 /** The lease has ended, so another owner may have the lock. */
-export class LostError extends HoldfastError {}
+export class LostError extends HoldfastError {
+  static {
+    this.prototype.name = "LostError";
+  }
+}
 
 /** The agent or the store cannot serve the request. */
-export class UnavailableError extends HoldfastError {}
+export class UnavailableError extends HoldfastError {
+  static {
+    this.prototype.name = "UnavailableError";
+  }
+}

@@ -2,12 +2,13 @@
 //
 //   holdfast agent -- node app.js
 
-import { Agent, pollTimeout } from "./agent";
-import { type Options, run, type Work } from "./run";
+import { longestWait } from "./protocol";
+import { run } from "./run";
+import { sourceInEnvironment } from "./source";
+import type { Leader, Options, Work } from "./types";
 
 export { HeldError, HoldfastError, LostError, NotDueError, UnavailableError } from "./errors";
-export type { Lease } from "./lease";
-export type { Options, Work };
+export type * from "./types";
 
 /**
  * Runs work under a mutex, and returns its result. If the lease is lost first, `lease.signal` is aborted,
@@ -45,12 +46,6 @@ export function withTick<T>(name: string, schedule: string, work: Work<T>, optio
   return run({ name, kind: "once", schedule }, work, options);
 }
 
-/** The leader of an election. */
-export interface Leader {
-  value: string;
-  token: bigint;
-}
-
 /**
  * Returns the leader of an election, if there is one. With `after`, which is a leader's token or 0n
  * for none, it waits up to 20 seconds for a change.
@@ -58,7 +53,7 @@ export interface Leader {
 export async function leader(name: string, options: { after?: bigint; signal?: AbortSignal } = {}): Promise<Leader | undefined> {
   const query = new URLSearchParams({ name: name ?? "" }); // The agent refuses an empty name.
   if (options.after !== undefined) query.set("token", String(options.after));
-  const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: pollTimeout, signal: options.signal };
-  const reply = await new Agent().persist<{ token: string; value: string }>(request);
-  return reply && reply.token !== "0" ? { value: reply.value, token: BigInt(reply.token) } : undefined;
+  const agent = await sourceInEnvironment().agent({ timeout: longestWait, signal: options.signal });
+  const { token = "0", value = "" } = await agent.leader(query, options.signal);
+  return token === "0" ? undefined : { value, token: BigInt(token) };
 }

@@ -1,52 +1,53 @@
-// A granted lease: its local deadline, its renewal and its release.
+// A granted lease: its end and its release.
 
-import { setTimeout as sleep } from "node:timers/promises";
+import { AsyncResource } from "node:async_hooks";
 
-import { type Agent, hasCode, patience, retryDelay } from "./agent";
-import type { Stopwatch } from "./clock";
+import type { Agent } from "./agent";
+import { after, clearTimeout, type Instant } from "./clock";
+import { Deadline } from "./deadline";
 import { LostError } from "./errors";
+import { type Grant, hasCode, type Outcome, patience, type Spec } from "./protocol";
+import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
+import type { Source } from "./source";
+import type { Lease } from "./types";
 
-/** The right to work under a lock for a limited time. It is renewed until its function ends. */
-export interface Lease {
-  readonly name: string;
-  /** The fencing token. Pass it to the protected resource, which should reject smaller ones. */
-  readonly token: bigint;
-  /** Aborted, with a LostError, when the lease ends. That is late if the event loop is blocked. */
-  readonly signal: AbortSignal;
-  /** For a tick, the instant for which the run was scheduled. */
-  readonly tick?: Date;
-  /** For a tick, 1 for its first run, 2 for the second, and so on. */
-  readonly attempt?: number;
-  /** Throws LostError if the lease has ended. It reads the clock and sends no request. */
-  check(): void;
-  /** Returns for how many seconds the lease is valid without a renewal, or 0 if it has ended. */
-  remaining(): number;
-}
-
-export interface Grant {
-  token: string;
-  valid: number;
-  tick?: string;
-  attempt?: number;
-  age: Stopwatch;
+/** What a lease was acquired with. */
+export interface Origin {
+  id: string;
+  spec: Spec;
+  source: Source;
+  agent: Agent;
 }
 
 export class RenewedLease implements Lease {
+  readonly name: string;
   readonly token: bigint;
   readonly tick?: Date;
   readonly attempt?: number;
   readonly #end = new AbortController();
   readonly signal: AbortSignal = this.#end.signal;
-  readonly #agent: Agent;
-  readonly #path: string;
-  #grant: Grant; // the one with the latest deadline
+  readonly #origin: Origin; // private, so that a logged lease shows no secret
+  readonly #deadline = new Deadline();
+  readonly #context = new AsyncResource("holdfast.Lease");
+  #timer?: NodeJS.Timeout;
+  #interrupted = false;
 
-  constructor(readonly name: string, agent: Agent, path: string, grant: Grant) {
-    [this.#agent, this.#path, this.#grant] = [agent, path, grant];
+  constructor(origin: Origin, grant: Grant, sent: Instant) {
+    const { id, spec, agent } = (this.#origin = origin);
+    this.name = spec.name;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
     this.attempt = grant.attempt;
-    void this.#keep();
+    this.#deadline.extend(grant, sent);
+    const { address, batches } = agent;
+    const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
+    // A leader that hangs must make way for another.
+    startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
+    this.#watch();
+  }
+
+  get origin(): Origin {
+    return this.#origin;
   }
 
   readonly check = (): void => {
@@ -54,18 +55,26 @@ export class RenewedLease implements Lease {
   };
 
   readonly remaining = (): number => {
-    const left = this.#grant.valid - this.#grant.age();
-    if (left <= 0) this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
-    return this.signal.aborted ? 0 : left;
+    const left = this.#deadline.left();
+    if (left > 0 || this.signal.aborted) return left;
+    collectLosses();
+    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
+    else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
+    return 0;
   };
 
-  /** Tells the agent how the function has ended. Returns the loss of the lease, if there was one. */
-  async release(succeeded: boolean): Promise<LostError | undefined> {
+  readonly markInterrupted = (): void => {
+    this.#interrupted = true;
+  };
+
+  /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
+  async settle(succeeded: boolean): Promise<LostError | undefined> {
     const loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     this.#finish("it was released", "released");
-    const body = { outcome: succeeded && !loss ? "succeeded" : "failed" };
+    const outcome: Outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
+    const { id, agent } = this.#origin;
     try {
-      await this.#agent.persist({ method: "DELETE", path: this.#path, body, timeout: patience + 2 });
+      await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
         return this.#lostError(error.message, error.code);
@@ -76,32 +85,22 @@ export class RenewedLease implements Lease {
     return loss;
   }
 
+  // Timers do not count a suspend, so this looks at the clock each second.
+  #watch(): void {
+    const left = this.remaining();
+    if (left > 0) this.#timer = after(Math.min(left, 1), () => this.#watch());
+  }
+
   #lostError(reason: string, code: string): LostError {
     return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
   }
 
   #finish(reason: string, code: string): void {
-    if (!this.signal.aborted) this.#end.abort(this.#lostError(reason, code));
-  }
-
-  async #keep(): Promise<void> {
-    for (let latest = this.#grant; this.remaining() > 0; ) {
-      if (latest.age() >= latest.valid / 3) latest = (await this.#renew()) ?? latest;
-      // Timers do not count a suspend, so this looks at the clock each second.
-      const pause = Math.min(Math.max(latest.valid / 3 - latest.age(), retryDelay), this.remaining(), 1);
-      await sleep(pause * 1000, undefined, { signal: this.signal }).catch(() => {});
-    }
-  }
-
-  async #renew(): Promise<Grant | undefined> {
-    const timeout = Math.max(this.remaining() / 3, retryDelay);
-    try {
-      const grant = await this.#agent.send<Grant>({ method: "POST", path: `${this.#path}/renew`, timeout, signal: this.signal });
-      // A reply never revives a lease, because remaining has ended it by then.
-      if (grant?.token === this.#grant.token && grant.valid - grant.age() > this.remaining()) this.#grant = grant;
-      return grant;
-    } catch (error) {
-      if (error instanceof LostError) this.#finish(error.message, error.code);
-    }
+    if (this.signal.aborted) return;
+    this.#deadline.end();
+    forgetRenewal(this.#origin.id);
+    clearTimeout(this.#timer);
+    // The signal's listeners must not seem to run under the lease of whoever noticed the end.
+    this.#context.runInAsyncScope(() => this.#end.abort(this.#lostError(reason, code)));
   }
 }

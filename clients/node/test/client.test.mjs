@@ -1,4 +1,5 @@
 // These tests need an agent, and the command on the PATH. test/clients runs them.
+// They also pass with an agent of v0.4.0.
 
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
@@ -18,7 +19,8 @@ const elsewhere = AsyncResource.bind((f, ...args) => f(...args));
 test("a function excludes others until it ends", async () => {
   const first = await holdfast.withLock("a/ä", async (lease) => {
     await assert.rejects(elsewhere(holdfast.withLock, "a/ä", token, noWait), holdfast.HeldError);
-    await assert.rejects(holdfast.withLock("a/ä", token, noWait), { code: "deadlock" });
+    await assert.rejects(holdfast.withLock("a/ä", token), { name: "HoldfastError", code: "deadlock" });
+    await assert.rejects(holdfast.withLock("a/ä", token, noWait), { name: "HeldError", code: "deadlock" });
     return lease;
   });
   assert.throws(first.check, holdfast.LostError);
@@ -37,13 +39,16 @@ test("a loss aborts the signal and is thrown", async () => {
   );
 });
 
-test("an event loop that is blocked past the TTL loses the lease, and the next holder has a greater token", async () => {
+test("a blocked event loop keeps a mutex, but loses an election to a leader with a greater token", async () => {
+  const campaign = `import * as holdfast from ${JSON.stringify(import.meta.resolve("../dist/index.js"))};
+    await holdfast.withElection("blocked", "next", (lease) => console.log(String(lease.token)));`;
   let seen;
-  const work = (lease) => {
-    const next = BigInt(execFileSync("holdfast", ["run", "--quiet", "blocked", "--", "sh", "-c", "echo $HOLDFAST_TOKEN"]).toString());
+  const lead = (lease) => {
+    const next = BigInt(execFileSync(process.execPath, ["--input-type=module", "--eval", campaign]).toString());
     seen = [next > lease.token, lease.signal.aborted, lease.remaining(), lease.signal.aborted];
   };
-  await assert.rejects(holdfast.withLock("blocked", work, { ttl: 4 }), holdfast.LostError);
+  const work = () => assert.rejects(holdfast.withElection("blocked", "first", lead, { ttl: 4 }), holdfast.LostError);
+  await holdfast.withLock("busy", work, { ttl: 4 });
   assert.deepEqual(seen, [true, false, 0, true]);
 });
 
@@ -70,10 +75,11 @@ test("the leader is published", async () => {
   assert.deepEqual([seen, await holdfast.leader("a&b", { after })], [{ value: "here", token: after }, undefined]);
 });
 
-test("a tick is repeated only after a failure", async () => {
-  const tick = (work) => holdfast.withTick("job", "CRON_TZ=UTC 0 0 1 1 *", work, { attempts: 3 });
+test("a tick is repeated only after a failure or an interruption", async () => {
+  const tick = (work) => holdfast.withTick("job", "CRON_TZ=UTC 0 0 1 1 *", work, { attempts: 4 });
   await assert.rejects(tick(fail), RangeError);
-  assert.deepEqual(await tick((lease) => [lease.attempt, lease.tick.getUTCMonth()]), [2, 0]);
+  await tick((lease) => lease.markInterrupted());
+  assert.deepEqual(await tick((lease) => [lease.attempt, lease.tick.getUTCMonth()]), [3, 0]);
   await assert.rejects(tick(token), holdfast.NotDueError);
 });
 
@@ -83,6 +89,8 @@ test("mistakes are named", async () => {
   await assert.rejects(holdfast.withLock("k", noWait, token), /options after it/);
   await assert.rejects(holdfast.withLock("k", token, 10), TypeError);
   await assert.rejects(holdfast.withLock("k", token, { ttl: Infinity }), TypeError);
+  await assert.rejects(holdfast.withLock("k", () => (async function* () {})()), /loop over it inside/);
   delete process.env.HOLDFAST_AGENT;
+  delete process.env.HOLDFAST_STORE;
   await assert.rejects(holdfast.withLock("k", token), /holdfast agent -- node/);
 });

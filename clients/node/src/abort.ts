@@ -1,0 +1,15 @@
+/** Returns the result of a promise, or throws the signal's reason as soon as it is aborted. */
+export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  if (!signal) return promise;
+  let wake = (): void => {};
+  const aborted = new Promise<void>((resolve) => (wake = resolve));
+  if (signal.aborted) wake();
+  signal.addEventListener("abort", wake);
+  try {
+    await Promise.race([promise, aborted]);
+  } finally {
+    signal.removeEventListener("abort", wake);
+  }
+  signal.throwIfAborted();
+  return promise;
+}

@@ -1,0 +1,6 @@
+import { basename } from "node:path";
+
+/** Returns what operators see of this process. */
+export function program(): { program: string; pid: number } {
+  return { program: basename(process.argv[1] ?? process.argv0), pid: process.pid };
+}

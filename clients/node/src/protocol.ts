@@ -1,0 +1,61 @@
+// The messages of the agent's API. All requests are safe to repeat, and all times are in seconds.
+
+import type { Instant } from "./clock";
+import { HeldError, HoldfastError, LostError, NotDueError, UnavailableError } from "./errors";
+
+export const longestWait = 25; // The agent answers a waiting request after at most 20 s.
+export const patience = 3; // for how long a request without a reply is repeated
+export const retryDelay = 0.05;
+
+export type Kind = "mutex" | "read" | "write" | "permit" | "election" | "once";
+
+export type Spec = { name: string; kind: Kind; wait?: number } & Record<string, unknown>;
+
+export interface Grant {
+  token: string;
+  valid: number;
+  tick?: string;
+  attempt?: number;
+  final?: boolean;
+}
+
+export type Outcome = "succeeded" | "failed" | "interrupted" | "not_started";
+
+export interface Problem {
+  code: string;
+  error: string;
+}
+
+export interface Reply<T = object> {
+  status: number;
+  body?: Partial<T & Problem> & { warnings?: string[] };
+  /** When the request was sent. */
+  sent: Instant;
+}
+
+/** An acquisition or a release, as a batch has it. */
+export interface Operation {
+  op: "acquire" | "release";
+  id: string;
+  body: object;
+  within?: string[];
+}
+
+export interface Limits {
+  /** How long to wait for each reply. */
+  timeout: number;
+  signal?: AbortSignal;
+  /** Sends the request only once, and accepts the status 202. */
+  once?: boolean;
+}
+
+/** Returns the error that a reply reports, if it reports one. */
+export function errorOf({ status, body }: Reply): HoldfastError | undefined {
+  if (!body?.error || !body.code) return undefined;
+  const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
+  return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+}
+
+export function hasCode(error: unknown, ...codes: string[]): boolean {
+  return error instanceof HoldfastError && codes.includes(error.code);
+}

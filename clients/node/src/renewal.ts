@@ -1,0 +1,65 @@
+// Hands leases to a worker thread, so that a busy program keeps them.
+
+import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
+
+import { type Loss, type Order, Renewer } from "./renewer";
+import { warnOnce } from "./warnings";
+
+declare const WORKER_SOURCE: string; // build.mjs makes it from worker.ts.
+
+const leases = new Map<string, { order: Order; inWorker: boolean; onLoss: (loss: Loss) => void }>();
+const onEventLoop = new Renewer(deliver);
+let port: MessagePort | undefined; // set while the worker runs
+let nextStart = 0; // the uptime before which a failed worker is not started again
+
+function deliver(loss: Loss): void {
+  leases.get(loss.id)?.onLoss(loss);
+}
+
+/** Starts the worker unless it is running. If that fails, leases are renewed on the event loop. */
+export function startWorker(): void {
+  if (port || process.uptime() < nextStart) return;
+  const { port1, port2 } = new MessageChannel();
+  port = port1.on("message", deliver);
+  port.unref();
+  try {
+    // The modules that the program preloads have no business in this thread.
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    const worker = new Worker(WORKER_SOURCE, { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    let cause: unknown = "it has exited";
+    worker.on("error", (error) => (cause = error)).on("exit", () => replaceWorker(cause));
+    worker.unref();
+  } catch (error) {
+    replaceWorker(error);
+  }
+}
+
+function replaceWorker(cause: unknown): void {
+  warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
+  collectLosses();
+  port?.close();
+  port = undefined;
+  nextStart = process.uptime() + 10;
+  for (const lease of leases.values()) {
+    if (lease.inWorker) onEventLoop.add(lease.order);
+    lease.inWorker = false;
+  }
+}
+
+/** Renews a lease until its deadline ends. With needsEventLoop, a blocked program loses it. */
+export function startRenewal(order: Order, needsEventLoop: boolean, onLoss: (loss: Loss) => void): void {
+  const worker = needsEventLoop ? undefined : port;
+  leases.set(order.id, { order, inWorker: worker !== undefined, onLoss });
+  if (worker) worker.postMessage(order);
+  else onEventLoop.add(order);
+}
+
+/** Forgets a lease whose deadline has ended. */
+export function forgetRenewal(id: string): void {
+  leases.delete(id);
+}
+
+/** Delivers the losses that the worker has reported, without waiting for the event loop. */
+export function collectLosses(): void {
+  for (let received; port && (received = receiveMessageOnPort(port)); ) deliver(received.message as Loss);
+}

@@ -1,0 +1,147 @@
+// Renews leases on connections of its own. It works in any thread, and keeps none alive.
+
+import { after, clearTimeout, now } from "./clock";
+import { type Address, Connections } from "./connections";
+import { Deadline } from "./deadline";
+import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
+
+// Renewals do not reach the store, and they bring the news of a loss, so a batch is sent often.
+const longestInterval = { batch: 1, single: 10 };
+const maxOpen = 4;
+const maxBatch = 10_000;
+
+/** A lease to renew until its deadline has passed or was ended. */
+export interface Order {
+  id: string;
+  token: string;
+  address: Address;
+  batches: boolean;
+  /** For how long its grant was valid, and when that was requested, by the fine clock. */
+  valid: number;
+  sent: number;
+  deadline: SharedArrayBuffer;
+}
+
+/** The agent's reason for the end of a lease. */
+export type Loss = Problem & { id: string };
+
+interface Member {
+  id: string;
+  token: string;
+  deadline: Deadline;
+}
+
+export class Renewer {
+  readonly #groups = new Map<string, Group>();
+  readonly #report: (loss: Loss) => void;
+
+  /** report is called before the deadline of a lost lease is ended. */
+  constructor(report: (loss: Loss) => void) {
+    this.#report = report;
+  }
+
+  add({ id, token, address, batches, valid, sent, deadline }: Order): void {
+    const key = batches ? `${address.url} ${address.token}` : id;
+    let group = this.#groups.get(key);
+    if (!group) {
+      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
+      this.#groups.set(key, group);
+    }
+    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
+  }
+}
+
+/** The leases that one request renews. That is a single lease if the agent has no batches. */
+class Group {
+  #members: Member[] = [];
+  #open: AbortController[] = []; // the requests without a reply, oldest first
+  #timer?: NodeJS.Timeout;
+  #due = Infinity;
+  #connections?: Connections;
+
+  constructor(
+    private readonly address: Address,
+    private readonly batches: boolean,
+    private readonly report: (loss: Loss) => void,
+    private readonly onEmpty: () => void,
+  ) {}
+
+  add(member: Member, sent: number, valid: number): void {
+    this.#members.push(member);
+    this.#renewBy(sent + this.#interval(valid));
+  }
+
+  #interval(valid: number): number {
+    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
+  }
+
+  #renewBy(due: number): void {
+    if (due >= this.#due) return;
+    clearTimeout(this.#timer);
+    this.#due = due;
+    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();
+  }
+
+  #renew(): void {
+    const at = now();
+    let [shortest, longest] = [Infinity, 0];
+    this.#members = this.#members.filter(({ deadline }) => {
+      const left = deadline.left(at);
+      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
+      longest = Math.max(longest, left);
+      return left > 0;
+    });
+    if (this.#members.length === 0) {
+      this.#abort(this.#open.length);
+      this.#connections?.close();
+      return this.onEmpty();
+    }
+    this.#due = Infinity;
+    this.#renewBy(at.fine + this.#interval(shortest));
+    // The older requests stay, because a slow agent answers those first.
+    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();
+    // An agent has no more leases than fit into a batch, so any older ones have ended there.
+    void this.#request(this.#members.slice(-maxBatch), longest);
+  }
+
+  /** Gives up the oldest requests. */
+  #abort(count: number): void {
+    for (const request of this.#open.splice(0, count)) request.abort();
+  }
+
+  async #request(members: Member[], timeout: number): Promise<void> {
+    const request = new AbortController();
+    this.#open.push(request);
+    const replies = await this.#send(members, timeout, request.signal).catch(() => undefined);
+    const index = this.#open.indexOf(request);
+    if (index < 0) return;
+    this.#open.splice(index, 1);
+    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);
+    this.#abort(index);
+    const at = now();
+    members.forEach(({ id, token, deadline }, i) => {
+      const { status, body, sent } = replies[i];
+      if (deadline.left(at) === 0) return; // A reply never revives a lease.
+      if (status === 200 && body?.token === token) {
+        deadline.extend(body as Grant, sent);
+      } else if (status === 410 && body?.code && body.error) {
+        this.report({ id, code: body.code, error: body.error });
+        deadline.end();
+      }
+    });
+  }
+
+  async #send(members: Member[], timeout: number, signal: AbortSignal): Promise<Reply<Grant>[] | undefined> {
+    const connections = (this.#connections ??= new Connections(this.address, 1));
+    const request = { method: "POST", timeout, signal, background: true };
+    if (!this.batches) {
+      const reply = await connections.send<Grant>({ ...request, path: `/v1/leases/${members[0].id}/renew` });
+      if (reply.status !== 200 && reply.status !== 410) return undefined;
+      connections.close(); // Each lease would keep an idle connection.
+      return [reply];
+    }
+    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
+    const reply = await connections.send<{ replies: Reply<Grant>[] }>({ ...request, path: "/v1/batch", body });
+    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
+  }
+}

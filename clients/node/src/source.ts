@@ -1,0 +1,50 @@
+// Decides which agent serves a call.
+
+import { Agent } from "./agent";
+import { HoldfastError, UnavailableError } from "./errors";
+import type { Limits } from "./protocol";
+
+/** A source stands for one store, whose agent may be replaced. */
+export interface Source {
+  /** Returns an agent that is ready for requests. */
+  agent(limits: Limits): Promise<Agent>;
+}
+
+const remedy = "start this program with: holdfast agent -- node app.js";
+
+/** The agent in HOLDFAST_AGENT, which other programs may use too. */
+class SharedAgent implements Source {
+  #current?: { variables: string; agent: Agent };
+
+  async agent(limits: Limits): Promise<Agent> {
+    const [address, token] = [variable("HOLDFAST_AGENT"), variable("HOLDFAST_AGENT_TOKEN")];
+    const variables = `${address} ${token}`;
+    if (this.#current?.variables !== variables) this.#current = { variables, agent: agentAt(address, token) };
+    const { agent } = this.#current;
+    await agent.greet(process.env.HOLDFAST_STORE, limits);
+    return agent;
+  }
+}
+
+function agentAt(address: string, token: string): Agent {
+  const url = address.includes("://") ? address : `http://${address}`;
+  if (!URL.canParse(url) || !["http:", "https:"].includes(new URL(url).protocol)) {
+    throw new HoldfastError("HOLDFAST_AGENT is not an address like http://127.0.0.1:7421", "invalid");
+  }
+  if (!/^[!-~]+$/.test(token)) {
+    throw new HoldfastError("HOLDFAST_AGENT_TOKEN is missing or invalid; set it to the agent's token", "unauthorized");
+  }
+  return new Agent({ url, token, remedy });
+}
+
+function variable(name: string): string {
+  return (process.env[name] ?? "").trim();
+}
+
+const sharedAgent = new SharedAgent();
+
+/** Returns the source that the environment names now. */
+export function sourceInEnvironment(): Source {
+  if (variable("HOLDFAST_AGENT")) return sharedAgent;
+  throw new UnavailableError(`HOLDFAST_AGENT is not set; ${remedy}`, "no_agent");
+}

@@ -1,0 +1,9 @@
+// The main module of the thread that renews leases.
+
+import { type MessagePort, workerData } from "node:worker_threads";
+
+import { type Order, Renewer } from "./renewer";
+
+const port = workerData as MessagePort;
+const renewer = new Renewer((loss) => port.postMessage(loss));
+port.on("message", (order: Order) => renewer.add(order));

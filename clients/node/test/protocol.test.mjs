@@ -1,0 +1,101 @@
+// These tests need a current agent. test/clients runs them.
+
+import assert from "node:assert/strict";
+import { AsyncResource } from "node:async_hooks";
+import { once } from "node:events";
+import { test } from "node:test";
+
+import * as holdfast from "../dist/index.js";
+import { has, relay } from "./relay.mjs";
+
+const token = (lease) => lease.token;
+const elsewhere = AsyncResource.bind((f, ...args) => f(...args));
+const range = (n) => [...Array(n).keys()];
+
+test("a free lock takes two exchanges, after one greeting", async (t) => {
+  const paths = [];
+  await relay(t, ({ path, body }) => {
+    if (!has({ body }, "renew")) paths.push(path);
+    const reply = has({ body }, "release") ? { status: 204 } : { status: 200, body: { token: "7", valid: 30 } };
+    return { status: 200, body: { version: "v", replies: [reply] } };
+  });
+  for (const name of ["a", "b"]) assert.equal(await holdfast.withLock(name, token), 7n);
+  assert.deepEqual(paths, ["/v1/hello", ...Array(4).fill("/v1/batch")]);
+});
+
+test("many waits share a few connections, and delay no other name", async (t) => {
+  const connections = await relay(t);
+  let waits;
+  await holdfast.withLock("crowded", async () => {
+    waits = range(40).map(() => elsewhere(holdfast.withLock, "crowded", token));
+    await holdfast.withLock("beside", token);
+  });
+  assert.equal(new Set(await Promise.all(waits)).size, 40);
+  assert.ok(connections.peak < 20, `${connections.peak} connections`);
+});
+
+test("a bad call fails alone in its batch", async () => {
+  const names = ["\ud800", "x".repeat(5 << 20), "", ...range(20).map(String)];
+  const results = await Promise.allSettled(names.map((name) => holdfast.withLock(name, token)));
+  assert.deepEqual(results.slice(1).map(({ status }) => status), ["rejected", "rejected", ...Array(20).fill("fulfilled")]);
+});
+
+test("calls survive lost and repeated messages", async (t) => {
+  const seen = new Set();
+  await relay(t, async ({ body, forward }) => {
+    const key = JSON.stringify([body.cursor, body.requests]);
+    const [first, reply] = [!seen.has(key), await forward()];
+    seen.add(key);
+    return first ? undefined : body.requests ? forward() : reply;
+  });
+  const tokens = await Promise.all(range(3).map(() => holdfast.withLock("lossy", token)));
+  assert.equal(new Set(tokens).size, 3);
+});
+
+test("a call names the leases around it", async (t) => {
+  const calls = [];
+  await relay(t, ({ body, forward }) => (calls.push(...(body.requests ?? []).filter(({ op }) => op === "acquire")), forward()));
+  await holdfast.withLock("outer", () => holdfast.withLock("inner", token));
+  assert.deepEqual([calls[0].within, calls.at(-1).within], [[], [calls[0].id]]);
+});
+
+test("the greeting has no secret, and is repeated when HOLDFAST_STORE changes", async (t) => {
+  const [stores, before] = [[], process.env.HOLDFAST_STORE];
+  t.after(() => (process.env.HOLDFAST_STORE = before));
+  await relay(t, ({ body }) => (stores.push(body.store), { status: 409, body: { code: "other_store", error: "refused" } }));
+  for (const store of ["redis://:secret@host", "secret:word@tcp(host)/db", " SQLite:/a", " "]) {
+    process.env.HOLDFAST_STORE = store;
+    await assert.rejects(holdfast.withLock("k", assert.fail), { code: "other_store" });
+  }
+  assert.deepEqual(stores, ["redis:", "unknown:", " SQLite:/a", undefined]);
+});
+
+test("each of the agent's warnings is shown once", async (t) => {
+  const shown = t.mock.method(process, "emitWarning", () => {});
+  await relay(t, async ({ forward }) => {
+    const reply = await forward();
+    for (const { body } of [reply, ...(reply.body.replies ?? [])]) if (body) body.warnings = [body.token ? "grant" : "other"];
+    return reply;
+  });
+  for (const name of ["a", "b"]) await holdfast.withLock(name, token);
+  assert.deepEqual(shown.mock.calls.map((call) => call.arguments[0]), ["other", "grant"]);
+});
+
+test("a lease that reaches maxHold says so", async () => {
+  let code;
+  const work = ({ signal }) => once(signal, "abort").then(() => (code = signal.reason.code));
+  await assert.rejects(holdfast.withLock("limited", work, { maxHold: 2 }), { code: "max_hold" });
+  assert.equal(code, "max_hold");
+});
+
+test("fake timers neither end a lease nor stop a wait", async (t) => {
+  t.mock.timers.enable();
+  await holdfast.withLock("faked", (lease) => {
+    t.mock.method(performance, "now", () => 1e9);
+    t.mock.method(process.hrtime, "bigint", () => 10n ** 18n);
+    t.mock.timers.tick(1e9);
+    lease.check();
+  });
+  t.mock.restoreAll();
+  await Promise.all(range(20).map(() => holdfast.withLock("faked", token)));
+});
