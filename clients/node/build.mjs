@@ -44,9 +44,21 @@ function declarations() {
   return [...needed].map((name) => [name, all.get(name)]);
 }
 
+// The fence runs the statements of Go's guard, so that the two cannot differ.
+function statements(dialect) {
+  const folder = `../../fence/internal/table/sql/${dialect}`;
+  const read = (name) => [basename(name, ".sql"), readFileSync(`${folder}/${name}`, "utf8").replace(/^--.*\n/gm, "").trim()];
+  return Object.fromEntries(readdirSync(folder).sort().filter((name) => name !== "seen.sql").map(read));
+}
+
 // The worker's source is a string, which a program's bundler neither changes nor leaves behind.
-const define = { WORKER_SOURCE: JSON.stringify(await bundle("src/worker.ts")) };
-const files = new Map([["index.js", await bundle("src/index.ts", { define, plugins: [builtins] })], ...declarations()]);
+const define = {
+  WORKER_SOURCE: JSON.stringify(await bundle("src/worker.ts")),
+  FENCE_STATEMENTS: JSON.stringify({ postgres: statements("postgres"), mysql: statements("mysql") }),
+};
+// Test libraries can replace plain properties, but not esbuild's getters.
+const footer = { js: 'module.exports = Object.defineProperty({ ...module.exports }, "__esModule", { value: true });' };
+const files = new Map([["index.js", await bundle("src/index.ts", { define, footer, plugins: [builtins] })], ...declarations()]);
 
 mkdirSync("dist", { recursive: true });
 const present = new Map(readdirSync("dist").map((name) => [name, readFileSync(`dist/${name}`, "utf8")]));

@@ -190,7 +190,7 @@ func TestEveryPageHasATest(t *testing.T) {
 	servertest.Check(t, err)
 	for _, name := range append(guides, "tutorial.md", "mistakes.md") {
 		name = strings.TrimPrefix(name, "../")
-		if name == "guides/agent.md" { // test/clients runs its examples.
+		if slices.Contains([]string{"guides/agent.md", "guides/node.md", "guides/python.md"}, name) { // test/clients runs their examples.
 			continue
 		}
 		call := fmt.Sprintf("openPage(t, %q)", name)

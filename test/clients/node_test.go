@@ -2,8 +2,89 @@
 
 package clients
 
-import "testing"
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+const nodeTests = `"$ROOT/clients/node/test"`
+
+// linkNodePackages lets the site's programs import the client and the packages of its tests.
+func (s *site) linkNodePackages() {
+	s.run(`mkdir node_modules; ln -s "$ROOT/clients/node" node_modules/holdfast
+		for name in pg ioredis redlock; do ln -s "$ROOT/clients/node/node_modules/$name" node_modules; done`)
+}
+
+// nodeExamples returns the JavaScript blocks of a page, with the site's store in the place of localhost.
+func (s *site) nodeExamples(page string) (blocks []string) {
+	text, err := os.ReadFile(root + "/" + page)
+	servertest.Check(s, err)
+	server, query, _ := strings.Cut(s.url, "?")
+	local := strings.NewReplacer("redis://localhost?", server+"?"+query+"&", "redis://localhost", s.url, `"sqlite:"`, `"`+s.url+`"`)
+	for _, rest := range strings.Split(string(text), "```js\n")[1:] {
+		block, _, _ := strings.Cut(rest, "```")
+		blocks = append(blocks, local.Replace(block))
+	}
+	return blocks
+}
 
 func TestNodeClientFollowsTheProtocol(t *testing.T) {
-	newSite(t, "sqlite").run(`holdfast agent -- node "$ROOT/clients/node/test/protocol.test.mjs"`)
+	newSite(t, "sqlite").run("holdfast agent -- node " + nodeTests + "/protocol.test.mjs")
+}
+
+func TestNodeClientWithoutAWrapper(t *testing.T) {
+	for _, name := range []string{"private", "api"} {
+		t.Run(name, func(t *testing.T) { newSite(t, "sqlite").run("node " + nodeTests + "/" + name + ".test.mjs") })
+	}
+}
+
+func TestNodeFence(t *testing.T) {
+	for dialect, database := range map[fence.Dialect]func(testing.TB) string{
+		fence.Postgres: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
+		fence.MySQL:    func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
+	} {
+		t.Run(string(dialect), func(t *testing.T) {
+			s := newSite(t, "sqlite")
+			s.env = append(s.env, "DATABASE_URL="+database(t))
+			s.run("node " + nodeTests + "/fence.test.mjs")
+		})
+	}
+}
+
+func TestExamplesOfTheNodeGuideRun(t *testing.T) {
+	s, database := newSite(t, "redis"), pgtest.Shared(t).DatabaseURL(t)
+	s.env = append(s.env, "DATABASE_URL="+database)
+	pgtest.Exec(t, database, "CREATE TABLE invoices AS SELECT 42 AS id, false AS paid")
+	s.linkNodePackages()
+	servertest.WriteFile(t, s.dir, "guide.mjs", s.nodeExamples("docs/guides/node.md")...)
+	servertest.WriteFile(t, s.dir, "readme.mjs", s.nodeExamples("clients/node/README.md")...)
+	if out := s.run("node guide.mjs; node readme.mjs"); strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
+		t.Errorf("want three tokens and an event in:\n%s", out)
+	}
+	if got := pgtest.Exec(t, database, "SELECT count(*) FROM invoices, holdfast_fence WHERE paid AND name = 'invoice:42'"); got != "1" {
+		t.Errorf("got %s fenced invoices, want 1", got)
+	}
+}
+
+func TestPortedProgramAndNodeRedlockExcludeEachOther(t *testing.T) {
+	s := newSite(t, "redis")
+	s.linkNodePackages()
+	// The outer program's work is to run the other one, without its wait, and to print how that ends.
+	const transfer = `import { spawnSync } from "node:child_process";
+		function transfer() { if (process.argv[2]) console.log(spawnSync("node", [process.argv[2]]).stderr.toString()); }`
+	impatient := strings.NewReplacer("retryCount: 50", "retryCount: 0", "waitMs: 10_000", "waitMs: 0", "5000", "60_000")
+	for i, block := range s.nodeExamples("docs/migrate/from-node-redlock.md") {
+		servertest.WriteFile(t, s.dir, []string{"old.mjs", "new.mjs"}[i], transfer, impatient.Replace(block))
+	}
+	for _, turn := range [][2]string{{"old.mjs new.mjs", "HeldError"}, {"new.mjs old.mjs", "ExecutionError"}} {
+		if out := s.run("node " + turn[0]); !strings.Contains(out, turn[1]) {
+			t.Errorf("%s: want %s in:\n%s", turn[0], turn[1], out)
+		}
+	}
 }

@@ -6,6 +6,14 @@ var __getOwnPropDesc = Object.getOwnPropertyDescriptor;
 var __getOwnPropNames = Object.getOwnPropertyNames;
 var __getProtoOf = Object.getPrototypeOf;
 var __hasOwnProp = Object.prototype.hasOwnProperty;
+var __esm = (fn, res, err) => function __init() {
+  if (err) throw err[0];
+  try {
+    return fn && (res = (0, fn[__getOwnPropNames(fn)[0]])(fn = 0)), res;
+  } catch (e) {
+    throw err = [e], e;
+  }
+};
 var __commonJS = (cb, mod) => function __require() {
   try {
     return mod || (0, cb[__getOwnPropNames(cb)[0]])((mod = { exports: {} }).exports, mod), mod.exports;
@@ -35,30 +43,26 @@ var __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__ge
 ));
 var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
 
-// builtin:node:async_hooks
-var require_node_async_hooks = __commonJS({
-  "builtin:node:async_hooks"(exports2, module2) {
-    module2.exports = process.getBuiltinModule?.("node:async_hooks") ?? require("node:async_hooks");
+// <define:FENCE_STATEMENTS>
+var define_FENCE_STATEMENTS_default;
+var init_define_FENCE_STATEMENTS = __esm({
+  "<define:FENCE_STATEMENTS>"() {
+    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = ? FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = ? FOR UPDATE", record: "INSERT INTO {table} (name, token) VALUES (?, ?)\nON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token)), uses = uses + 1", record_read: "INSERT INTO {table} (name, token, read_token) VALUES (?, 0, ?)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, VALUES(read_token)), uses = uses + 1" } };
   }
 });
 
-// builtin:node:util
-var require_node_util = __commonJS({
-  "builtin:node:util"(exports2, module2) {
-    module2.exports = process.getBuiltinModule?.("node:util") ?? require("node:util");
-  }
-});
-
-// builtin:node:crypto
-var require_node_crypto = __commonJS({
-  "builtin:node:crypto"(exports2, module2) {
-    module2.exports = process.getBuiltinModule?.("node:crypto") ?? require("node:crypto");
+// builtin:node:fs
+var require_node_fs = __commonJS({
+  "builtin:node:fs"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:fs") ?? require("node:fs");
   }
 });
 
 // builtin:node:os
 var require_node_os = __commonJS({
   "builtin:node:os"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
     module2.exports = process.getBuiltinModule?.("node:os") ?? require("node:os");
   }
 });
@@ -66,20 +70,31 @@ var require_node_os = __commonJS({
 // builtin:node:timers
 var require_node_timers = __commonJS({
   "builtin:node:timers"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
     module2.exports = process.getBuiltinModule?.("node:timers") ?? require("node:timers");
   }
 });
 
-// builtin:node:worker_threads
-var require_node_worker_threads = __commonJS({
-  "builtin:node:worker_threads"(exports2, module2) {
-    module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
+// builtin:node:crypto
+var require_node_crypto = __commonJS({
+  "builtin:node:crypto"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:crypto") ?? require("node:crypto");
+  }
+});
+
+// builtin:node:path
+var require_node_path = __commonJS({
+  "builtin:node:path"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:path") ?? require("node:path");
   }
 });
 
 // builtin:node:http
 var require_node_http = __commonJS({
   "builtin:node:http"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
     module2.exports = process.getBuiltinModule?.("node:http") ?? require("node:http");
   }
 });
@@ -87,14 +102,48 @@ var require_node_http = __commonJS({
 // builtin:node:https
 var require_node_https = __commonJS({
   "builtin:node:https"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
     module2.exports = process.getBuiltinModule?.("node:https") ?? require("node:https");
   }
 });
 
-// builtin:node:path
-var require_node_path = __commonJS({
-  "builtin:node:path"(exports2, module2) {
-    module2.exports = process.getBuiltinModule?.("node:path") ?? require("node:path");
+// builtin:node:child_process
+var require_node_child_process = __commonJS({
+  "builtin:node:child_process"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:child_process") ?? require("node:child_process");
+  }
+});
+
+// builtin:node:module
+var require_node_module = __commonJS({
+  "builtin:node:module"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:module") ?? require("node:module");
+  }
+});
+
+// builtin:node:async_hooks
+var require_node_async_hooks = __commonJS({
+  "builtin:node:async_hooks"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:async_hooks") ?? require("node:async_hooks");
+  }
+});
+
+// builtin:node:util
+var require_node_util = __commonJS({
+  "builtin:node:util"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:util") ?? require("node:util");
+  }
+});
+
+// builtin:node:worker_threads
+var require_node_worker_threads = __commonJS({
+  "builtin:node:worker_threads"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
   }
 });
 
@@ -105,18 +154,34 @@ __export(index_exports, {
   HoldfastError: () => HoldfastError,
   LostError: () => LostError,
   NotDueError: () => NotDueError,
+  StaleError: () => StaleError,
   UnavailableError: () => UnavailableError,
-  leader: () => leader,
+  acquire: () => acquire2,
+  connect: () => connect,
+  election: () => election,
+  fenceSchema: () => fenceSchema,
+  leader: () => leader2,
+  lock: () => lock,
+  onEvent: () => onEvent,
+  readLock: () => readLock,
+  semaphore: () => semaphore,
+  testStore: () => testStore,
   withElection: () => withElection,
   withLock: () => withLock,
   withReadLock: () => withReadLock,
   withSemaphore: () => withSemaphore,
   withTick: () => withTick,
-  withWriteLock: () => withWriteLock
+  withWriteLock: () => withWriteLock,
+  writeLock: () => writeLock
 });
 module.exports = __toCommonJS(index_exports);
+init_define_FENCE_STATEMENTS();
+
+// src/locks.ts
+init_define_FENCE_STATEMENTS();
 
 // src/errors.ts
+init_define_FENCE_STATEMENTS();
 var HoldfastError = class extends Error {
   static {
     this.prototype.name = "HoldfastError";
@@ -144,33 +209,26 @@ var LostError = class extends HoldfastError {
     this.prototype.name = "LostError";
   }
 };
+var StaleError = class extends HoldfastError {
+  static {
+    this.prototype.name = "StaleError";
+  }
+};
 var UnavailableError = class extends HoldfastError {
   static {
     this.prototype.name = "UnavailableError";
   }
 };
 
-// src/protocol.ts
-var longestWait = 25;
-var patience = 3;
-var retryDelay = 0.05;
-function errorOf({ status, body }) {
-  if (!body?.error || !body.code) return void 0;
-  const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
-  return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
-}
-function hasCode(error, ...codes) {
-  return error instanceof HoldfastError && codes.includes(error.code);
-}
+// src/private.ts
+init_define_FENCE_STATEMENTS();
+var import_node_fs2 = __toESM(require_node_fs());
 
-// src/run.ts
-var import_node_async_hooks2 = __toESM(require_node_async_hooks());
-var import_node_util = __toESM(require_node_util());
-
-// src/acquire.ts
-var import_node_crypto = __toESM(require_node_crypto());
+// src/abort.ts
+init_define_FENCE_STATEMENTS();
 
 // src/clock.ts
+init_define_FENCE_STATEMENTS();
 var import_node_os = __toESM(require_node_os());
 var timers = __toESM(require_node_timers());
 var { setTimeout, clearTimeout } = timers;
@@ -202,391 +260,6 @@ function timeLimit(seconds, action) {
   return () => clearTimeout(timer);
 }
 
-// src/lease.ts
-var import_node_async_hooks = __toESM(require_node_async_hooks());
-
-// src/deadline.ts
-var [fine, coarse, final, ended] = [0, 1, 2, 3];
-var Deadline = class {
-  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
-    this.memory = memory;
-    this.#cells = new BigInt64Array(memory);
-  }
-  memory;
-  #cells;
-  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
-  extend(grant, sent) {
-    if (grant.final) Atomics.store(this.#cells, final, 1n);
-    this.#raise(fine, sent.fine + grant.valid);
-    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
-  }
-  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
-  left(at = now()) {
-    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
-    if (left <= 0) this.end();
-    return this.#read(ended) ? 0 : left;
-  }
-  end() {
-    Atomics.store(this.#cells, ended, 1n);
-  }
-  /** Reports whether this is the deadline of maxHold. */
-  isFinal() {
-    return this.#read(final) !== 0;
-  }
-  #read(cell) {
-    return Number(Atomics.load(this.#cells, cell));
-  }
-  #raise(cell, seconds) {
-    const microseconds = Math.floor(seconds * 1e6);
-    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
-  }
-};
-
-// src/renewal.ts
-var import_node_worker_threads = __toESM(require_node_worker_threads());
-
-// src/connections.ts
-var http = __toESM(require_node_http());
-var https = __toESM(require_node_https());
-var Connections = class {
-  #address;
-  #client;
-  #pool;
-  #target;
-  constructor(address, maxIdle) {
-    const url = new URL(address.url);
-    this.#address = address;
-    this.#client = url.protocol === "https:" ? https : http;
-    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });
-    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\[|\]$/g, ""), port: url.port, agent: this.#pool };
-  }
-  /** Sends one request. Without a reply, it throws an error with the code no_agent. */
-  send({ method, path, body = "", timeout, signal, background }) {
-    const headers = {
-      Authorization: `Bearer ${this.#address.token}`,
-      "Content-Type": "application/json",
-      "Content-Length": Buffer.byteLength(body)
-    };
-    const sent = now();
-    return new Promise((resolve, reject) => {
-      const request = this.#client.request({ ...this.#target, method, path, headers, signal });
-      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));
-      const fail = (error) => {
-        stopTimer();
-        reject(this.noReply(error.message || String(error.code)));
-      };
-      request.on("error", fail).on("response", (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);
-        response.on("end", () => {
-          stopTimer();
-          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });
-        });
-      });
-      if (background) request.on("socket", (socket) => socket.unref());
-      request.end(body);
-    });
-  }
-  noReply(cause) {
-    const { url, remedy: remedy2 } = this.#address;
-    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy2}`, "no_agent");
-  }
-  /** Returns the error for a reply that no agent would send. */
-  strangeReply({ status }) {
-    return this.noReply(`something else answered with HTTP status ${status}`);
-  }
-  close() {
-    this.#pool.destroy();
-  }
-};
-function parse(text) {
-  try {
-    return text ? JSON.parse(text) : void 0;
-  } catch {
-    return void 0;
-  }
-}
-
-// src/renewer.ts
-var longestInterval = { batch: 1, single: 10 };
-var maxOpen = 4;
-var maxBatch = 1e4;
-var Renewer = class {
-  #groups = /* @__PURE__ */ new Map();
-  #report;
-  /** report is called before the deadline of a lost lease is ended. */
-  constructor(report) {
-    this.#report = report;
-  }
-  add({ id, token, address, batches, valid, sent, deadline }) {
-    const key = batches ? `${address.url} ${address.token}` : id;
-    let group = this.#groups.get(key);
-    if (!group) {
-      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
-      this.#groups.set(key, group);
-    }
-    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
-  }
-};
-var Group = class {
-  constructor(address, batches, report, onEmpty) {
-    this.address = address;
-    this.batches = batches;
-    this.report = report;
-    this.onEmpty = onEmpty;
-  }
-  address;
-  batches;
-  report;
-  onEmpty;
-  #members = [];
-  #open = [];
-  // the requests without a reply, oldest first
-  #timer;
-  #due = Infinity;
-  #connections;
-  add(member, sent, valid) {
-    this.#members.push(member);
-    this.#renewBy(sent + this.#interval(valid));
-  }
-  #interval(valid) {
-    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
-  }
-  #renewBy(due) {
-    if (due >= this.#due) return;
-    clearTimeout(this.#timer);
-    this.#due = due;
-    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();
-  }
-  #renew() {
-    const at = now();
-    let [shortest, longest] = [Infinity, 0];
-    this.#members = this.#members.filter(({ deadline }) => {
-      const left = deadline.left(at);
-      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
-      longest = Math.max(longest, left);
-      return left > 0;
-    });
-    if (this.#members.length === 0) {
-      this.#abort(this.#open.length);
-      this.#connections?.close();
-      return this.onEmpty();
-    }
-    this.#due = Infinity;
-    this.#renewBy(at.fine + this.#interval(shortest));
-    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();
-    void this.#request(this.#members.slice(-maxBatch), longest);
-  }
-  /** Gives up the oldest requests. */
-  #abort(count) {
-    for (const request of this.#open.splice(0, count)) request.abort();
-  }
-  async #request(members, timeout) {
-    const request = new AbortController();
-    this.#open.push(request);
-    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);
-    const index = this.#open.indexOf(request);
-    if (index < 0) return;
-    this.#open.splice(index, 1);
-    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);
-    this.#abort(index);
-    const at = now();
-    members.forEach(({ id, token, deadline }, i) => {
-      const { status, body, sent } = replies[i];
-      if (deadline.left(at) === 0) return;
-      if (status === 200 && body?.token === token) {
-        deadline.extend(body, sent);
-      } else if (status === 410 && body?.code && body.error) {
-        this.report({ id, code: body.code, error: body.error });
-        deadline.end();
-      }
-    });
-  }
-  async #send(members, timeout, signal) {
-    const connections = this.#connections ??= new Connections(this.address, 1);
-    const request = { method: "POST", timeout, signal, background: true };
-    if (!this.batches) {
-      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
-      if (reply2.status !== 200 && reply2.status !== 410) return void 0;
-      connections.close();
-      return [reply2];
-    }
-    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
-    const reply = await connections.send({ ...request, path: "/v1/batch", body });
-    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
-  }
-};
-
-// src/warnings.ts
-var maxRemembered = 1e3;
-var shown = /* @__PURE__ */ new Set();
-function warnOnce(text) {
-  if (shown.has(text)) return;
-  if (shown.size >= maxRemembered) shown.delete(shown.values().next().value);
-  shown.add(text);
-  process.emitWarning(text, "HoldfastWarning");
-}
-
-// src/renewal.ts
-var leases = /* @__PURE__ */ new Map();
-var onEventLoop = new Renewer(deliver);
-var port;
-var nextStart = 0;
-function deliver(loss) {
-  leases.get(loss.id)?.onLoss(loss);
-}
-function startWorker() {
-  if (port || process.uptime() < nextStart) return;
-  const { port1, port2 } = new import_node_worker_threads.MessageChannel();
-  port = port1.on("message", deliver);
-  port.unref();
-  try {
-    const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar coarseStep = 0.01;\nfunction now() {\n  const fine2 = process.uptime();\n  return { fine: fine2, coarse: process.platform === "linux" ? (0, import_node_os.uptime)() : fine2 };\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action()).unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/connections.ts\nvar http = __toESM(require("node:http"));\nvar https = __toESM(require("node:https"));\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #client;\n  #pool;\n  #target;\n  constructor(address, maxIdle) {\n    const url = new URL(address.url);\n    this.#address = address;\n    this.#client = url.protocol === "https:" ? https : http;\n    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });\n    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\\[|\\]$/g, ""), port: url.port, agent: this.#pool };\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  send({ method, path, body = "", timeout, signal, background }) {\n    const headers = {\n      Authorization: `Bearer ${this.#address.token}`,\n      "Content-Type": "application/json",\n      "Content-Length": Buffer.byteLength(body)\n    };\n    const sent = now();\n    return new Promise((resolve, reject) => {\n      const request = this.#client.request({ ...this.#target, method, path, headers, signal });\n      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));\n      const fail = (error) => {\n        stopTimer();\n        reject(this.noReply(error.message || String(error.code)));\n      };\n      request.on("error", fail).on("response", (response) => {\n        let text = "";\n        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);\n        response.on("end", () => {\n          stopTimer();\n          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });\n        });\n      });\n      if (background) request.on("socket", (socket) => socket.unref());\n      request.end(body);\n    });\n  }\n  noReply(cause) {\n    const { url, remedy } = this.#address;\n    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    this.#pool.destroy();\n  }\n};\nfunction parse(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => renewer.add(order));\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
-    let cause = "it has exited";
-    worker.on("error", (error) => cause = error).on("exit", () => replaceWorker(cause));
-    worker.unref();
-  } catch (error) {
-    replaceWorker(error);
-  }
-}
-function replaceWorker(cause) {
-  warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
-  collectLosses();
-  port?.close();
-  port = void 0;
-  nextStart = process.uptime() + 10;
-  for (const lease of leases.values()) {
-    if (lease.inWorker) onEventLoop.add(lease.order);
-    lease.inWorker = false;
-  }
-}
-function startRenewal(order, needsEventLoop, onLoss) {
-  const worker = needsEventLoop ? void 0 : port;
-  leases.set(order.id, { order, inWorker: worker !== void 0, onLoss });
-  if (worker) worker.postMessage(order);
-  else onEventLoop.add(order);
-}
-function forgetRenewal(id) {
-  leases.delete(id);
-}
-function collectLosses() {
-  for (let received; port && (received = (0, import_node_worker_threads.receiveMessageOnPort)(port)); ) deliver(received.message);
-}
-
-// src/lease.ts
-var RenewedLease = class {
-  name;
-  token;
-  tick;
-  attempt;
-  #end = new AbortController();
-  signal = this.#end.signal;
-  #origin;
-  // private, so that a logged lease shows no secret
-  #deadline = new Deadline();
-  #context = new import_node_async_hooks.AsyncResource("holdfast.Lease");
-  #timer;
-  #interrupted = false;
-  constructor(origin, grant, sent) {
-    const { id, spec, agent } = this.#origin = origin;
-    this.name = spec.name;
-    this.token = BigInt(grant.token);
-    this.tick = grant.tick ? new Date(grant.tick) : void 0;
-    this.attempt = grant.attempt;
-    this.#deadline.extend(grant, sent);
-    const { address, batches } = agent;
-    const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
-    startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
-    this.#watch();
-  }
-  get origin() {
-    return this.#origin;
-  }
-  check = () => {
-    if (this.remaining() === 0) this.signal.throwIfAborted();
-  };
-  remaining = () => {
-    const left = this.#deadline.left();
-    if (left > 0 || this.signal.aborted) return left;
-    collectLosses();
-    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
-    else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
-    return 0;
-  };
-  markInterrupted = () => {
-    this.#interrupted = true;
-  };
-  /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
-  async settle(succeeded) {
-    const loss = this.remaining() > 0 ? void 0 : this.signal.reason;
-    this.#finish("it was released", "released");
-    const outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
-    const { id, agent } = this.#origin;
-    try {
-      await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
-    } catch (error) {
-      if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
-        return this.#lostError(error.message, error.code);
-      }
-      if (!loss) process.emitWarning(`the release of ${JSON.stringify(this.name)} was not confirmed: ${String(error)}`);
-    }
-    return loss;
-  }
-  // Timers do not count a suspend, so this looks at the clock each second.
-  #watch() {
-    const left = this.remaining();
-    if (left > 0) this.#timer = after(Math.min(left, 1), () => this.#watch());
-  }
-  #lostError(reason, code) {
-    return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
-  }
-  #finish(reason, code) {
-    if (this.signal.aborted) return;
-    this.#deadline.end();
-    forgetRenewal(this.#origin.id);
-    clearTimeout(this.#timer);
-    this.#context.runInAsyncScope(() => this.#end.abort(this.#lostError(reason, code)));
-  }
-};
-
-// src/acquire.ts
-var maxWithin = 100;
-async function acquire(spec, { source, held, signal }) {
-  const start = now();
-  const patient = typeof spec.wait === "number" ? Math.max(spec.wait, 0) : Infinity;
-  const limits = { timeout: Math.min(patient + patience + 2, longestWait), signal };
-  for (let wait = spec.wait; ; wait = spec.wait && Math.max(0, spec.wait - since(start))) {
-    signal?.throwIfAborted();
-    const agent = await source.agent(limits);
-    const [id, batches] = [(0, import_node_crypto.randomUUID)(), agent.batches];
-    const within = held.slice(-maxWithin).flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
-    try {
-      if (spec.kind !== "election") startWorker();
-      const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
-      return new RenewedLease({ id, spec, source, agent }, body, sent);
-    } catch (error) {
-      if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
-        await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, { timeout: 1, once: true }).catch(() => {
-        });
-      }
-      signal?.throwIfAborted();
-      if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue;
-      if (!(error instanceof LostError)) throw error;
-      if (!hasCode(error, "abandoned", "expired")) {
-        throw new UnavailableError(`the lease ended before it could be used: ${error.message}`, error.code);
-      }
-    }
-  }
-}
-async function freshGrant(agent, operation, limits) {
-  for (let stale = 0; stale < 3; stale++) {
-    const reply = await agent.perform(operation, limits);
-    if (since(reply.sent) < (reply.body?.valid ?? 0) / 2) return reply;
-  }
-  throw new LostError("the agent's replies take too long for this ttl", "unavailable");
-}
-
 // src/abort.ts
 async function abortable(promise, signal) {
   if (!signal) return promise;
@@ -603,18 +276,42 @@ async function abortable(promise, signal) {
   signal.throwIfAborted();
   return promise;
 }
+function awaitShared(promise, signal) {
+  const keepAlive = after(3600, () => {
+  });
+  return abortable(promise, signal).finally(() => clearTimeout(keepAlive));
+}
+
+// src/agent.ts
+init_define_FENCE_STATEMENTS();
 
 // src/batcher.ts
-var import_node_crypto2 = __toESM(require_node_crypto());
+init_define_FENCE_STATEMENTS();
+var import_node_crypto = __toESM(require_node_crypto());
 
 // src/program.ts
+init_define_FENCE_STATEMENTS();
 var import_node_path = __toESM(require_node_path());
 function program() {
   return { program: (0, import_node_path.basename)(process.argv[1] ?? process.argv0), pid: process.pid };
 }
 
+// src/protocol.ts
+init_define_FENCE_STATEMENTS();
+var longestWait = 25;
+var patience = 3;
+var retryDelay = 0.05;
+function errorOf({ status, body }) {
+  if (!body?.error || !body.code) return void 0;
+  const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
+  return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+}
+function hasCode(error, ...codes) {
+  return error instanceof HoldfastError && codes.includes(error.code);
+}
+
 // src/batcher.ts
-var maxOpen2 = { lingering: 8, immediate: 4 };
+var maxOpen = { lingering: 8, immediate: 4 };
 var maxBatchRequests = 1e3;
 var maxBatchBytes = 1 << 20;
 var pollTimeout = 7;
@@ -622,7 +319,7 @@ var releaseLimit = 4;
 var Batcher = class {
   #connections;
   #isGone;
-  #caller = (0, import_node_crypto2.randomUUID)();
+  #caller = (0, import_node_crypto.randomUUID)();
   #entries = /* @__PURE__ */ new Map();
   // by the IDs of their leases
   #queued = /* @__PURE__ */ new Set();
@@ -669,8 +366,8 @@ var Batcher = class {
   }
   #flush() {
     while (this.#queued.size > 0) {
-      if (this.#queued.size <= maxOpen2.lingering - this.#open.lingering) void this.#send(this.#take(1), "lingering");
-      else if (this.#open.immediate < maxOpen2.immediate) void this.#send(this.#take(maxBatchRequests), "immediate");
+      if (this.#queued.size <= maxOpen.lingering - this.#open.lingering) void this.#send(this.#take(1), "lingering");
+      else if (this.#open.immediate < maxOpen.immediate) void this.#send(this.#take(maxBatchRequests), "immediate");
       else return;
     }
   }
@@ -761,14 +458,91 @@ var Batcher = class {
   }
 };
 
+// src/connections.ts
+init_define_FENCE_STATEMENTS();
+var http = __toESM(require_node_http());
+var https = __toESM(require_node_https());
+var Connections = class {
+  #address;
+  #client;
+  #pool;
+  #target;
+  constructor(address, maxIdle) {
+    const url = new URL(address.url);
+    this.#address = address;
+    this.#client = url.protocol === "https:" ? https : http;
+    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });
+    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\[|\]$/g, ""), port: url.port, agent: this.#pool };
+  }
+  /** Sends one request. Without a reply, it throws an error with the code no_agent. */
+  send({ method, path, body = "", timeout, signal, background }) {
+    const headers = {
+      Authorization: `Bearer ${this.#address.token}`,
+      "Content-Type": "application/json",
+      "Content-Length": Buffer.byteLength(body)
+    };
+    const sent = now();
+    return new Promise((resolve, reject) => {
+      const request = this.#client.request({ ...this.#target, method, path, headers, signal });
+      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));
+      const fail = (error) => {
+        stopTimer();
+        reject(this.noReply(error.message || String(error.code)));
+      };
+      request.on("error", fail).on("response", (response) => {
+        let text = "";
+        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);
+        response.on("end", () => {
+          stopTimer();
+          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });
+        });
+      });
+      if (background) request.on("socket", (socket) => socket.unref());
+      request.end(body);
+    });
+  }
+  noReply(cause) {
+    const { url, remedy: remedy2 } = this.#address;
+    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy2}`, "no_agent");
+  }
+  /** Returns the error for a reply that no agent would send. */
+  strangeReply({ status }) {
+    return this.noReply(`something else answered with HTTP status ${status}`);
+  }
+  close() {
+    this.#pool.destroy();
+  }
+};
+function parse(text) {
+  try {
+    return text ? JSON.parse(text) : void 0;
+  } catch {
+    return void 0;
+  }
+}
+
+// src/warnings.ts
+init_define_FENCE_STATEMENTS();
+var maxRemembered = 1e3;
+var shown = /* @__PURE__ */ new Set();
+function warnOnce(text) {
+  if (shown.has(text)) return;
+  if (shown.size >= maxRemembered) shown.delete(shown.values().next().value);
+  shown.add(text);
+  process.emitWarning(text, "HoldfastWarning");
+}
+
 // src/agent.ts
 var Agent = class {
-  constructor(address) {
+  /** A quiet agent's warnings are not shown. */
+  constructor(address, quiet = false) {
     this.address = address;
+    this.quiet = quiet;
     this.#connections = new Connections(address, 16);
     this.#batcher = new Batcher(this.#connections, () => this.gone);
   }
   address;
+  quiet;
   /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
   batches = true;
   /** The agent's process has ended, so no request is worth repeating. */
@@ -776,6 +550,10 @@ var Agent = class {
   #connections;
   #batcher;
   #greeting;
+  markGone() {
+    this.gone = true;
+    this.#connections.close();
+  }
   /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
   async greet(store, { timeout, signal }) {
     if (!this.#greeting || this.#greeting.store !== store) {
@@ -786,10 +564,7 @@ var Agent = class {
       );
       this.#greeting = greeting;
     }
-    if (this.#greeting.done) return;
-    const keepAlive = after(4 * longestWait, () => {
-    });
-    await abortable(this.#greeting.reply, signal).finally(() => clearTimeout(keepAlive));
+    if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
   }
   async #hello(store, timeout) {
     const body = JSON.stringify({ store: withoutSecrets(store) });
@@ -834,7 +609,7 @@ var Agent = class {
   }
   /** Shows a reply's warnings, and throws its problem. With the status 200, it must have the given field. */
   #accept(reply, field) {
-    reply.body?.warnings?.forEach(warnOnce);
+    if (!this.quiet) reply.body?.warnings?.forEach(warnOnce);
     if (reply.status === 202 || reply.status === 204) return reply;
     if (reply.status === 200 && Object.hasOwn(reply.body ?? {}, field)) return reply;
     throw errorOf(reply) ?? this.#connections.strangeReply(reply);
@@ -846,10 +621,900 @@ function withoutSecrets(store = "") {
   return /^sqlite/i.test(url) ? store : /^[a-z][a-z\d+.-]{0,31}:(?=\/\/|$)/i.exec(url)?.[0] ?? "unknown:";
 }
 
+// src/child.ts
+init_define_FENCE_STATEMENTS();
+var import_node_child_process = __toESM(require_node_child_process());
+
+// src/command.ts
+init_define_FENCE_STATEMENTS();
+var import_node_fs = __toESM(require_node_fs());
+var import_node_module = __toESM(require_node_module());
+var import_node_path2 = __toESM(require_node_path());
+var fileName = process.platform === "win32" ? "holdfast.exe" : "holdfast";
+function findCommand() {
+  const given = process.env.HOLDFAST_COMMAND?.trim();
+  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || onPath();
+  if (found) return found;
+  throw new UnavailableError(
+    `the holdfast command was not found in HOLDFAST_COMMAND, as bin/${fileName} in the package, or on PATH; install the package for this system, or set HOLDFAST_COMMAND to the command's path`,
+    "no_agent"
+  );
+}
+function attempt(find) {
+  try {
+    return find();
+  } catch {
+    return void 0;
+  }
+}
+function besideThisFile() {
+  const root = (0, import_node_path2.dirname)(__dirname);
+  const { name } = JSON.parse((0, import_node_fs.readFileSync)((0, import_node_path2.join)(root, "package.json"), "utf8"));
+  return name === "holdfast" ? inPackage(root) : void 0;
+}
+function besideTheProgram() {
+  return inPackage((0, import_node_path2.dirname)((0, import_node_module.createRequire)((0, import_node_fs.realpathSync)(process.argv[1])).resolve("holdfast/package.json")));
+}
+function inPackage(root) {
+  const path = (0, import_node_path2.join)(root, "bin", fileName);
+  if (!attempt(() => executable(path))) (0, import_node_fs.chmodSync)(path, 493);
+  return executable(path);
+}
+function onPath() {
+  const folders = (process.env.PATH ?? "").split(import_node_path2.delimiter).filter((folder) => (0, import_node_path2.isAbsolute)(folder));
+  return folders.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
+}
+function executable(path) {
+  (0, import_node_fs.accessSync)(path, import_node_fs.constants.X_OK);
+  if (!(0, import_node_fs.statSync)(path).isFile()) throw new Error(`${path} is not a file`);
+  return path;
+}
+
+// src/child.ts
+var startLimit = 30;
+var stopLimit = 10;
+var maxLine = 1 << 20;
+var usageExitCode = 64;
+async function startChild(store, cwd) {
+  const command = findCommand();
+  const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "ignore"] });
+  const exited = new Promise((resolve) => child.on("exit", () => resolve()));
+  const kill = () => void child.kill("SIGKILL");
+  let stopTimer;
+  try {
+    const line = await new Promise((resolve, reject) => {
+      const fail = (cause) => reject(new UnavailableError(`the agent ${command} did not start: ${cause}`, "no_agent"));
+      child.on("error", (error) => fail(`${error.code ?? error.message}; check that file, or set HOLDFAST_COMMAND`));
+      if (child.pid === void 0) return;
+      child.on(
+        "close",
+        (code, signal) => fail(code === usageExitCode ? "it is too old; install the command of this package's version" : `it ended with ${signal ?? `code ${code}`}`)
+      );
+      stopTimer = timeLimit(startLimit, () => fail(`it did not answer within ${startLimit} s`));
+      let text = "";
+      child.stdout.setEncoding("utf8").on("data", (chunk) => {
+        if (text.length < maxLine) text += chunk;
+        if (text.includes("\n")) resolve(text);
+      });
+      for (const pipe of [child.stdin, child.stdout]) pipe.on("error", () => {
+      }).unref();
+      child.unref();
+      child.stdin.write(`${JSON.stringify({ store, ...program() })}
+`);
+    });
+    const stop = () => {
+      child.ref();
+      child.stdin.destroy();
+      return exited.finally(timeLimit(stopLimit, kill));
+    };
+    return { address: addressIn(line, command), exited, stop };
+  } catch (error) {
+    if (child.pid !== void 0) kill();
+    throw error;
+  } finally {
+    stopTimer?.();
+  }
+}
+function addressIn(line, command) {
+  let answer = {};
+  try {
+    answer = { ...JSON.parse(line) };
+  } catch {
+  }
+  const { url, token, code, error } = answer;
+  if (url && token) return { url, token, remedy: "this program's private agent has ended or is paused, so try again" };
+  if (code && error) throw new (code === "invalid" ? HoldfastError : UnavailableError)(error, code);
+  throw new UnavailableError(`${command} did not answer as an agent does; set HOLDFAST_COMMAND to the holdfast command`, "no_agent");
+}
+
+// src/private.ts
+var byURL = /* @__PURE__ */ new Map();
+var PrivateStore = class _PrivateStore {
+  leases = /* @__PURE__ */ new Set();
+  #url;
+  #quiet;
+  #cwd;
+  #users = 1;
+  #stopped = false;
+  #running;
+  /** Returns the one store for a URL, which the caller must leave. */
+  static enter(url) {
+    const store = byURL.get(url)?.enter() ?? new _PrivateStore(url);
+    byURL.set(url, store);
+    return store;
+  }
+  constructor(url, quiet = false) {
+    [this.#url, this.#quiet] = [url, quiet];
+  }
+  enter() {
+    this.#users++;
+    return this;
+  }
+  async leave() {
+    if (--this.#users === 0) await this.stop();
+  }
+  async agent(limits, mayReplace = true) {
+    if (this.#stopped) throw closedError();
+    if (!this.#running && /^\s*memory:/i.test(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
+      throw new UnavailableError("the agent with this store in its memory has died; try again when its leases have ended", "no_agent");
+    }
+    const { agent } = await awaitShared(this.#running ??= this.#start(), limits.signal);
+    try {
+      await agent.greet(void 0, limits);
+      return agent;
+    } catch (error) {
+      if (agent.gone && mayReplace && !limits.signal?.aborted) return this.agent(limits, false);
+      throw error;
+    }
+  }
+  #start() {
+    const running = startChild(this.#url, this.#folder()).then((child) => {
+      const agent = new Agent(child.address, this.#quiet);
+      void child.exited.then(() => {
+        this.#running = void 0;
+        agent.markGone();
+      });
+      return { agent, child };
+    });
+    running.catch(() => this.#running = void 0);
+    return running;
+  }
+  // A relative path in the URL must mean the same to an agent that replaces the first one.
+  #folder() {
+    if (this.#cwd === void 0) {
+      try {
+        this.#cwd = process.cwd();
+      } catch {
+      }
+    }
+    return this.#cwd !== void 0 && (0, import_node_fs2.existsSync)(this.#cwd) ? this.#cwd : void 0;
+  }
+  /** Ends the agent, whoever still uses it. */
+  async stop() {
+    this.#stopped = true;
+    if (byURL.get(this.#url) === this) byURL.delete(this.#url);
+    const running = this.#running && await awaitShared(this.#running).catch(() => void 0);
+    await running?.child.stop();
+  }
+};
+function closedError() {
+  return new HoldfastError("these locks were closed; call connect again", "closed");
+}
+
+// src/run.ts
+init_define_FENCE_STATEMENTS();
+var import_node_async_hooks2 = __toESM(require_node_async_hooks());
+var import_node_util = __toESM(require_node_util());
+
+// src/acquire.ts
+init_define_FENCE_STATEMENTS();
+var import_node_crypto2 = __toESM(require_node_crypto());
+
+// src/events.ts
+init_define_FENCE_STATEMENTS();
+var hooks = /* @__PURE__ */ new Set();
+function onEvent(hook) {
+  if (typeof hook !== "function") throw new TypeError("the hook must be a function of one event");
+  const entry = (event) => hook(event);
+  hooks.add(entry);
+  return () => void hooks.delete(entry);
+}
+function emit(event, start) {
+  for (const hook of hooks) {
+    const complete = { ...event, durationMs: (process.uptime() - start) * 1e3 };
+    Promise.resolve(complete).then(hook).catch((error) => warnOnce(`a hook for events has failed: ${String(error)}`));
+  }
+}
+
+// src/lease.ts
+init_define_FENCE_STATEMENTS();
+var import_node_async_hooks = __toESM(require_node_async_hooks());
+
+// src/deadline.ts
+init_define_FENCE_STATEMENTS();
+var [fine, coarse, final, ended] = [0, 1, 2, 3];
+var Deadline = class {
+  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
+    this.memory = memory;
+    this.#cells = new BigInt64Array(memory);
+  }
+  memory;
+  #cells;
+  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
+  extend(grant, sent) {
+    if (grant.final) Atomics.store(this.#cells, final, 1n);
+    this.#raise(fine, sent.fine + grant.valid);
+    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
+  }
+  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
+  left(at = now()) {
+    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
+    if (left <= 0) this.end();
+    return this.#read(ended) ? 0 : left;
+  }
+  end() {
+    Atomics.store(this.#cells, ended, 1n);
+  }
+  /** Reports whether this is the deadline of maxHold. */
+  isFinal() {
+    return this.#read(final) !== 0;
+  }
+  #read(cell) {
+    return Number(Atomics.load(this.#cells, cell));
+  }
+  #raise(cell, seconds) {
+    const microseconds = Math.floor(seconds * 1e6);
+    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
+  }
+};
+
+// src/fence.ts
+init_define_FENCE_STATEMENTS();
+
+// src/transaction.ts
+init_define_FENCE_STATEMENTS();
+function transactionOn(connection) {
+  const has = (...methods) => methods.every((name) => typeof connection?.[name] === "function");
+  if (has("query", "escapeIdentifier")) return postgres(connection);
+  if (has("query", "execute", "beginTransaction")) return mysql(connection);
+  throw new TypeError("fence needs the pg client or mysql2 connection of your transaction; for a pool, take one with connect() or getConnection()");
+}
+function postgres(client) {
+  const types2 = { getTypeParser: () => String };
+  const query = async (text, ...values) => {
+    const cast = text.replace(/(RETURNING) (.*)$/, "$1 ($2)::text");
+    return (await client.query({ text: cast, values: values.map(String), rowMode: "array", types: types2 })).rows[0]?.[0];
+  };
+  return {
+    dialect: "postgres",
+    connection: client,
+    query,
+    async isOpen(table) {
+      try {
+        await query(`LOCK TABLE ${table} IN ROW EXCLUSIVE MODE`);
+        return true;
+      } catch (error) {
+        if (error.code === "25P01") return false;
+        throw error;
+      }
+    }
+  };
+}
+var [inTransaction, autocommit] = [1, 2];
+function mysql(given) {
+  const client = given.promise?.() ?? given;
+  const options = { rowsAsArray: true, nestTables: false, typeCast: (field) => field.string("utf8") };
+  const literal = (value) => typeof value === "bigint" ? String(value) : `X'${Buffer.from(value).toString("hex")}'`;
+  return {
+    dialect: "mysql",
+    connection: client.connection ?? given,
+    async query(statement2, ...values) {
+      const [rows] = await client.query({ ...options, sql: statement2.replace(/\?/g, () => literal(values.shift())) });
+      return Array.isArray(rows) ? rows[0]?.[0] : void 0;
+    },
+    async isOpen() {
+      const [{ serverStatus }] = await client.query({ sql: "DO 0" });
+      return (serverStatus & inTransaction) !== 0 || (serverStatus & autocommit) === 0;
+    }
+  };
+}
+
+// src/fence.ts
+var defaultTable = "holdfast_fence";
+var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
+var epochShift = 53n;
+var badTableCodes = ["42P01", "42703", "42P10", "ER_NO_SUCH_TABLE", "ER_BAD_FIELD_ERROR"];
+var examined = /* @__PURE__ */ new WeakMap();
+function fenceSchema(dialect, table = defaultTable) {
+  if (!Object.hasOwn(define_FENCE_STATEMENTS_default, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
+  return statement(dialect, "create", table);
+}
+function statement(dialect, key, table) {
+  return define_FENCE_STATEMENTS_default[dialect][key].replace(/\{(table|schema|name)\}/g, (_, part) => partsOf(dialect, table)[part]);
+}
+function partsOf(dialect, table) {
+  const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
+  if (!name) {
+    throw invalid(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
+  }
+  const quote = dialect === "mysql" ? "`" : '"';
+  return { table: quote + table.replace(".", `${quote}.${quote}`) + quote, schema, name };
+}
+async function fence(connection, kind, tokens, options = {}) {
+  const transaction = transactionOn(connection);
+  let table = defaultTable;
+  try {
+    if (typeof options !== "object" || Object.keys(options).some((key) => key !== "table")) {
+      throw new TypeError('fence has only the option table, as in { table: "app.holdfast_fence" }');
+    }
+    table = options.table ?? table;
+    if (kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
+    if (!await transaction.isOpen(partsOf(transaction.dialect, table).table)) {
+      throw invalid("the connection is not in a transaction; call fence right after BEGIN");
+    }
+    for (const [name, token] of tokens) {
+      const newest = await record(transaction, table, kind, name, token);
+      if (token < newest) throw stale(name, token, newest);
+    }
+    await examine(transaction, table);
+  } catch (error) {
+    await transaction.query("ROLLBACK").catch(() => {
+    });
+    if (!badTableCodes.includes(error.code)) throw error;
+    throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
+  }
+}
+async function record(transaction, table, kind, name, token) {
+  const [raise, read] = kind === "read" ? ["record_read", "newest_write"] : ["record", "newest"];
+  let newest = await transaction.query(statement(transaction.dialect, raise, table), name, token);
+  if (transaction.dialect === "mysql") newest = await transaction.query(statement("mysql", read, table), name);
+  if (!/^-?\d+$/.test(newest ?? "")) throw invalid(`table ${table} has not returned a token; alter it to match fenceSchema`);
+  return BigInt(newest);
+}
+async function examine(transaction, table) {
+  const passed = examined.get(transaction.connection) ?? /* @__PURE__ */ new Set();
+  if (passed.has(table)) return;
+  if (transaction.dialect === "mysql") {
+    const defect = await transaction.query(statement("mysql", "defect", table));
+    if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+  } else if (!table.includes(".")) {
+    const schema = await transaction.query(statement("postgres", "namesake", table));
+    if (schema) {
+      throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+    }
+  }
+  examined.set(transaction.connection, passed.add(table));
+}
+function stale(name, token, newest) {
+  const epoch = newest >> epochShift;
+  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : "acquire the lock again, or after a change of store, raise the epoch";
+  return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
+}
+function invalid(message, cause) {
+  return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
+}
+
+// src/renewal.ts
+init_define_FENCE_STATEMENTS();
+var import_node_worker_threads = __toESM(require_node_worker_threads());
+
+// src/renewer.ts
+init_define_FENCE_STATEMENTS();
+var longestInterval = { batch: 1, single: 10 };
+var maxOpen2 = 4;
+var maxBatch = 1e4;
+var Renewer = class {
+  #groups = /* @__PURE__ */ new Map();
+  #report;
+  /** report is called before the deadline of a lost lease is ended. */
+  constructor(report) {
+    this.#report = report;
+  }
+  add({ id, token, address, batches, valid, sent, deadline }) {
+    const key = batches ? `${address.url} ${address.token}` : id;
+    let group = this.#groups.get(key);
+    if (!group) {
+      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
+      this.#groups.set(key, group);
+    }
+    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
+  }
+};
+var Group = class {
+  constructor(address, batches, report, onEmpty) {
+    this.address = address;
+    this.batches = batches;
+    this.report = report;
+    this.onEmpty = onEmpty;
+  }
+  address;
+  batches;
+  report;
+  onEmpty;
+  #members = [];
+  #open = [];
+  // the requests without a reply, oldest first
+  #timer;
+  #due = Infinity;
+  #connections;
+  add(member, sent, valid) {
+    this.#members.push(member);
+    this.#renewBy(sent + this.#interval(valid));
+  }
+  #interval(valid) {
+    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
+  }
+  #renewBy(due) {
+    if (due >= this.#due) return;
+    clearTimeout(this.#timer);
+    this.#due = due;
+    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();
+  }
+  #renew() {
+    const at = now();
+    let [shortest, longest] = [Infinity, 0];
+    this.#members = this.#members.filter(({ deadline }) => {
+      const left = deadline.left(at);
+      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
+      longest = Math.max(longest, left);
+      return left > 0;
+    });
+    if (this.#members.length === 0) {
+      this.#abort(this.#open.length);
+      this.#connections?.close();
+      return this.onEmpty();
+    }
+    this.#due = Infinity;
+    this.#renewBy(at.fine + this.#interval(shortest));
+    if (this.#open.length >= maxOpen2) this.#open.pop()?.abort();
+    void this.#request(this.#members.slice(-maxBatch), longest);
+  }
+  /** Gives up the oldest requests. */
+  #abort(count) {
+    for (const request of this.#open.splice(0, count)) request.abort();
+  }
+  async #request(members, timeout) {
+    const request = new AbortController();
+    this.#open.push(request);
+    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);
+    const index = this.#open.indexOf(request);
+    if (index < 0) return;
+    this.#open.splice(index, 1);
+    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);
+    this.#abort(index);
+    const at = now();
+    members.forEach(({ id, token, deadline }, i) => {
+      const { status, body, sent } = replies[i];
+      if (deadline.left(at) === 0) return;
+      if (status === 200 && body?.token === token) {
+        deadline.extend(body, sent);
+      } else if (status === 410 && body?.code && body.error) {
+        this.report({ id, code: body.code, error: body.error });
+        deadline.end();
+      }
+    });
+  }
+  async #send(members, timeout, signal) {
+    const connections = this.#connections ??= new Connections(this.address, 1);
+    const request = { method: "POST", timeout, signal, background: true };
+    if (!this.batches) {
+      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
+      if (reply2.status !== 200 && reply2.status !== 410) return void 0;
+      connections.close();
+      return [reply2];
+    }
+    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
+    const reply = await connections.send({ ...request, path: "/v1/batch", body });
+    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
+  }
+};
+
+// src/renewal.ts
+var leases = /* @__PURE__ */ new Map();
+var onEventLoop = new Renewer(deliver);
+var port;
+var nextStart = 0;
+function deliver(loss) {
+  leases.get(loss.id)?.onLoss(loss);
+}
+function startWorker() {
+  if (port || process.uptime() < nextStart) return;
+  const { port1, port2 } = new import_node_worker_threads.MessageChannel();
+  port = port1.on("message", deliver);
+  port.unref();
+  try {
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar coarseStep = 0.01;\nfunction now() {\n  const fine2 = process.uptime();\n  return { fine: fine2, coarse: process.platform === "linux" ? (0, import_node_os.uptime)() : fine2 };\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action()).unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/connections.ts\nvar http = __toESM(require("node:http"));\nvar https = __toESM(require("node:https"));\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #client;\n  #pool;\n  #target;\n  constructor(address, maxIdle) {\n    const url = new URL(address.url);\n    this.#address = address;\n    this.#client = url.protocol === "https:" ? https : http;\n    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });\n    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\\[|\\]$/g, ""), port: url.port, agent: this.#pool };\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  send({ method, path, body = "", timeout, signal, background }) {\n    const headers = {\n      Authorization: `Bearer ${this.#address.token}`,\n      "Content-Type": "application/json",\n      "Content-Length": Buffer.byteLength(body)\n    };\n    const sent = now();\n    return new Promise((resolve, reject) => {\n      const request = this.#client.request({ ...this.#target, method, path, headers, signal });\n      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));\n      const fail = (error) => {\n        stopTimer();\n        reject(this.noReply(error.message || String(error.code)));\n      };\n      request.on("error", fail).on("response", (response) => {\n        let text = "";\n        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);\n        response.on("end", () => {\n          stopTimer();\n          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });\n        });\n      });\n      if (background) request.on("socket", (socket) => socket.unref());\n      request.end(body);\n    });\n  }\n  noReply(cause) {\n    const { url, remedy } = this.#address;\n    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    this.#pool.destroy();\n  }\n};\nfunction parse(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => renewer.add(order));\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    let cause = "it has exited";
+    worker.on("error", (error) => cause = error).on("exit", () => replaceWorker(cause));
+    worker.unref();
+  } catch (error) {
+    replaceWorker(error);
+  }
+}
+function replaceWorker(cause) {
+  warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
+  collectLosses();
+  port?.close();
+  port = void 0;
+  nextStart = process.uptime() + 10;
+  for (const lease of leases.values()) {
+    if (lease.inWorker) onEventLoop.add(lease.order);
+    lease.inWorker = false;
+  }
+}
+function startRenewal(order, needsEventLoop, onLoss) {
+  const worker = needsEventLoop ? void 0 : port;
+  leases.set(order.id, { order, inWorker: worker !== void 0, onLoss });
+  if (worker) worker.postMessage(order);
+  else onEventLoop.add(order);
+}
+function forgetRenewal(id) {
+  leases.delete(id);
+}
+function collectLosses() {
+  for (let received; port && (received = (0, import_node_worker_threads.receiveMessageOnPort)(port)); ) deliver(received.message);
+}
+
+// src/lease.ts
+var RenewedLease = class {
+  name;
+  token;
+  tick;
+  attempt;
+  #end = new AbortController();
+  signal = this.#end.signal;
+  #origin;
+  // private, so that a logged lease shows no secret
+  #deadline = new Deadline();
+  #context = new import_node_async_hooks.AsyncResource("holdfast.Lease");
+  #start = process.uptime();
+  #timer;
+  #interrupted = false;
+  #over = false;
+  constructor(origin, grant, sent) {
+    const { id, spec, source, agent } = this.#origin = origin;
+    this.name = spec.name;
+    this.token = BigInt(grant.token);
+    this.tick = grant.tick ? new Date(grant.tick) : void 0;
+    this.attempt = grant.attempt;
+    this.#deadline.extend(grant, sent);
+    const { address, batches } = agent;
+    const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
+    startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
+    source.enter().leases.add(this);
+    emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
+    this.#watch();
+  }
+  get origin() {
+    return this.#origin;
+  }
+  check = () => {
+    if (this.remaining() === 0) this.signal.throwIfAborted();
+  };
+  remaining = () => {
+    const left = this.#deadline.left();
+    if (left > 0 || this.signal.aborted) return left;
+    collectLosses();
+    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
+    else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
+    return 0;
+  };
+  markInterrupted = () => {
+    this.#interrupted = true;
+  };
+  fence = (connection, options) => fence(connection, this.#origin.spec.kind, /* @__PURE__ */ new Map([[this.name, this.token]]), options);
+  /** Ends the lease as if the store had lost it, and frees its name. */
+  async lose() {
+    this.#finish("a test has taken it away", "lost");
+    await this.settle(false);
+  }
+  /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
+  async settle(succeeded) {
+    let loss = this.remaining() > 0 ? void 0 : this.signal.reason;
+    this.#finish("it was released", "released");
+    const outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
+    const { id, source, agent } = this.#origin;
+    source.enter();
+    try {
+      await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
+    } catch (error) {
+      if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
+        loss = this.#lostError(error.message, error.code);
+      }
+      if (!loss) process.emitWarning(`the release of ${JSON.stringify(this.name)} was not confirmed: ${String(error)}`);
+    }
+    this.#conclude(loss?.code);
+    void source.leave();
+    return loss;
+  }
+  #conclude(code) {
+    if (this.#over) return;
+    this.#over = true;
+    emit({ type: code ? "lost" : "released", name: this.name, token: this.token, code }, this.#start);
+    void this.#origin.source.leave();
+  }
+  // Timers do not count a suspend, so this looks at the clock each second.
+  #watch() {
+    const left = this.remaining();
+    if (left === 0) return;
+    this.#timer = after(Math.min(left, 1), () => this.#watch());
+    if (!this.#origin.keepAlive) this.#timer.unref();
+  }
+  #lostError(reason, code) {
+    return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
+  }
+  #finish(reason, code) {
+    if (this.signal.aborted) return;
+    this.#deadline.end();
+    forgetRenewal(this.#origin.id);
+    this.#origin.source.leases.delete(this);
+    clearTimeout(this.#timer);
+    this.#context.runInAsyncScope(() => {
+      this.#end.abort(this.#lostError(reason, code));
+      if (code !== "released") this.#conclude(code);
+    });
+  }
+};
+
+// src/acquire.ts
+var maxWithin = 100;
+var maxReplacements = 2;
+async function acquire(spec, call) {
+  const start = now();
+  call.source.enter();
+  try {
+    if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
+      const type = spec.wait === 0 ? HeldError : HoldfastError;
+      throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
+    }
+    return await waitForGrant(spec, call, start);
+  } catch (error) {
+    emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
+    throw error;
+  } finally {
+    void call.source.leave();
+  }
+}
+async function waitForGrant(spec, call, start) {
+  const { source, held, earlier = [], signal, keepAlive } = call;
+  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
+  const patient = typeof spec.wait === "number" ? Math.max(spec.wait, 0) : Infinity;
+  const limits = { timeout: Math.min(patient + patience + 2, longestWait), signal };
+  let replacements = 0;
+  for (let wait = spec.wait; ; wait = spec.wait && Math.max(0, spec.wait - since(start))) {
+    signal?.throwIfAborted();
+    const agent = await source.agent(limits);
+    const [id, batches] = [(0, import_node_crypto2.randomUUID)(), agent.batches];
+    const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
+    try {
+      if (spec.kind !== "election") startWorker();
+      const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
+      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive }, body, sent);
+    } catch (error) {
+      if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
+        await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, { timeout: 1, once: true }).catch(() => {
+        });
+      }
+      signal?.throwIfAborted();
+      if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
+      if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue;
+      if (!(error instanceof LostError)) throw error;
+      if (!hasCode(error, "abandoned", "expired")) {
+        throw new UnavailableError(`the lease ended before it could be used: ${error.message}`, error.code);
+      }
+    }
+  }
+}
+async function freshGrant(agent, operation, limits) {
+  for (let stale2 = 0; stale2 < 3; stale2++) {
+    const reply = await agent.perform(operation, limits);
+    if (since(reply.sent) < (reply.body?.valid ?? 0) / 2) return reply;
+  }
+  throw new LostError("the agent's replies take too long for this ttl", "unavailable");
+}
+
+// src/multi.ts
+init_define_FENCE_STATEMENTS();
+async function acquireAll(names, spec, call) {
+  if (names.length === 0 || names.some((name) => typeof name !== "string")) {
+    throw new HoldfastError("the list of names must have at least one, and only strings", "invalid");
+  }
+  const ordered = [...new Set(names)].map((name) => ({ name, bytes: Buffer.from(name) })).sort((a, b) => a.bytes.compare(b.bytes));
+  const [start, leases2] = [now(), []];
+  call.source.enter();
+  try {
+    for (const { name } of ordered) {
+      const wait = leases2.length > 0 && spec.wait ? Math.max(0, spec.wait - since(start)) : spec.wait;
+      leases2.push(await acquire({ ...spec, name, wait }, { ...call, earlier: leases2 }));
+    }
+  } catch (error) {
+    await Promise.all(leases2.map((lease) => lease.settle(false)));
+    throw error;
+  } finally {
+    void call.source.leave();
+  }
+  return new LeaseSet(leases2);
+}
+var LeaseSet = class {
+  tokens;
+  #end = new AbortController();
+  signal = this.#end.signal;
+  #leases;
+  constructor(leases2) {
+    this.#leases = leases2;
+    this.tokens = new Map(leases2.map(({ name, token }) => [name, token]));
+    for (const { signal } of leases2) {
+      if (signal.aborted) this.#end.abort(signal.reason);
+      else signal.addEventListener("abort", () => this.#end.abort(signal.reason));
+    }
+  }
+  get leases() {
+    return this.#leases;
+  }
+  check = () => this.#leases.forEach((lease) => lease.check());
+  remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
+  fence = (connection, options) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
+  /** Releases all leases, and returns the first loss. */
+  async settle(succeeded) {
+    return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded)))).find((loss) => loss);
+  }
+};
+
+// src/options.ts
+init_define_FENCE_STATEMENTS();
+var usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
+var durations = [
+  { option: "ttl", field: "ttl", minMs: 1, maxMs: 36e5 },
+  { option: "wait", field: "wait", minMs: 0, maxMs: 1e12 },
+  { option: "maxHold", field: "max_hold", minMs: 100, maxMs: 1e12 }
+];
+function parseOptions(given = {}) {
+  if (typeof given !== "object") throw new TypeError(usage);
+  const { signal, ...rest } = given;
+  const fields = rest;
+  for (const [key, value] of Object.entries(fields)) {
+    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${key} is ${value}; leave it out for the default`);
+  }
+  for (const { option, field, minMs, maxMs } of durations) {
+    const [seconds, ms] = [fields[option] ?? void 0, fields[`${option}Ms`] ?? void 0];
+    fields[option] = fields[`${option}Ms`] = void 0;
+    if (ms === void 0) {
+      if (looksLikeMilliseconds(seconds)) warnOnce(`${option} is in seconds, but ${seconds} looks like milliseconds; use ${option}Ms`);
+      fields[field] ??= seconds;
+    } else if (seconds !== void 0) {
+      throw new TypeError(`both ${option} and ${option}Ms are given; use one`);
+    } else if (typeof ms !== "number" || ms < minMs || ms > maxMs) {
+      throw new HoldfastError(`${option}Ms must be a number from ${minMs} to ${maxMs}; leave it out for the default`, "invalid");
+    } else {
+      fields[field] = ms / 1e3;
+    }
+  }
+  return { fields, signal };
+}
+function looksLikeMilliseconds(value) {
+  return typeof value === "number" && value >= 500 && (value % 60 !== 0 || value % 500 === 0);
+}
+
+// src/run.ts
+var entered = new import_node_async_hooks2.AsyncLocalStorage();
+function enclosingLeases() {
+  return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
+}
+function take(target, options, held, keepAlive) {
+  const { fields, signal } = parseOptions(options);
+  const spec = { ...fields, ...target.fields, name: target.name };
+  const call = { source: target.source(), held, signal, keepAlive };
+  const several = Array.isArray(target.name) && ["mutex", "read", "write"].includes(spec.kind);
+  return several ? acquireAll(target.name, spec, call) : acquire(spec, call);
+}
+async function abandon(lease, error) {
+  const loss = await lease.settle(false);
+  throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+}
+async function release(lease) {
+  const loss = await lease.settle(true);
+  if (loss) throw loss;
+}
+async function run(target, work, options) {
+  if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work)) throw new TypeError(usage);
+  const outer = enclosingLeases();
+  const lease = await take(target, options, outer, true);
+  let result;
+  try {
+    lease.check();
+    result = await entered.run(outer.concat(lease instanceof LeaseSet ? lease.leases : lease), work, lease);
+    if (import_node_util.types.isGeneratorObject(result)) {
+      throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
+    }
+  } catch (error) {
+    return abandon(lease, error);
+  }
+  await release(lease);
+  return result;
+}
+async function hold(target, options, outer = enclosingLeases()) {
+  const lease = await take(target, options, outer, false);
+  try {
+    lease.check();
+  } catch (error) {
+    return abandon(lease, error);
+  }
+  let released;
+  const releaseOnce = () => released ??= release(lease);
+  return Object.assign(lease, { release: releaseOnce, [Symbol.asyncDispose]: releaseOnce });
+}
+
+// src/locks.ts
+var standIns = [];
+function locksOn(source) {
+  const target = (name, fields) => ({ source, name, fields });
+  const reusable = (target2, options) => ({
+    run: (work, more) => run(target2, work, merge(options, more)),
+    acquire: async (more) => await hold(target2, merge(options, more))
+  });
+  const lock2 = (name, options) => reusable(target(name, { kind: "mutex" }), options);
+  return {
+    withLock: (name, work, options) => run(target(name, { kind: "mutex" }), work, options),
+    withReadLock: (name, work, options) => run(target(name, { kind: "read" }), work, options),
+    withWriteLock: (name, work, options) => run(target(name, { kind: "write" }), work, options),
+    withSemaphore: (name, limit, work, options) => run(target(name, { kind: "permit", limit }), work, options),
+    withElection: (name, value, work, options) => run(target(name, { kind: "election", value }), work, options),
+    withTick: (name, schedule, work, options) => run(target(name, { kind: "once", schedule }), work, options),
+    acquire: (name, options) => lock2(name, options).acquire(),
+    lock: lock2,
+    readLock: (name, options) => reusable(target(name, { kind: "read" }), options),
+    writeLock: (name, options) => reusable(target(name, { kind: "write" }), options),
+    semaphore: (name, limit, options) => reusable(target(name, { kind: "permit", limit }), options),
+    election: (name, value, options) => reusable(target(name, { kind: "election", value }), options),
+    leader: async (name, options = {}) => leader(source(), name, options)
+  };
+}
+function merge(options = {}, more = {}) {
+  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...more };
+}
+async function leader(source, name, options) {
+  const query = new URLSearchParams({ name: name ?? "" });
+  if (options.after !== void 0) query.set("token", String(options.after));
+  const limits = { timeout: longestWait, signal: options.signal };
+  source.enter();
+  try {
+    const agent = await source.agent(limits);
+    const { token = "0", value = "" } = await agent.leader(query, options.signal).catch(async (error) => {
+      if (!agent.gone || !hasCode(error, "no_agent")) throw error;
+      return (await source.agent(limits)).leader(query, options.signal);
+    });
+    return token === "0" ? void 0 : { value, token: BigInt(token) };
+  } finally {
+    void source.leave();
+  }
+}
+function connect(url) {
+  const text = url instanceof URL ? url.href : url;
+  if (typeof text !== "string" || !text.trim()) {
+    throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
+  }
+  const store = PrivateStore.enter(text);
+  let closing;
+  const close = () => closing ??= store.leave();
+  const source = () => {
+    if (closing) throw closedError();
+    return standIns.at(-1) ?? store;
+  };
+  return { ...locksOn(source), close, [Symbol.asyncDispose]: close };
+}
+
 // src/source.ts
+init_define_FENCE_STATEMENTS();
 var remedy = "start this program with: holdfast agent -- node app.js";
 var SharedAgent = class {
+  leases = /* @__PURE__ */ new Set();
   #current;
+  enter() {
+    return this;
+  }
+  async leave() {
+  }
   async agent(limits) {
     const [address, token] = [variable("HOLDFAST_AGENT"), variable("HOLDFAST_AGENT_TOKEN")];
     const variables = `${address} ${token}`;
@@ -873,81 +1538,90 @@ function variable(name) {
   return (process.env[name] ?? "").trim();
 }
 var sharedAgent = new SharedAgent();
+var named;
 function sourceInEnvironment() {
   if (variable("HOLDFAST_AGENT")) return sharedAgent;
-  throw new UnavailableError(`HOLDFAST_AGENT is not set; ${remedy}`, "no_agent");
+  const url = process.env.HOLDFAST_STORE ?? "";
+  if (!url.trim()) {
+    throw new UnavailableError(
+      `neither HOLDFAST_STORE nor HOLDFAST_AGENT is set; set HOLDFAST_STORE to a server's URL, or to sqlite: for the locks of this machine, or call connect(url), or ${remedy}`,
+      "no_agent"
+    );
+  }
+  if (named?.url !== url) {
+    void named?.store.leave();
+    named = { url, store: PrivateStore.enter(url) };
+  }
+  return named.store;
 }
 
-// src/run.ts
-var entered = new import_node_async_hooks2.AsyncLocalStorage();
-async function run(spec, work, given = {}) {
-  if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work) || typeof given !== "object") {
-    throw new TypeError("pass an ordinary or async function, and any options after it, as in { wait: 10 }");
-  }
-  const { maxHold, signal, ...options } = given;
-  for (const [key, value] of Object.entries(given)) {
-    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${key} is ${value}; leave it out for the default`);
-  }
-  const held = (entered.getStore() ?? []).filter((lease2) => lease2.remaining() > 0);
-  if (held.some((lease2) => lease2.name === spec.name)) {
-    const type = options.wait === 0 ? HeldError : HoldfastError;
-    throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
-  }
-  const lease = await acquire({ max_hold: maxHold, ...options, ...spec }, { source: sourceInEnvironment(), held, signal });
-  let result;
-  try {
-    lease.check();
-    result = await entered.run([...held, lease], work, lease);
-    if (import_node_util.types.isGeneratorObject(result)) {
-      throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
-    }
-  } catch (error) {
-    const loss2 = await lease.settle(false);
-    throw loss2 ? new LostError(loss2.message, loss2.code, { cause: error }) : error;
-  }
-  const loss = await lease.settle(true);
-  if (loss) throw loss;
-  return result;
+// src/testing.ts
+init_define_FENCE_STATEMENTS();
+function testStore() {
+  const store = new PrivateStore("memory:", true);
+  standIns.push(store);
+  let closing;
+  const shutDown = async () => {
+    standIns.splice(standIns.indexOf(store), 1);
+    const losses = [...store.leases].map((lease) => lease.lose());
+    await Promise.all([store.stop(), ...losses]);
+  };
+  const close = () => closing ??= shutDown();
+  return {
+    ...locksOn(() => store),
+    busy(name, { limit, kind = "mutex" } = {}) {
+      const fields = limit === void 0 ? { kind } : { kind: "permit", limit, permits: limit };
+      return hold({ source: () => store, name, fields }, { wait: 0 }, []);
+    },
+    async lose(name) {
+      const leases2 = [...store.leases].filter((lease) => lease.name === name);
+      if (leases2.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
+      await Promise.all(leases2.map((lease) => lease.lose()));
+    },
+    close,
+    [Symbol.asyncDispose]: close
+  };
 }
 
 // src/index.ts
-function withLock(name, work, options) {
-  return run({ name, kind: "mutex" }, work, options);
-}
-function withReadLock(name, work, options) {
-  return run({ name, kind: "read" }, work, options);
-}
-function withWriteLock(name, work, options) {
-  return run({ name, kind: "write" }, work, options);
-}
-function withSemaphore(name, limit, work, options) {
-  return run({ name, kind: "permit", limit }, work, options);
-}
-function withElection(name, value, work, options) {
-  return run({ name, kind: "election", value }, work, options);
-}
-function withTick(name, schedule, work, options) {
-  return run({ name, kind: "once", schedule }, work, options);
-}
-async function leader(name, options = {}) {
-  const query = new URLSearchParams({ name: name ?? "" });
-  if (options.after !== void 0) query.set("token", String(options.after));
-  const agent = await sourceInEnvironment().agent({ timeout: longestWait, signal: options.signal });
-  const { token = "0", value = "" } = await agent.leader(query, options.signal);
-  return token === "0" ? void 0 : { value, token: BigInt(token) };
-}
+var locks = locksOn(() => standIns.at(-1) ?? sourceInEnvironment());
+var withLock = locks.withLock;
+var withReadLock = locks.withReadLock;
+var withWriteLock = locks.withWriteLock;
+var withSemaphore = locks.withSemaphore;
+var withElection = locks.withElection;
+var withTick = locks.withTick;
+var acquire2 = locks.acquire;
+var lock = locks.lock;
+var readLock = locks.readLock;
+var writeLock = locks.writeLock;
+var semaphore = locks.semaphore;
+var election = locks.election;
+var leader2 = locks.leader;
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
   HeldError,
   HoldfastError,
   LostError,
   NotDueError,
+  StaleError,
   UnavailableError,
+  acquire,
+  connect,
+  election,
+  fenceSchema,
   leader,
+  lock,
+  onEvent,
+  readLock,
+  semaphore,
+  testStore,
   withElection,
   withLock,
   withReadLock,
   withSemaphore,
   withTick,
-  withWriteLock
+  withWriteLock,
+  writeLock
 });
+module.exports = Object.defineProperty({ ...module.exports }, "__esModule", { value: true });

@@ -1,3 +1,5 @@
+import { after, clearTimeout } from "./clock";
+
 /** Returns the result of a promise, or throws the signal's reason as soon as it is aborted. */
 export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
   if (!signal) return promise;
@@ -12,4 +14,10 @@ export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): P
   }
   signal.throwIfAborted();
   return promise;
+}
+
+/** Like abortable, for work in the background that several calls share. It keeps the program alive meanwhile. */
+export function awaitShared<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  const keepAlive = after(3600, () => {});
+  return abortable(promise, signal).finally(() => clearTimeout(keepAlive));
 }

@@ -3,41 +3,66 @@
 import { randomUUID } from "node:crypto";
 
 import type { Agent } from "./agent";
-import { now, since } from "./clock";
-import { LostError, UnavailableError } from "./errors";
+import { type Instant, now, since } from "./clock";
+import { HeldError, HoldfastError, LostError, UnavailableError } from "./errors";
+import { emit } from "./events";
 import { RenewedLease } from "./lease";
 import { type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, type Spec } from "./protocol";
 import { startWorker } from "./renewal";
 import type { Source } from "./source";
 
 const maxWithin = 100;
+const maxReplacements = 2; // of a private agent that has died during one call
 
 export interface Call {
   source: Source;
   /** The leases that the calling code holds, with which the agent finds deadlocks. */
   held: RenewedLease[];
+  /** The same for the earlier names of this call. */
+  earlier?: RenewedLease[];
   signal?: AbortSignal;
+  keepAlive: boolean;
 }
 
-export async function acquire(spec: Spec, { source, held, signal }: Call): Promise<RenewedLease> {
+export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
   const start = now();
+  call.source.enter();
+  try {
+    if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
+      const type = spec.wait === 0 ? HeldError : HoldfastError;
+      throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
+    }
+    return await waitForGrant(spec, call, start);
+  } catch (error) {
+    emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
+    throw error;
+  } finally {
+    void call.source.leave();
+  }
+}
+
+async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<RenewedLease> {
+  const { source, held, earlier = [], signal, keepAlive } = call;
+  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const patient = typeof spec.wait === "number" ? Math.max(spec.wait, 0) : Infinity;
   const limits = { timeout: Math.min(patient + patience + 2, longestWait), signal };
+  let replacements = 0;
   for (let wait = spec.wait; ; wait = spec.wait && Math.max(0, spec.wait - since(start))) {
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
     const [id, batches] = [randomUUID(), agent.batches];
-    const within = held.slice(-maxWithin).flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
+    const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
     try {
       if (spec.kind !== "election") startWorker();
       const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
-      return new RenewedLease({ id, spec, source, agent }, body as Grant, sent);
+      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive }, body as Grant, sent);
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
         // If this fails, the agent ends the call when it notices the silence.
         await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, { timeout: 1, once: true }).catch(() => {});
       }
       signal?.throwIfAborted();
+      if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
       if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue; // An older agent has taken over.
       if (!(error instanceof LostError)) throw error;
       if (!hasCode(error, "abandoned", "expired")) {

@@ -1,8 +1,8 @@
 // The requests of the program's thread to one agent.
 
-import { abortable } from "./abort";
+import { awaitShared } from "./abort";
 import { Batcher } from "./batcher";
-import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
+import { type Instant, now, since, sleep } from "./clock";
 import { type Address, Connections, type Request } from "./connections";
 import { errorOf, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
 import { warnOnce } from "./warnings";
@@ -16,9 +16,18 @@ export class Agent {
   readonly #batcher: Batcher;
   #greeting?: { store: string | undefined; done: boolean; reply: Promise<void> };
 
-  constructor(readonly address: Address) {
+  /** A quiet agent's warnings are not shown. */
+  constructor(
+    readonly address: Address,
+    private readonly quiet = false,
+  ) {
     this.#connections = new Connections(address, 16);
     this.#batcher = new Batcher(this.#connections, () => this.gone);
+  }
+
+  markGone(): void {
+    this.gone = true;
+    this.#connections.close();
   }
 
   /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
@@ -31,10 +40,7 @@ export class Agent {
       );
       this.#greeting = greeting;
     }
-    if (this.#greeting.done) return;
-    // The request is shared and may outlast an aborted call, so it does not keep the program alive.
-    const keepAlive = after(4 * longestWait, () => {});
-    await abortable(this.#greeting.reply, signal).finally(() => clearTimeout(keepAlive));
+    if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
   }
 
   async #hello(store: string | undefined, timeout: number): Promise<void> {
@@ -85,7 +91,7 @@ export class Agent {
 
   /** Shows a reply's warnings, and throws its problem. With the status 200, it must have the given field. */
   #accept<T>(reply: Reply<T>, field: string): Reply<T> {
-    reply.body?.warnings?.forEach(warnOnce);
+    if (!this.quiet) reply.body?.warnings?.forEach(warnOnce);
     if (reply.status === 202 || reply.status === 204) return reply;
     if (reply.status === 200 && Object.hasOwn(reply.body ?? {}, field)) return reply;
     throw errorOf(reply) ?? this.#connections.strangeReply(reply);

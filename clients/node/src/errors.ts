@@ -36,6 +36,13 @@ export class LostError extends HoldfastError {
   }
 }
 
+/** The database has seen the token of a later holder. The transaction was rolled back. */
+export class StaleError extends HoldfastError {
+  static {
+    this.prototype.name = "StaleError";
+  }
+}
+
 /** The agent or the store cannot serve the request. */
 export class UnavailableError extends HoldfastError {
   static {

@@ -6,10 +6,12 @@ import type { Agent } from "./agent";
 import { after, clearTimeout, type Instant } from "./clock";
 import { Deadline } from "./deadline";
 import { LostError } from "./errors";
+import { emit } from "./events";
+import { fence } from "./fence";
 import { type Grant, hasCode, type Outcome, patience, type Spec } from "./protocol";
 import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
 import type { Source } from "./source";
-import type { Lease } from "./types";
+import type { FenceOptions, Lease } from "./types";
 
 /** What a lease was acquired with. */
 export interface Origin {
@@ -17,6 +19,10 @@ export interface Origin {
   spec: Spec;
   source: Source;
   agent: Agent;
+  /** The process's uptime when the call began. */
+  start: number;
+  /** A function that runs under the lease keeps the program alive. An explicit lease does not. */
+  keepAlive: boolean;
 }
 
 export class RenewedLease implements Lease {
@@ -29,11 +35,13 @@ export class RenewedLease implements Lease {
   readonly #origin: Origin; // private, so that a logged lease shows no secret
   readonly #deadline = new Deadline();
   readonly #context = new AsyncResource("holdfast.Lease");
+  readonly #start = process.uptime();
   #timer?: NodeJS.Timeout;
   #interrupted = false;
+  #over = false;
 
   constructor(origin: Origin, grant: Grant, sent: Instant) {
-    const { id, spec, agent } = (this.#origin = origin);
+    const { id, spec, source, agent } = (this.#origin = origin);
     this.name = spec.name;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
@@ -43,6 +51,8 @@ export class RenewedLease implements Lease {
     const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
     // A leader that hangs must make way for another.
     startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
+    source.enter().leases.add(this);
+    emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
   }
 
@@ -67,28 +77,49 @@ export class RenewedLease implements Lease {
     this.#interrupted = true;
   };
 
+  readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
+    fence(connection, this.#origin.spec.kind, new Map([[this.name, this.token]]), options);
+
+  /** Ends the lease as if the store had lost it, and frees its name. */
+  async lose(): Promise<void> {
+    this.#finish("a test has taken it away", "lost");
+    await this.settle(false);
+  }
+
   /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
   async settle(succeeded: boolean): Promise<LostError | undefined> {
-    const loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
+    let loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     this.#finish("it was released", "released");
     const outcome: Outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
-    const { id, agent } = this.#origin;
+    const { id, source, agent } = this.#origin;
+    source.enter();
     try {
       await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
-        return this.#lostError(error.message, error.code);
+        loss = this.#lostError(error.message, error.code);
       }
       // The work is done, and an error might make the program repeat it.
       if (!loss) process.emitWarning(`the release of ${JSON.stringify(this.name)} was not confirmed: ${String(error)}`);
     }
+    this.#conclude(loss?.code);
+    void source.leave();
     return loss;
+  }
+
+  #conclude(code: string | undefined): void {
+    if (this.#over) return;
+    this.#over = true;
+    emit({ type: code ? "lost" : "released", name: this.name, token: this.token, code }, this.#start);
+    void this.#origin.source.leave();
   }
 
   // Timers do not count a suspend, so this looks at the clock each second.
   #watch(): void {
     const left = this.remaining();
-    if (left > 0) this.#timer = after(Math.min(left, 1), () => this.#watch());
+    if (left === 0) return;
+    this.#timer = after(Math.min(left, 1), () => this.#watch());
+    if (!this.#origin.keepAlive) this.#timer.unref();
   }
 
   #lostError(reason: string, code: string): LostError {
@@ -99,8 +130,12 @@ export class RenewedLease implements Lease {
     if (this.signal.aborted) return;
     this.#deadline.end();
     forgetRenewal(this.#origin.id);
+    this.#origin.source.leases.delete(this);
     clearTimeout(this.#timer);
     // The signal's listeners must not seem to run under the lease of whoever noticed the end.
-    this.#context.runInAsyncScope(() => this.#end.abort(this.#lostError(reason, code)));
+    this.#context.runInAsyncScope(() => {
+      this.#end.abort(this.#lostError(reason, code));
+      if (code !== "released") this.#conclude(code);
+    });
   }
 }

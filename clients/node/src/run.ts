@@ -1,44 +1,78 @@
-// Runs a function under a lease.
+// The two ways to hold a lease: around a function, and until an explicit release.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
 
 import { acquire } from "./acquire";
-import { HeldError, HoldfastError, LostError } from "./errors";
+import { LostError } from "./errors";
 import type { RenewedLease } from "./lease";
-import type { Spec } from "./protocol";
-import { sourceInEnvironment } from "./source";
-import type { Options, Work } from "./types";
+import { acquireAll, LeaseSet } from "./multi";
+import { parseOptions, usage } from "./options";
+import type { Kind, Spec } from "./protocol";
+import type { Source } from "./source";
+import type { Options, Releasable } from "./types";
+
+/** What a call asks for, apart from its options. */
+export interface Target {
+  source: () => Source;
+  name: string | readonly string[];
+  fields: { kind: Kind } & Record<string, unknown>;
+}
+
+export type Held = RenewedLease | LeaseSet;
 
 const entered = new AsyncLocalStorage<RenewedLease[]>();
 
-export async function run<T>(spec: Spec, work: Work<T>, given: Options = {}): Promise<T> {
-  if (typeof work !== "function" || types.isGeneratorFunction(work) || typeof given !== "object") {
-    throw new TypeError("pass an ordinary or async function, and any options after it, as in { wait: 10 }");
-  }
-  const { maxHold, signal, ...options } = given;
-  for (const [key, value] of Object.entries(given)) {
-    // JSON would turn such a number into null, which selects the default.
-    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${key} is ${value}; leave it out for the default`);
-  }
-  const held = (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
-  if (held.some((lease) => lease.name === spec.name)) {
-    const type = options.wait === 0 ? HeldError : HoldfastError;
-    throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
-  }
-  const lease = await acquire({ max_hold: maxHold, ...options, ...spec }, { source: sourceInEnvironment(), held, signal });
+function enclosingLeases(): RenewedLease[] {
+  return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
+}
+
+function take(target: Target, options: Options | undefined, held: RenewedLease[], keepAlive: boolean): Promise<Held> {
+  const { fields, signal } = parseOptions(options);
+  const spec = { ...fields, ...target.fields, name: target.name } as Spec;
+  const call = { source: target.source(), held, signal, keepAlive };
+  // The agent refuses a list as the name of another kind.
+  const several = Array.isArray(target.name) && ["mutex", "read", "write"].includes(spec.kind);
+  return several ? acquireAll(target.name as string[], spec, call) : acquire(spec, call);
+}
+
+async function abandon(lease: Held, error: unknown): Promise<never> {
+  const loss = await lease.settle(false);
+  throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+}
+
+async function release(lease: Held): Promise<void> {
+  const loss = await lease.settle(true);
+  if (loss) throw loss;
+}
+
+export async function run<T>(target: Target, work: (lease: never) => T | PromiseLike<T>, options?: Options): Promise<T> {
+  if (typeof work !== "function" || types.isGeneratorFunction(work)) throw new TypeError(usage);
+  const outer = enclosingLeases();
+  const lease = await take(target, options, outer, true);
   let result: T;
   try {
     lease.check();
-    result = await entered.run([...held, lease], work, lease);
+    result = await entered.run(outer.concat(lease instanceof LeaseSet ? lease.leases : lease), work, lease as never);
     if (types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
   } catch (error) {
-    const loss = await lease.settle(false);
-    throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+    return abandon(lease, error);
   }
-  const loss = await lease.settle(true);
-  if (loss) throw loss;
+  await release(lease);
   return result;
+}
+
+/** With outer, the call has other enclosing leases than those of the calling code. */
+export async function hold(target: Target, options?: Options, outer = enclosingLeases()): Promise<Held & Releasable> {
+  const lease = await take(target, options, outer, false);
+  try {
+    lease.check();
+  } catch (error) {
+    return abandon(lease, error);
+  }
+  let released: Promise<void> | undefined;
+  const releaseOnce = (): Promise<void> => (released ??= release(lease));
+  return Object.assign(lease, { release: releaseOnce, [Symbol.asyncDispose]: releaseOnce });
 }

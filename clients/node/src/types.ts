@@ -1,40 +1,185 @@
 // The types of the package's API.
 
-/** The right to work under a lock for a limited time. It is renewed until it is released. */
-export interface Lease {
-  readonly name: string;
-  /** The fencing token. Pass it to the protected resource, which should reject smaller ones. */
-  readonly token: bigint;
+// A program's own settings may lack the library that declares this.
+declare global {
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
+
+/** What `await using` accepts. */
+export interface Scoped {
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** What all leases can do. A lease is renewed until it is released. */
+export interface Hold {
   /** Aborted, with a LostError, when the lease ends. That is late if the event loop is blocked. */
   readonly signal: AbortSignal;
-  /** For a tick, the instant for which the run was scheduled. */
-  readonly tick?: Date;
-  /** For a tick, 1 for its first run, 2 for the second, and so on. */
-  readonly attempt?: number;
   /** Throws LostError if the lease has ended. It reads the clock and sends no request. */
   check(): void;
   /** Returns for how many seconds the lease is valid without a renewal, or 0 if it has ended. */
   remaining(): number;
+  /**
+   * Records the token in the open transaction of a pg client or a mysql2 connection, and throws StaleError
+   * if a later holder has recorded its own. It must be the transaction's first statement, because an
+   * earlier read is not fenced. Commit even if you only read. After any error, it has rolled back.
+   */
+  fence(connection: object, options?: FenceOptions): Promise<void>;
+}
+
+/** The right to work under a lock for a limited time. */
+export interface Lease extends Hold {
+  readonly name: string;
+  /** The fencing token. The protected resource should reject smaller ones. */
+  readonly token: bigint;
+  /** For a tick, the instant for which the run was scheduled. */
+  readonly tick?: Date;
+  /** For a tick, 1 for its first run, 2 for the second, and so on. */
+  readonly attempt?: number;
   /** Makes a tick count as interrupted although its function returns. Other kinds ignore it. */
   markInterrupted(): void;
 }
 
-/** The options of every kind. Times are in seconds. */
+/** The leases on several names. It ends with the first of them. */
+export interface MultiLease extends Hold {
+  /** The fencing token of each name. */
+  readonly tokens: ReadonlyMap<string, bigint>;
+}
+
+/** A lease from acquire. It works with `await using`, and does not keep the program alive. */
+export interface Releasable extends Scoped {
+  /** Throws LostError if the lease had ended before. Further calls have the same result. */
+  release(): Promise<void>;
+}
+
+export interface FenceOptions {
+  /** The table of tokens, as TABLE or SCHEMA.TABLE. The default is holdfast_fence. */
+  table?: string;
+}
+
+/** The options of every kind. */
 export interface Options {
-  /** How long the lock outlasts a holder that has crashed. The default is 30. */
-  ttl?: number;
+  /** How long the lock outlasts a holder that has crashed. The default is 30,000. */
+  ttlMs?: number;
   /** How long to wait before HeldError is thrown. The default is no limit, and 0 tries once. */
-  wait?: number;
+  waitMs?: number;
   /** When the lease ends even if it is renewed. The default is never. */
+  maxHoldMs?: number;
+  /** Like ttlMs, in seconds. */
+  ttl?: number;
+  /** Like waitMs, in seconds. */
+  wait?: number;
+  /** Like maxHoldMs, in seconds. */
   maxHold?: number;
-  /** Ends the wait. It has no effect once the function runs. */
+  /** Ends the wait. It has no effect once the lease is granted. */
   signal?: AbortSignal;
 }
 
-export type Work<T> = (lease: Lease) => T | PromiseLike<T>;
+export interface MutexOptions extends Options {
+  /** Serves callers in order of arrival. */
+  fair?: boolean;
+}
+
+export interface SemaphoreOptions extends Options {
+  /** How many permits to take. The default is 1. */
+  permits?: number;
+}
+
+export interface TickOptions extends Options {
+  /** How often the tick may be tried. The default is 1. */
+  attempts?: number;
+}
+
+export type Work<T, L = Lease> = (lease: L) => T | PromiseLike<T>;
+
+/** A name and its options. It has no state, so any number of callers can use it at once. */
+export interface Lock<L = Lease> {
+  /** Like withLock. The given options replace those of the same name. */
+  run<T>(work: Work<T, L>, options?: Options): Promise<T>;
+  /** Returns a lease that the caller must release. */
+  acquire(options?: Options): Promise<L & Releasable>;
+}
 
 /** The leader of an election. */
 export interface Leader {
   value: string;
   token: bigint;
+}
+
+/** The locks in one store. */
+export interface Locks {
+  /**
+   * Runs work under a mutex, and returns its result. If the lease is lost first, `lease.signal` is aborted,
+   * and this throws LostError once work has ended.
+   */
+  withLock<T>(this: void, name: string, work: Work<T>, options?: MutexOptions): Promise<T>;
+  /** Takes all of the names or none. */
+  withLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
+
+  /** Like withLock, but beside other readers. */
+  withReadLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
+  withReadLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+
+  /** Like withLock, for a name that also has readers. */
+  withWriteLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
+  withWriteLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+
+  /** Like withLock, but holds one or more of `limit` permits. All callers must give the same limit. */
+  withSemaphore<T>(this: void, name: string, limit: number, work: Work<T>, options?: SemaphoreOptions): Promise<T>;
+
+  /** Like withLock, but as the leader of an election, who publishes `value`. A blocked event loop loses it. */
+  withElection<T>(this: void, name: string, value: string, work: Work<T>, options?: Options): Promise<T>;
+
+  /**
+   * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
+   * Work that throws counts as a failed attempt.
+   */
+  withTick<T>(this: void, name: string, schedule: string, work: Work<T>, options?: TickOptions): Promise<T>;
+
+  /** Returns a lease on a mutex, which the caller must release. */
+  acquire(this: void, name: string, options?: MutexOptions): Promise<Lease & Releasable>;
+  acquire(this: void, names: readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
+
+  /** Returns a mutex without acquiring it. The next four do the same for the other kinds. */
+  lock(this: void, name: string, options?: MutexOptions): Lock;
+  lock(this: void, names: readonly string[], options?: MutexOptions): Lock<MultiLease>;
+  readLock(this: void, name: string, options?: Options): Lock;
+  readLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+  writeLock(this: void, name: string, options?: Options): Lock;
+  writeLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+  semaphore(this: void, name: string, limit: number, options?: SemaphoreOptions): Lock;
+  election(this: void, name: string, value: string, options?: Options): Lock;
+
+  /**
+   * Returns the leader of an election, if there is one. With `after`, which is a leader's token or 0n
+   * for none, it waits up to 20 seconds for a change.
+   */
+  leader(this: void, name: string, options?: { after?: bigint; signal?: AbortSignal }): Promise<Leader | undefined>;
+}
+
+export interface Client extends Locks, Scoped {
+  /** Refuses further calls. The agent stops once no other client, lease or wait needs it. */
+  close(): Promise<void>;
+}
+
+/** The store of a test, which can also play the part of other programs. */
+export interface TestStore extends Locks, Scoped {
+  /** Holds a name as another program would. Give a semaphore's limit, or the kind of a name that is no mutex. */
+  busy(name: string, options?: { limit?: number; kind?: "mutex" | "read" | "write" | "election" }): Promise<Releasable>;
+  /** Ends all leases on a name as if the store had lost them, and frees the name. */
+  lose(name: string): Promise<void>;
+  /** Ends the store and its leases. */
+  close(): Promise<void>;
+}
+
+/** What has happened to one name. Each "acquired" is followed by one "released" or "lost". */
+export interface LockEvent {
+  type: "acquired" | "failed" | "released" | "lost";
+  name: string;
+  /** How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted. */
+  durationMs: number;
+  token?: bigint;
+  /** The code of the error, for "failed" and "lost". */
+  code?: string;
 }

@@ -1,0 +1,96 @@
+// A store that is served by an agent of this program.
+
+import { existsSync } from "node:fs";
+
+import { awaitShared } from "./abort";
+import { Agent } from "./agent";
+import { type Child, startChild } from "./child";
+import { HoldfastError, UnavailableError } from "./errors";
+import type { RenewedLease } from "./lease";
+import type { Limits } from "./protocol";
+import type { Source } from "./source";
+
+const byURL = new Map<string, PrivateStore>();
+
+export class PrivateStore implements Source {
+  readonly leases = new Set<RenewedLease>();
+  readonly #url: string;
+  readonly #quiet: boolean;
+  #cwd?: string;
+  #users = 1;
+  #stopped = false;
+  #running?: Promise<{ agent: Agent; child: Child }>;
+
+  /** Returns the one store for a URL, which the caller must leave. */
+  static enter(url: string): PrivateStore {
+    const store = byURL.get(url)?.enter() ?? new PrivateStore(url);
+    byURL.set(url, store);
+    return store;
+  }
+
+  constructor(url: string, quiet = false) {
+    [this.#url, this.#quiet] = [url, quiet];
+  }
+
+  enter(): this {
+    this.#users++;
+    return this;
+  }
+
+  async leave(): Promise<void> {
+    if (--this.#users === 0) await this.stop();
+  }
+
+  async agent(limits: Limits, mayReplace = true): Promise<Agent> {
+    if (this.#stopped) throw closedError();
+    // A new agent would not know these leases, and would grant their names again.
+    if (!this.#running && /^\s*memory:/i.test(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
+      throw new UnavailableError("the agent with this store in its memory has died; try again when its leases have ended", "no_agent");
+    }
+    const { agent } = await awaitShared((this.#running ??= this.#start()), limits.signal);
+    try {
+      await agent.greet(undefined, limits);
+      return agent;
+    } catch (error) {
+      if (agent.gone && mayReplace && !limits.signal?.aborted) return this.agent(limits, false);
+      throw error;
+    }
+  }
+
+  #start(): Promise<{ agent: Agent; child: Child }> {
+    const running = startChild(this.#url, this.#folder()).then((child) => {
+      const agent = new Agent(child.address, this.#quiet);
+      void child.exited.then(() => {
+        this.#running = undefined;
+        agent.markGone();
+      });
+      return { agent, child };
+    });
+    running.catch(() => (this.#running = undefined));
+    return running;
+  }
+
+  // A relative path in the URL must mean the same to an agent that replaces the first one.
+  #folder(): string | undefined {
+    if (this.#cwd === undefined) {
+      try {
+        this.#cwd = process.cwd();
+      } catch {
+        // The folder was deleted, so only an absolute path can work.
+      }
+    }
+    return this.#cwd !== undefined && existsSync(this.#cwd) ? this.#cwd : undefined;
+  }
+
+  /** Ends the agent, whoever still uses it. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    if (byURL.get(this.#url) === this) byURL.delete(this.#url);
+    const running = this.#running && (await awaitShared(this.#running).catch(() => undefined));
+    await running?.child.stop();
+  }
+}
+
+export function closedError(): HoldfastError {
+  return new HoldfastError("these locks were closed; call connect again", "closed");
+}

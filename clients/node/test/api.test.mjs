@@ -1,0 +1,99 @@
+// These tests need the command on the PATH. test/clients runs them.
+
+import assert from "node:assert/strict";
+import { test as nodeTest } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+
+import * as holdfast from "../dist/index.js";
+
+const token = (lease) => lease.token;
+const noWait = { waitMs: 0 };
+
+function test(name, body) {
+  nodeTest(name, async (t) => {
+    const store = holdfast.testStore();
+    t.after(store.close);
+    await body(store, t);
+  });
+}
+
+function record(t) {
+  const events = [];
+  t.after(holdfast.onEvent(({ type, name, code }) => events.push([type, name, code].join(" ").trim())));
+  return events;
+}
+
+test("a test's store stands in for all others, and makes names busy", async (store) => {
+  const client = holdfast.connect("sqlite:unused");
+  const busy = await store.busy("k");
+  for (const locks of [holdfast, client, store]) await assert.rejects(locks.withLock("k", token, noWait), { code: "held" });
+  await busy.release();
+  await client.withLock("k", token, noWait);
+  await store.busy("sem", { limit: 3 });
+  await assert.rejects(holdfast.withSemaphore("sem", 3, token, noWait), holdfast.HeldError);
+  await store.busy("rw", { kind: "write" });
+  await assert.rejects(holdfast.withReadLock("rw", token, noWait), holdfast.HeldError);
+});
+
+test("a test can take a lease away", async (store) => {
+  const work = async (lease) => {
+    await store.lose("k");
+    assert.ok(lease.signal.aborted);
+    await store.busy("k");
+  };
+  await assert.rejects(holdfast.withLock("k", work), (error) => error.code === "lost" && !error.cause);
+  await assert.rejects(store.lose("free"), { code: "not_held" });
+});
+
+test("a lock object can be run and acquired again and again", async (store) => {
+  const lock = holdfast.lock("k", { ttlMs: 60_000 });
+  assert.equal(new Set(await Promise.all([lock.run(token), lock.run(token)])).size, 2);
+  const lease = await lock.acquire();
+  assert.ok(lease.remaining() > 30 && lease.remaining() <= 60);
+  await assert.rejects(lock.acquire(noWait), holdfast.HeldError);
+  await lease.release();
+  await lease[Symbol.asyncDispose]();
+  const next = await lock.acquire(noWait);
+  await store.lose("k");
+  await assert.rejects(next.release(), holdfast.LostError);
+});
+
+test("several names are taken in the order of their bytes, all or none", async (store, t) => {
+  const names = ["\u{1f600}", "b", "\uff61", "a", "b"];
+  assert.deepEqual(await holdfast.withLock(names, (lease) => [...lease.tokens.keys()]), ["a", "b", "\uff61", "\u{1f600}"]);
+  await store.busy("b");
+  const events = record(t);
+  await assert.rejects(holdfast.withLock(names, token, { waitMs: 50 }), holdfast.HeldError);
+  assert.deepEqual(events, ["acquired a", "failed b held", "released a"]);
+  await store.busy("a");
+  await assert.rejects(holdfast.withLock([], token), { code: "invalid" });
+});
+
+test("the loss of one of several names ends their lease", async (store) => {
+  const lease = await holdfast.acquire(["a", "b"]);
+  await store.lose("b");
+  assert.deepEqual([lease.signal.reason.code, lease.remaining()], ["lost", 0]);
+  await assert.rejects(lease.release(), /"b" has ended/);
+  await store.busy("a");
+});
+
+test("each lease has two events, whatever another hook does", async (store, t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {});
+  t.after(holdfast.onEvent(() => assert.fail("broken")));
+  const events = record(t);
+  await holdfast.withLock("a", token);
+  await assert.rejects(holdfast.withLock("b", () => store.lose("b")));
+  await turn();
+  assert.deepEqual(events, ["acquired a", "released a", "acquired b", "lost b lost"]);
+  assert.equal(warnings.mock.callCount(), 1);
+});
+
+test("seconds that look like milliseconds get a warning", async (_, t) => {
+  const warnings = t.mock.method(process, "emitWarning", () => {});
+  await holdfast.withLock("k", token, { ttl: 1800, wait: 86_400, maxHoldMs: 60_000 });
+  assert.ok((await holdfast.withLock("k", (lease) => lease.remaining(), { ttl: 3000, wait: 5000, maxHold: 60_000 })) > 2000);
+  assert.deepEqual(warnings.mock.calls.map((call) => call.arguments[0].split(" ").at(-1)), ["ttlMs", "waitMs", "maxHoldMs"]);
+  await assert.rejects(holdfast.withLock("k", token, { ttl: 3, ttlMs: 3000 }), TypeError);
+  await assert.rejects(holdfast.withLock("k", token, { ttlMs: 7_200_000 }), /ttlMs must be/);
+  await assert.rejects(holdfast.withLock("k", token, { waitMs: "5" }), /waitMs must be/);
+});

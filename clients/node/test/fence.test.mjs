@@ -1,0 +1,101 @@
+// These tests need the command on the PATH, and the URL of an empty PostgreSQL or MySQL database in
+// DATABASE_URL. test/clients runs them.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import mysql from "mysql2/promise";
+import pg from "pg";
+
+import * as holdfast from "../dist/index.js";
+
+const uri = process.env.DATABASE_URL;
+const dialect = uri.startsWith("mysql") ? "mysql" : "postgres";
+
+// These settings would round a large token, and hide the first column.
+pg.types.setTypeParser(20, Number);
+const pool = dialect === "mysql" ? mysql.createPool({ uri, nestTables: true, namedPlaceholders: true }) : new pg.Pool({ connectionString: uri });
+const db = await (pool.getConnection?.() ?? pool.connect());
+const store = holdfast.testStore();
+after(() => (db.release(), Promise.all([pool.end(), store.close()])));
+await db.query(holdfast.fenceSchema(dialect));
+
+async function fenced(lease, options, connection = db) {
+  await db.query("BEGIN");
+  await lease.fence(connection, options);
+  await db.query("COMMIT");
+}
+
+async function count(where) {
+  const result = await db.query(`SELECT 1 FROM holdfast_fence WHERE ${where}`);
+  return (result.rows ?? result[0]).length;
+}
+
+const ended = (lease) => lease;
+
+test("a stale token rolls back, and an equal one passes", async () => {
+  const name = "it's ä \\ ? $1 😀";
+  const [first, second] = [await holdfast.withLock(name, ended), await holdfast.withLock(name, ended)];
+  for (const lease of [first, first, second, second]) await fenced(lease);
+  await db.query("BEGIN");
+  await db.query("INSERT INTO holdfast_fence (name, token) VALUES ('undone', 1)");
+  await assert.rejects(first.fence(db), { name: "StaleError", code: "stale" });
+  await db.query("COMMIT");
+  assert.equal(await count("name = 'undone'"), 0);
+});
+
+test("readers exclude earlier writers, but not each other", async () => {
+  const take = (call) => call("rw", ended);
+  const [writer, reader, laterReader] = [await take(holdfast.withWriteLock), await take(holdfast.withReadLock), await take(holdfast.withReadLock)];
+  for (const lease of [writer, laterReader, reader]) await fenced(lease);
+  await assert.rejects(fenced(writer), holdfast.StaleError);
+  await fenced(await take(holdfast.withWriteLock));
+  await assert.rejects(fenced(laterReader), holdfast.StaleError);
+});
+
+test("a token beyond 2^53 is read exactly", async () => {
+  const newest = (1n << 55n) + 1n;
+  await db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('epoch', ${newest})`);
+  await assert.rejects(holdfast.withLock("epoch", fenced), new RegExp(`seen ${newest}; .* epoch 4`));
+});
+
+test("several names are all fenced", async () => {
+  const both = await holdfast.withLock(["m1", "m2"], ended);
+  await holdfast.withLock("m2", fenced);
+  await assert.rejects(fenced(both), /"m2"/);
+  assert.equal(await count("name = 'm1'"), 0);
+});
+
+test("a call that could not protect anything is refused", async () => {
+  const lease = await holdfast.withLock("refused", ended);
+  await assert.rejects(lease.fence(db), /not in a transaction/);
+  await assert.rejects(lease.fence(pool), /for a pool/);
+  await assert.rejects(fenced(lease, { table: "missing" }), /fenceSchema/);
+  await assert.rejects(fenced(lease, { table: "a; b" }), /not a table name/);
+  await assert.rejects(fenced(lease, "other"), TypeError);
+  await assert.rejects(holdfast.withSemaphore("sem", 2, fenced), /semaphore/);
+  assert.equal(await count("name = 'refused'"), 0);
+});
+
+test("a table that would let stale tokens pass is refused", async () => {
+  const lease = await holdfast.withLock("k", ended);
+  await db.query(holdfast.fenceSchema(dialect, "keyless").replace("PRIMARY KEY", ""));
+  await assert.rejects(fenced(lease, { table: "keyless" }), /fenceSchema/);
+  if (dialect === "mysql") {
+    await db.query(holdfast.fenceSchema(dialect, "plain").replace("InnoDB", "MyISAM").replace("1024", "200"));
+    await assert.rejects(fenced(lease, { table: "plain" }), /InnoDB/);
+  } else {
+    await db.query(`CREATE SCHEMA other; ${holdfast.fenceSchema(dialect, "other.twin")} ${holdfast.fenceSchema(dialect, "twin")}`);
+    await assert.rejects(fenced(lease, { table: "twin" }), /another schema/);
+    await fenced(lease, { table: "other.twin" });
+  }
+});
+
+if (dialect === "mysql") {
+  test("mysql2's connection with callbacks works, also without autocommit", async () => {
+    await db.query("SET autocommit = 0");
+    await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));
+    await db.query("COMMIT");
+    assert.equal(await count("name = 'callbacks'"), 1);
+  });
+}

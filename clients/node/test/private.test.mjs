@@ -1,0 +1,120 @@
+// These tests need the command on the PATH, pgrep, an empty working directory and no agent. test/clients runs them.
+
+import assert from "node:assert/strict";
+import { execFile, spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { delimiter, join, resolve } from "node:path";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+
+import { buildSync } from "esbuild";
+
+import * as holdfast from "../dist/index.js";
+
+const token = (lease) => lease.token;
+const root = fileURLToPath(new URL("..", import.meta.url));
+const command = join(process.env.PATH.split(delimiter)[0], "holdfast");
+const agents = () => spawnSync("pgrep", ["-P", process.pid, "-f", "agent --private"]).stdout.toString().split("\n").filter(Boolean).map(Number);
+const node = (args, env) => promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } });
+
+function setEnv(t, name, value) {
+  const before = process.env[name];
+  process.env[name] = value;
+  t.after(() => (before === undefined ? delete process.env[name] : (process.env[name] = before)));
+}
+
+test("the clients of a URL share one agent, from the first lock until the last lease", async () => {
+  const [a, b] = [holdfast.connect("sqlite:shared"), holdfast.connect("sqlite:shared")];
+  assert.deepEqual(agents(), []);
+  const [lease] = await Promise.all([a.acquire("a"), b.withLock("b", token)]);
+  await Promise.all([a.close(), a.close(), b.close()]);
+  await assert.rejects(a.withLock("c", token), { code: "closed" });
+  assert.equal(agents().length, 1);
+  await lease.release();
+  while (agents().length > 0) await sleep(10);
+});
+
+test("a name in one store is not held in another", async (t) => {
+  const [a, b] = [holdfast.connect("sqlite:one"), holdfast.connect("sqlite:two")];
+  t.after(() => Promise.all([a.close(), b.close()]));
+  await a.withLock("k", () => b.withLock("k", token, { waitMs: 0 }));
+});
+
+test("a killed agent is replaced, in its folder, and its lease still excludes others", async (t) => {
+  const [locks, folder] = [holdfast.connect("sqlite:killed"), process.cwd()];
+  t.after(() => (process.chdir(folder), locks.close()));
+  const lease = await locks.acquire("k", { ttl: 600 });
+  mkdirSync("other");
+  process.chdir("other");
+  process.kill(agents()[0], "SIGKILL");
+  await assert.rejects(locks.acquire("k", { waitMs: 0 }), holdfast.HeldError);
+  lease.check();
+  t.mock.method(process, "emitWarning", () => {});
+  await lease.release();
+});
+
+test("a store in memory is not replaced while it has leases", async (t) => {
+  const locks = holdfast.connect("memory:");
+  t.after(locks.close);
+  t.mock.method(process, "emitWarning", () => {});
+  const lease = await locks.acquire("k", { ttl: 600 });
+  process.kill(agents()[0], "SIGKILL");
+  await assert.rejects(locks.acquire("k"), /when its leases have ended/);
+  await lease.release();
+  await locks.withLock("k", token);
+});
+
+test("a failed start says why, and is tried again", async (t) => {
+  assert.throws(() => holdfast.connect(undefined), /sqlite:/);
+  await assert.rejects(holdfast.connect("nonsense://:secret@127.0.0.1").withLock("k", token), (error) => error.code === "invalid" && !/secret/.test(error.message));
+  const locks = holdfast.connect("sqlite:retried");
+  t.after(locks.close);
+  writeFileSync("old", "#!/bin/sh\nexit 64\n", { mode: 0o755 });
+  setEnv(t, "HOLDFAST_COMMAND", resolve("old"));
+  await assert.rejects(locks.withLock("k", token), /too old/);
+  process.env.HOLDFAST_COMMAND = resolve("missing");
+  await assert.rejects(locks.withLock("k", token), /missing did not start: ENOENT/);
+  process.env.HOLDFAST_COMMAND = "";
+  setEnv(t, "PATH", "");
+  await assert.rejects(locks.withLock("k", token), /HOLDFAST_COMMAND.*package.*PATH/);
+  process.env.HOLDFAST_COMMAND = command;
+  await locks.withLock("k", token);
+});
+
+test("without a store, the module's functions offer sqlite:", async (t) => {
+  setEnv(t, "HOLDFAST_STORE", " ");
+  await assert.rejects(holdfast.withLock("k", token), { name: "UnavailableError", code: "no_agent", message: /sqlite:/ });
+});
+
+test("a test library can replace the module's functions", (t) => {
+  t.mock.method(createRequire(import.meta.url)("../dist/index.js"), "withLock", () => {});
+});
+
+test("a program finds the packaged command and exits with a lease, also as a bundle", async () => {
+  for (const part of ["dist", "package.json"]) cpSync(join(root, part), join("node_modules/holdfast", part), { recursive: true });
+  mkdirSync("node_modules/holdfast/bin");
+  writeFileSync("node_modules/holdfast/bin/holdfast", `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o644 });
+  writeFileSync("app.mjs", `import { acquire } from "holdfast";
+    acquire("k").then(() => acquire("k", { waitMs: 0 })).catch((error) => console.log(error.name));`);
+  for (const [outfile, format] of [["out/app.cjs", "cjs"], ["out/app.mjs", "esm"]]) {
+    buildSync({ entryPoints: ["app.mjs"], absWorkingDir: process.cwd(), bundle: true, minify: true, platform: "node", format, outfile });
+    assert.match(readFileSync(outfile, "utf8"), /--private/);
+  }
+  for (const [i, file] of ["app.mjs", "out/app.cjs", "out/app.mjs"].entries()) {
+    assert.deepEqual({ ...(await node([file], { PATH: "", HOLDFAST_STORE: `sqlite:${resolve(`store${i}`)}` })) }, { stdout: "HeldError\n", stderr: "" });
+  }
+});
+
+test("a program that may not start threads renews on its event loop", async () => {
+  const permission = process.allowedNodeEnvironmentFlags.has("--permission") ? "--permission" : "--experimental-permission";
+  const network = process.allowedNodeEnvironmentFlags.has("--allow-net") ? ["--allow-net"] : [];
+  const program = `require(${JSON.stringify(root)}).withLock("k", async (lease) => {
+    const deadline = () => process.uptime() + lease.remaining();
+    for (const first = deadline(); deadline() < first + 0.5; lease.check()) await new Promise((resolve) => setTimeout(resolve, 50));
+  }, { ttl: 4 });`;
+  const { stderr } = await node([permission, ...network, "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
+  assert.match(stderr, /do not block the event loop/);
+});
