@@ -23,7 +23,7 @@ var agentAndShardMutants = []mutant{
 		{agent + "call.go", "r.Outcome = notStarted", ""},
 	}},
 	{"polls keep a grant that nobody collects", test{agent, "TestPollsDoNotKeepAGrantThatNobodyCollects"}, []edit{
-		{agent + "call.go", "if !isClosed(c.decided) {", "if true {"},
+		{agent + "call.go", "c.poller = nil", ""},
 	}},
 	{"SQLite frees the locks of a killed private agent", test{"store/sqlitestore/", "TestKilledProxyKeepsItsLocksUntilTheyExpire"}, []edit{
 		{"store/sqlitestore/opendb.go", "if s.info.Proxy {", "if false {"},

@@ -145,7 +145,7 @@ func (a *Agent) postpone(caller string, c *call, done <-chan struct{}) (int, any
 	c.poller = poller
 	c.mu.Unlock()
 	if isClosed(done) { // The call has not seen the poller.
-		poller.add(c.id)
+		c.notify()
 	}
 	return http.StatusAccepted, nil, nil
 }

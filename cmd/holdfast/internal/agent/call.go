@@ -48,7 +48,7 @@ type call struct {
 
 	mu        sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
 	polls     int        // the open requests
-	poller    *poller    // set once a batch has postponed its reply
+	poller    *poller    // set while a batch has postponed its reply
 	promised  bool
 	holdsFrom time.Time // when max_hold began to count
 	endsAt    time.Time // if promised, or without an open request
@@ -100,7 +100,7 @@ func (c *call) decide(ctx context.Context) {
 	}
 	c.mu.Lock()
 	c.holdsFrom = granted
-	c.followPollerLocked() // for the last time, so that a caller's polls keep no grant that it ignores
+	c.followPollerLocked()
 	close(c.decided)
 	c.mu.Unlock()
 	if err == nil {
@@ -118,7 +118,8 @@ func (c *call) followPollerLocked() {
 	}
 }
 
-// notify tells a caller that polls to repeat its request.
+// notify tells a caller that polls to repeat its request. Its polls then no longer keep the call
+// alive, or they would keep a grant that it ignores.
 func (c *call) notify() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -224,9 +225,7 @@ func (c *call) isPromised() bool {
 func (c *call) expire() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !isClosed(c.decided) {
-		c.followPollerLocked()
-	}
+	c.followPollerLocked()
 	switch {
 	case time.Now().Before(c.endsAt):
 		c.timer.Reset(time.Until(c.endsAt))
