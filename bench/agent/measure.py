@@ -1,20 +1,17 @@
 """The measurements of main.go. The argument is the agent's process ID."""
 
 import concurrent.futures
-import json
 import multiprocessing
 import os
 import pathlib
 import statistics
 import sys
 import time
-import uuid
 from collections.abc import Callable
 
 import redis
 
 import holdfast
-from holdfast._http import agent
 
 server = redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
 
@@ -48,20 +45,11 @@ def compare(title: str, rounds: int, measure: Callable[[bool], float]) -> None:
     print(f"{title}: {own:.2f} ms, redis-py {peer:.2f} ms, ratio {ratio:.2f}")
 
 
-def take(number: int) -> str:
-    path, body = f"/v1/leases/{uuid.uuid4()}", json.dumps({"name": f"many:{number}"}).encode()
-    while not agent().send("PUT", path, body, 30):
-        pass
-    return path
-
-
 def memory(leases: int) -> None:
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
-        paths = list(pool.map(take, range(leases)))
-        for _ in range(2):
-            time.sleep(3)
-            list(pool.map(lambda path: agent().send("POST", path + "/renew", None, 30), paths))
-        list(pool.map(lambda path: agent().send("DELETE", path, None, 30), paths))
+        held = list(pool.map(lambda number: holdfast.lock(f"many:{number}").acquire(), range(leases)))
+        time.sleep(6)
+        list(pool.map(holdfast.Lease.release, held))
     peak = pathlib.Path(f"/proc/{sys.argv[1]}/status").read_text().split("VmHWM:")[1].split()[0]
     print(f"peak memory with {leases} leases: {int(peak) * 1024 / 1e6:.0f} MB")
 

@@ -139,6 +139,6 @@ func TestClientsInstallFromAPathAndFromAPackage(t *testing.T) {
 		python3 -m venv venv; . venv/bin/activate
 		try() { holdfast agent -- python3 app.py; holdfast agent -- node app.mjs; }
 		pip install ./clone/clients/python; npm install ./clone/clients/node; try
-		make -C clone clients; mv clone/build/clients/* .; pip uninstall -y holdfast; npm uninstall holdfast; rm -r clone
+		make -C clone clients; mv clone/build/clients/* .; pip uninstall -y holdfast-locks; npm uninstall holdfast; rm -r clone
 		pip install --no-index ./*.whl; npm install --offline ./*.tgz; try`)
 }

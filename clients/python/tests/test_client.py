@@ -1,11 +1,14 @@
-"""These tests need an agent, and the command on the PATH. test/clients runs them."""
+"""The calls that also work with an agent of v0.4.0. test/clients runs these tests under an agent."""
 
 import asyncio
 import contextlib
 import contextvars
 import os
+import signal
 import subprocess
+import sys
 import threading
+import time
 import unittest
 from unittest import mock
 
@@ -45,27 +48,69 @@ class Blocks(unittest.TestCase):
 
     def test_nested_call_is_refused(self):
         with holdfast.lock("nested"), self.assertRaisesRegex(holdfast.Error, "wait for itself"):
+            holdfast.lock("nested").__enter__()
+        with holdfast.lock("nested"), self.assertRaises(holdfast.HeldError) as caught:
             holdfast.lock("nested", wait=0).__enter__()
+        self.assertEqual(caught.exception.code, "deadlock")
+
+    def test_thread_with_the_context_of_a_block_is_not_nested(self):
+        codes = []
+
+        def attempt():
+            with self.assertRaises(holdfast.HeldError) as caught:
+                holdfast.lock("inherited", wait=0).__enter__()
+            codes.append(caught.exception.code)
+
+        with holdfast.lock("inherited"):
+            thread = threading.Thread(target=contextvars.copy_context().run, args=(attempt,))
+            thread.start()
+            thread.join()
+        self.assertEqual(codes, ["held"])
+
+    def test_error_of_a_signal_handler_ends_the_wait(self):
+        def ring(*_):
+            raise TimeoutError("timed out")
+
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, ring))
+        with holdfast.lock("alarm"):
+            for delay in (0.03, 0.2):  # during the first request, and after it
+                with self.assertRaises(TimeoutError):
+                    signal.setitimer(signal.ITIMER_REAL, delay)
+                    elsewhere(holdfast.lock("alarm", wait=20))
+        self.assertIsInstance(elsewhere(holdfast.lock("alarm", wait=15)), int)
+
+    def test_lease_outlasts_its_first_deadline(self):
+        with holdfast.lock("renewed") as lease:
+            first = time.monotonic() + lease.remaining()
+            lease._holds[0].deadline -= 10
+            while time.monotonic() + lease.remaining() < first - 5:
+                self.assertFalse(lease.ended.wait(0.05))
+
+    def test_lease_ends_with_the_thread_that_renews_it(self):
+        with self.assertRaisesRegex(holdfast.LostError, "thread"), holdfast.lock("orphan") as lease:
+            renewer = lease._sessions[0].renewer
+            with mock.patch.object(renewer, "_step", side_effect=SystemExit):
+                renewer._alarm.put(None)
+                self.assertTrue(lease.ended.wait(20))
 
     def test_block_can_end_in_another_context(self):
         lock = holdfast.lock("contexts", wait=0)
         lease = contextvars.Context().run(lock.__enter__)
         lock.__exit__(None, None, None)
         self.assertGreater(elsewhere(lock), lease.token)
-        self.assertRaisesRegex(holdfast.Error, "serves one block", lock.__enter__)
 
     def test_interrupt_at_the_start_of_a_block_leaves_nothing(self):
         lock = holdfast.lock("interrupted", wait=0)
-        with mock.patch("threading.Thread.start", side_effect=KeyboardInterrupt):
+        with mock.patch("holdfast._renewer.Renewer.add", side_effect=KeyboardInterrupt):
             self.assertRaises(KeyboardInterrupt, lock.__enter__)
         self.assertIsInstance(elsewhere(holdfast.lock("interrupted", wait=15)), int)
 
     def test_block_that_ends_after_a_loss_raises(self):
         for ending in (lambda: None, lambda: exit(0), lambda: 1 / 0):
             with self.assertRaises(holdfast.LostError), holdfast.lock("late") as lease:
-                with mock.patch("holdfast._lease.now", return_value=holdfast._http.now() + 30):
+                with mock.patch("holdfast._hold.now", return_value=holdfast._clock.now() + 30):
                     self.assertEqual(lease.remaining(), 0)
-                lease._renew(10)  # A later reply does not revive it.
+                lease._holds[0].extend({"valid": 30}, holdfast._clock.now())  # a late reply
                 ending()
 
     def test_forked_child_leaves_the_lease_to_its_parent(self):
@@ -73,8 +118,9 @@ class Blocks(unittest.TestCase):
         with lock as lease:
             if (child := os.fork()) == 0:
                 try:
+                    ended = lease.ended.wait(20)
                     lock.__exit__(None, SystemExit(), None)
-                    os._exit(lease.remaining() > 0 or elsewhere(lock) != "held")
+                    os._exit(not ended or lease.remaining() > 0 or elsewhere(lock) != "held")
                 finally:
                     os._exit(2)
             self.assertEqual(os.waitpid(child, 0)[1], 0)
@@ -98,14 +144,22 @@ class Blocks(unittest.TestCase):
             self.assertEqual((lease.attempt, lease.tick.month), (2, 1))
         self.assertRaises(holdfast.NotDueError, tick(print))
 
+    def test_tick_that_is_marked_as_interrupted_is_repeated(self):
+        with holdfast.tick("stopped", YEARLY, attempts=2) as lease:
+            lease.mark_interrupted()
+        with holdfast.tick("stopped", YEARLY, attempts=2) as lease:
+            self.assertEqual(lease.attempt, 2)
+
     def test_mistakes_are_named(self):
         for variable, value, message in [
-            ("HOLDFAST_AGENT", "", "holdfast agent -- python3"),
             ("HOLDFAST_AGENT", "redis://127.0.0.1", "not an address"),
             ("HOLDFAST_AGENT_TOKEN", "wrong", "token is missing or wrong"),
         ]:
             with mock.patch.dict(os.environ, {variable: value}):
                 self.assertRaisesRegex(holdfast.Error, message, holdfast.lock("k").__enter__)
+        with mock.patch.dict(os.environ, HOLDFAST_AGENT="", HOLDFAST_STORE=" "):
+            self.assertRaisesRegex(holdfast.UnavailableError, "sqlite:", holdfast.lock("k").__enter__)
+        self.assertRaisesRegex(holdfast.Error, "finite", holdfast.semaphore("k", float("nan")).__enter__)
         self.assertRaisesRegex(TypeError, "timeout", holdfast.lock, "k", timeout=1)
         self.assertRaises(TypeError, holdfast.lock("k"), contextlib.contextmanager(lambda: (yield)))
         self.assertRaises(TypeError, holdfast.lock("k")(lambda: asyncio.sleep(0)))
@@ -118,13 +172,30 @@ class AsyncBlocks(unittest.IsolatedAsyncioTestCase):
                 await asyncio.to_thread(revoke, "canceled")
                 await asyncio.sleep(60)
                 raise KeyboardInterrupt("the block was not canceled")
-        self.assertEqual(asyncio.current_task().cancelling(), 0)
+        if sys.version_info >= (3, 11):
+            self.assertEqual(asyncio.current_task().cancelling(), 0)
+
+    async def test_coroutine_that_returns_a_generator_is_refused(self):
+        async def rows():
+            yield
+
+        @holdfast.lock("rows")
+        async def query():
+            return rows()
+
+        with self.assertRaisesRegex(TypeError, "around the code that consumes it"):
+            await query()
+
+    async def test_thread_that_works_for_a_block_is_nested(self):
+        async with holdfast.lock("helper"):
+            with self.assertRaisesRegex(holdfast.Error, "wait for itself"):
+                await asyncio.to_thread(holdfast.lock("helper", wait=5).__enter__)
 
     async def test_canceled_wait_leaves_nothing(self):
         async with holdfast.lock("left"):
             self.assertEqual(elsewhere(holdfast.lock("left", wait=0)), "deadlock")
-            waiter = asyncio.create_task(holdfast.lock("left").__aenter__(), context=contextvars.Context())
-            with self.assertRaises(TimeoutError):
+            waiter = contextvars.Context().run(asyncio.create_task, holdfast.lock("left").__aenter__())
+            with self.assertRaises(asyncio.TimeoutError):
                 await asyncio.wait_for(waiter, 0.2)
         self.assertIsInstance(elsewhere(holdfast.lock("left", wait=15)), int)
 

@@ -1,29 +1,50 @@
 """Distributed locks with renewal and fencing tokens.
 
-Start the program with ``holdfast agent -- python3 app.py``, and lock with::
+::
 
-    with holdfast.lock("invoice:42") as lease:
+    locks = holdfast.connect("redis://localhost")
+    with locks.lock("invoice:42") as lease:
         charge(lease.token)
+
+The module's own functions use the agent in HOLDFAST_AGENT, or else the store in HOLDFAST_STORE.
 """
 
-from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
-from ._kinds import Leader, elect, leader, lock, read_lock, semaphore, tick, write_lock
+from ._block import current_lease
+from ._client import Client, Leader, connect
+from ._errors import Error, HeldError, LostError, NotDueError, StaleError, UnavailableError
+from ._fence import fence_schema
 from ._lease import Lease
-from ._lock import Lock, current_lease
+from ._lock import Lock
+from ._report import Event, on_event
+
+_default = Client(None)
+elect = _default.elect
+leader = _default.leader
+lock = _default.lock
+read_lock = _default.read_lock
+semaphore = _default.semaphore
+tick = _default.tick
+write_lock = _default.write_lock
 
 __all__ = [
+    "Client",
     "Error",
+    "Event",
     "HeldError",
     "Leader",
     "Lease",
     "Lock",
     "LostError",
     "NotDueError",
+    "StaleError",
     "UnavailableError",
+    "connect",
     "current_lease",
     "elect",
+    "fence_schema",
     "leader",
     "lock",
+    "on_event",
     "read_lock",
     "semaphore",
     "tick",

@@ -1,68 +1,89 @@
 """The wait for a lease."""
 
-import contextlib
-import json
 import os
-import threading
 from typing import Any
 
+from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
+from ._caller import Call
+from ._clock import now
 from ._errors import Error, LostError, UnavailableError
-from ._http import PATIENCE, POLL_TIMEOUT, NoReply, agent, now
+from ._hold import Hold
 from ._lease import Lease
+from ._report import Event, emit, hooks
+from ._session import Loop, Session
+from ._store import Store
+
+MAX_WITHIN = 100
+_MAX_RESTARTS = 2  # of a private agent that dies during one wait
 
 
-class Acquisition:
-    """One wait for a lease. Another thread may abandon it."""
-
-    def __init__(self, spec: dict[str, Any]) -> None:
-        self._agent, self._spec = agent(), spec
-        self._mutex = threading.Lock()  # guards the fields below
-        self._path = ""
-        self._abandoned = False
-
-    def run(self) -> Lease:
-        """Return a lease that is not renewed yet."""
-        start, spec = now(), self._spec
-        while True:
-            with self._mutex:
-                if self._abandoned:
-                    raise Error("the wait was canceled", "abandoned")
-                self._path = "/v1/leases/" + os.urandom(16).hex()
+async def acquire(
+    store: Store, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
+) -> Lease:
+    """Return a renewed lease on all names, or hold none. within has the IDs of the enclosing holds."""
+    lease, start = Lease(store, spec["kind"]), now()
+    try:
+        for name in names:
+            began = now()
             try:
-                return self._poll(spec)
-            except LostError as loss:
-                if loss.code not in ("abandoned", "expired"):
-                    self._withdraw()
-                    raise UnavailableError(
-                        f"the lease ended before it could be used: {loss}", loss.code
-                    ) from None
-            except BaseException as error:
-                if isinstance(error, NoReply) or not isinstance(error, Error):  # The agent has not refused.
-                    self._withdraw()
+                session, hold = await _acquire(store, {**spec, "name": name}, start, within, loop)
+            except Error as error:
+                emit(Event("failed", name, now() - began, code=error.code))
                 raise
-            # This process was paused, and has lost its place.
-            if spec.get("wait"):
-                spec = spec | {"wait": max(0, self._spec["wait"] - (now() - start))}
+            lease._add(session, hold)
+            if hooks:
+                emit(Event("acquired", name, now() - began, hold.token))
+            within = [hold.id, *within[: MAX_WITHIN - 1]]
+        if len(names) > 1 and (loss := lease._loss()):
+            raise _unusable(loss)
+    except Error:
+        await lease._release(lease._stop(), None, loop)
+        raise
+    except BaseException:
+        lease._abandon(loop)
+        raise
+    return lease
 
-    def _poll(self, spec: dict[str, Any]) -> Lease:
-        body = json.dumps(spec).encode()
-        wait = spec.get("wait")
-        timeout = POLL_TIMEOUT if wait is None else min(max(wait, 0) + PATIENCE + 2, POLL_TIMEOUT)
-        for _ in range(3):
-            grant: dict[str, Any] = {}
-            while not grant:
-                grant, sent = self._agent.persist("PUT", self._path, body, timeout)
-            if now() - sent < grant["valid"] / 2:
-                return Lease(self._agent, self._path, spec["name"], grant, sent)
-        raise LostError("the agent's replies take too long for this ttl", "unavailable")
 
-    def abandon(self) -> None:
-        """End the wait, and release the lease if it has been granted."""
-        with self._mutex:
-            self._abandoned = True
-        if self._path:
-            self._withdraw()
+async def _acquire(
+    store: Store, spec: dict[str, Any], start: float, within: list[str], loop: Loop
+) -> tuple[Session, Hold]:
+    wait, restarts = spec.get("wait"), 0
+    while True:
+        session = await store.open(loop)
+        if wait and wait > 0:
+            spec = spec | {"wait": round(max(0, wait - (now() - start)), 3)}
+        request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": spec}
+        if within:
+            request["within"] = within
+        try:
+            return session, await _collect(session, request, loop)
+        except LostError as loss:
+            if loss.code not in ("abandoned", "expired"):  # With those, a pause has cost the call its place.
+                session.withdraw(request["id"], loop)
+                raise _unusable(loss) from None
+        except NoReply:
+            if not session.agent.gone() or (restarts := restarts + 1) > _MAX_RESTARTS:
+                session.withdraw(request["id"], loop)
+                raise
+        except BaseException as error:
+            if not isinstance(error, Error):  # The agent has not refused.
+                session.withdraw(request["id"], loop)
+            raise
 
-    def _withdraw(self) -> None:
-        with contextlib.suppress(Error):  # The agent also ends a call whose caller is silent.
-            self._agent.send("DELETE", self._path, b'{"outcome": "not_started"}', 1.0)
+
+async def _collect(session: Session, request: dict[str, Any], loop: Loop) -> Hold:
+    wait = request["body"].get("wait")
+    timeout = LONG_TIMEOUT if wait is None else min(max(wait, 0) + PATIENCE + 2, LONG_TIMEOUT)
+    for _ in range(3):
+        call = Call(request, timeout)
+        grant = await session.ask(call, loop)
+        if "token" not in grant or "valid" not in grant:
+            raise session.agent.stranger(200)
+        if now() - call.sent < grant["valid"] / 2:
+            return Hold(call.id, request["body"]["name"], grant, call.sent)
+    raise LostError("the agent's replies take too long for this ttl", "unavailable")
+
+
+def _unusable(loss: LostError) -> UnavailableError:
+    return UnavailableError(f"the lease ended before it could be used: {loss}", loss.code)

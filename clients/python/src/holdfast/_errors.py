@@ -18,5 +18,9 @@ class LostError(Error):
     """The lease has ended, so another owner may have the lock."""
 
 
+class StaleError(LostError):
+    """The database has seen a later holder's token, so the transaction was rolled back."""
+
+
 class UnavailableError(Error):
     """The agent or the store cannot serve the request."""

@@ -1,136 +1,123 @@
-"""Requests to the agent. All of them are safe to repeat."""
+"""One HTTP connection. http.client would take a second packet for each body, and much more time."""
 
-import atexit
 import contextlib
-import functools
-import http.client
-import json
-import os
-import time
-import urllib.parse
-from typing import Any
+import errno
+import socket
+import traceback
 
-from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
-
-POLL_TIMEOUT = 25.0  # The agent answers a waiting request after 20 s.
-PATIENCE = 3.0  # for how long a request without a reply is repeated
-RETRY_DELAY = 0.05
-_MAX_IDLE = 16
-_CONNECTIONS: dict[str, type[http.client.HTTPConnection]] = {
-    "http": http.client.HTTPConnection,
-    "https": http.client.HTTPSConnection,
-}
-_HOW_TO_START = "start this program with: holdfast agent -- python3 app.py"
+_MAX_HEAD = 64 << 10
+_MAX_BODY = 64 << 20
+_SOCKET_MODULES = ("holdfast", "socket", "ssl", "gevent", "eventlet")
 
 
-class NoReply(UnavailableError):
-    """The request may or may not have reached the agent."""
+class Broken(Exception):
+    """The connection has failed, so the request may or may not have arrived."""
+
+    def __init__(self, cause: str, timed_out: bool = False) -> None:
+        super().__init__(cause)
+        self.timed_out = timed_out
 
 
-def now() -> float:
-    """Return the seconds on a clock that counts the time in which the machine is suspended."""
-    for name in ("CLOCK_BOOTTIME", "CLOCK_MONOTONIC"):  # The second one counts it on macOS.
-        if hasattr(time, name):
-            return time.clock_gettime(getattr(time, name))
-    return time.monotonic()
+def _from_socket(error: OSError) -> bool:
+    """Tell a socket's error from one that a signal handler or a timer of the program has raised."""
+    *_, (frame, _) = traceback.walk_tb(error.__traceback__)
+    if frame.f_globals.get("__name__", "").partition(".")[0] not in _SOCKET_MODULES:
+        return False
+    return error.errno is not None or str(error).endswith("timed out")
 
 
-class Agent:
-    """The connections to one agent. Each request has its own, so no wait can delay a renewal."""
+class Connection:
+    """A connection that opens itself when it is needed. One thread may use it at a time."""
 
-    def __init__(self, url: str, token: str) -> None:
-        if not url:
-            raise UnavailableError(f"HOLDFAST_AGENT is not set; {_HOW_TO_START}", "no_agent")
-        try:
-            parts = urllib.parse.urlsplit(url if "://" in url else "http://" + url)
-            self._type = _CONNECTIONS[parts.scheme]
-            self._host, self._port = parts.hostname or "", parts.port or self._type.default_port
-        except (KeyError, ValueError):
-            self._host = ""
-        if not self._host or " " in self._host:
-            raise Error("HOLDFAST_AGENT is not an address like http://127.0.0.1:7421", "invalid")
-        if not (token and token.isascii() and token.isprintable()):
-            raise Error(
-                "HOLDFAST_AGENT_TOKEN is missing or invalid; set it to the agent's token", "unauthorized"
-            )
-        self._headers = {"Authorization": "Bearer " + token, "Content-Type": "application/json"}
-        self._idle: list[http.client.HTTPConnection] = []
-        atexit.register(self._close_idle)
-        if hasattr(os, "register_at_fork"):  # A child would read its parent's replies.
-            os.register_at_fork(after_in_child=self._close_idle)
+    def __init__(self, host: str, port: int, tls: bool) -> None:
+        self._address, self._tls = (host, port), tls
+        self._socket: socket.socket | None = None
+        self._buffer = bytearray()
 
-    def _close_idle(self) -> None:
-        while self._idle:
-            self._idle.pop().close()
-
-    def send(self, method: str, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
-        """Return the fields of the reply, of which 202 and 204 have none."""
-        with contextlib.suppress(IndexError):
+    def exchange(self, request: bytes, timeout: float) -> tuple[int, bytes]:
+        """Return the status and the body of the reply. An empty request only opens the connection."""
+        if self._socket:
             try:
-                return self._exchange(self._idle.pop(), method, path, body, timeout)
-            except NoReply as error:  # The agent closes idle connections.
-                if isinstance(error.__context__, TimeoutError):
+                return self._attempt(request, timeout)
+            except Broken as error:  # The agent closes idle connections.
+                if error.timed_out:
                     raise
-        return self._exchange(self._type(self._host, self._port), method, path, body, timeout)
+        return self._attempt(request, timeout)
 
-    def persist(
-        self, method: str, path: str, body: bytes | None, timeout: float
-    ) -> tuple[dict[str, Any], float]:
-        """Like send, but repeat the request for a while. Also return when it was last sent."""
-        give_up = None
-        while True:
-            sent = now()
-            try:
-                return self.send(method, path, body, timeout), sent
-            except NoReply:
-                give_up = give_up or now() + PATIENCE
-                if now() >= give_up:
-                    raise
-            time.sleep(RETRY_DELAY)
+    def close(self) -> None:
+        sock, self._socket, self._buffer = self._socket, None, bytearray()
+        if sock:
+            with contextlib.suppress(OSError):
+                sock.close()
 
-    def _exchange(
-        self, conn: http.client.HTTPConnection, method: str, path: str, body: bytes | None, timeout: float
-    ) -> dict[str, Any]:
-        reusable = False
+    def _attempt(self, request: bytes, timeout: float) -> tuple[int, bytes]:
         try:
-            conn.timeout = timeout
-            if conn.sock:
-                conn.sock.settimeout(timeout)
-            conn.request(method, path, body, self._headers)
-            response = conn.getresponse()
-            text = response.read()
-            reusable = len(self._idle) < _MAX_IDLE
-        except (OSError, http.client.HTTPException) as error:
-            raise self._no_reply(str(error)) from None
-        finally:
-            if reusable:
-                self._idle.append(conn)
-            else:
-                conn.close()
-        return self._decode(response.status, text)
+            sock = self._socket or self._open(timeout)
+            if not request:
+                return 0, b""
+            if sock.gettimeout() != timeout:
+                sock.settimeout(timeout)
+            sock.sendall(request)
+            return self._read_reply(sock)
+        except BaseException as error:
+            if self._socket and getattr(error, "errno", 0) in (errno.EBADF, errno.ENOTSOCK):
+                self._socket.detach()  # The program has closed the descriptor, and may have reused it.
+            self.close()
+            if isinstance(error, OSError) and _from_socket(error):
+                raise Broken(str(error), isinstance(error, TimeoutError)) from None
+            raise
 
-    def _decode(self, status: int, text: bytes) -> dict[str, Any]:
-        if status in (202, 204):
-            return {}
-        try:
-            fields = dict(json.loads(text))
-            if status == 200 and "token" in fields:
-                return fields
-            message, code = fields["error"], fields["code"]
-        except (KeyError, TypeError, ValueError):
-            raise self._no_reply(f"something else answered with HTTP status {status}") from None
-        by_code = {"held": HeldError, "not_due": NotDueError}.get(code, Error)
-        raise {410: LostError, 503: UnavailableError}.get(status, by_code)(message, code)
+    def _open(self, timeout: float) -> socket.socket:
+        host, port = self._address
+        self._socket = socket.create_connection((host, port), timeout)
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if self._tls:
+            import ssl  # It is slow to load, and gevent wants to patch it first.
 
-    def _no_reply(self, cause: str) -> NoReply:
-        return NoReply(
-            f"no reply from an agent at {self._host}:{self._port} ({cause}); {_HOW_TO_START}", "no_agent"
-        )
+            self._socket = ssl.create_default_context().wrap_socket(self._socket, server_hostname=host)
+        return self._socket
+
+    def _read_reply(self, sock: socket.socket) -> tuple[int, bytes]:
+        first, *lines = self._read_until(sock, b"\r\n\r\n").lower().split(b"\r\n")
+        headers = {key: value.strip() for key, _, value in (line.partition(b":") for line in lines)}
+        status = _number(first[9:12] if first.startswith(b"http/1.") else b"", 10)
+        if headers.get(b"transfer-encoding") == b"chunked":
+            body = bytearray()
+            while size := _number(self._read_until(sock, b"\r\n").partition(b";")[0], 16):
+                body += self._read(sock, size + 2)[:-2]
+                if len(body) > _MAX_BODY:
+                    raise Broken("the reply is too large")
+            while self._read_until(sock, b"\r\n"):  # the trailer
+                pass
+            return status, bytes(body)
+        text = self._read(sock, _number(headers.get(b"content-length", b"0"), 10))
+        delimited = status == 204 or b"content-length" in headers
+        if self._buffer or not delimited or headers.get(b"connection") == b"close":
+            self.close()
+        return status, text
+
+    def _read_until(self, sock: socket.socket, end: bytes) -> bytes:
+        while (length := self._buffer.find(end)) < 0:
+            if len(self._buffer) > _MAX_HEAD:
+                raise Broken("the reply is not HTTP")
+            self._receive(sock)
+        return self._read(sock, length + len(end))[:length]
+
+    def _read(self, sock: socket.socket, length: int) -> bytes:
+        while len(self._buffer) < length:
+            self._receive(sock)
+        text = bytes(self._buffer[:length])
+        del self._buffer[:length]
+        return text
+
+    def _receive(self, sock: socket.socket) -> None:
+        if not (data := sock.recv(1 << 16)):
+            raise Broken("the connection was closed")
+        self._buffer += data
 
 
-_agent_at = functools.cache(Agent)
-
-
-def agent() -> Agent:
-    """Return the agent that the environment names."""
-    return _agent_at(os.getenv("HOLDFAST_AGENT", "").strip(), os.getenv("HOLDFAST_AGENT_TOKEN", "").strip())
+def _number(text: bytes, base: int) -> int:
+    with contextlib.suppress(ValueError):
+        if 0 <= (number := int(text, base)) <= _MAX_BODY:
+            return number
+    raise Broken("the reply is not HTTP")

@@ -1,45 +1,83 @@
-"""A granted lease: its local deadline, its renewal and its release."""
+"""A granted lease, as the program sees it, and its release."""
 
+import asyncio
+import contextlib
 import datetime
-import json
-import logging
-import os
+import math
 import threading
 from collections.abc import Callable
 from typing import Any
 
+from . import _fence
+from ._agent import PATIENCE
+from ._caller import Call
+from ._clock import now
 from ._errors import Error, LostError
-from ._http import PATIENCE, RETRY_DELAY, Agent, now
+from ._hold import Hold
+from ._report import Event, emit, emit_later, hooks, log
+from ._session import Loop, Session, complete
+from ._store import Store
+from ._threads import green
 
-_log = logging.getLogger("holdfast")
+
+class _Ended(threading.Event):
+    """An event that also reads the clock, so that it is right after a suspend or a fork."""
+
+    def __init__(self, holds: list[Hold]) -> None:
+        super().__init__()
+        self._holds = holds
+
+    def is_set(self) -> bool:
+        return super().is_set() or any(hold.loss() for hold in self._holds)
+
+    def wait(self, timeout: float | None = None) -> bool:
+        end = math.inf if timeout is None else now() + timeout
+        step = 0.05 if green() else 1.0  # The thread that renews cannot wake a greenlet.
+        while not self.is_set():
+            if (left := end - now()) <= 0:
+                return False
+            super().wait(min(left, step))
+        return True
 
 
 class Lease:
-    """The right to work under a lock for a limited time. A thread renews it until its block ends."""
+    """The right to work under a lock for a limited time. A thread renews it until it is released."""
 
-    name: str
-    token: int
-    """The fencing token. Pass it to the protected resource, which should reject smaller ones."""
-    tick: datetime.datetime | None
+    tick: datetime.datetime | None = None
     """For a tick, the instant for which the run was scheduled."""
-    attempt: int | None
+    attempt: int | None = None
     """For a tick, 1 for its first run, 2 for the second, and so on."""
     ended: threading.Event
     """Set when the lease is lost or released. Use ``ended.wait(seconds)`` in place of a sleep."""
 
-    def __init__(self, agent: Agent, path: str, name: str, grant: dict[str, Any], sent: float) -> None:
-        self.name, self.token, self.attempt = name, int(grant["token"]), grant.get("attempt")
-        self.tick = datetime.datetime.fromisoformat(grant["tick"]) if "tick" in grant else None
-        self.ended = threading.Event()
-        self._agent, self._path, self._pid = agent, path, os.getpid()
+    def __init__(self, store: Store, kind: str) -> None:
+        self._store, self._kind = store, kind
+        self._holds: list[Hold] = []
+        self._sessions: list[Session] = []  # one for each hold
+        self.ended = _Ended(self._holds)
         self._on_loss: Callable[[], object] = lambda: None
-        self._mutex = threading.RLock()  # guards the fields below; a signal handler may call check
-        self._end: tuple[str, str] | None = None  # the message and the code
-        self._deadline: float = sent + grant["valid"]
-        self._renew_at: float = sent + grant["valid"] / 3
+        self._interrupted = self._in_block = False
+        self._open = [None]  # The one call that pops this item releases the lease.
+        self._stopped: list[Hold] = []  # the holds that were valid to the end
+        store.use()
 
     def __repr__(self) -> str:
-        return f"<holdfast.Lease {self.name!r} with token {self.token}>"
+        holds = ", ".join(f"{hold.name!r} with token {hold.token}" for hold in self._holds)
+        return f"<holdfast.Lease {holds}>"
+
+    @property
+    def name(self) -> str:
+        return self._only().name
+
+    @property
+    def token(self) -> int:
+        """The fencing token. Pass it to the protected resource, which should reject smaller ones."""
+        return self._only().token
+
+    @property
+    def tokens(self) -> dict[str, int]:
+        """The fencing token of each name, for a lock on several."""
+        return {hold.name: hold.token for hold in self._holds}
 
     def check(self) -> None:
         """Raise LostError if the lease has ended. This reads the clock and sends no request."""
@@ -48,69 +86,131 @@ class Lease:
 
     def remaining(self) -> float:
         """Return for how many seconds the lease is valid without a renewal, or 0 if it has ended."""
-        return 0.0 if self._loss() else max(0.0, self._deadline - now())
+        return 0.0 if self._loss() else max(0.0, min(hold.deadline for hold in self._holds) - now())
+
+    def mark_interrupted(self) -> None:
+        """Make a tick whose block ends normally count as interrupted, so that another attempt may follow."""
+        self._interrupted = True
+
+    def fence(self, cursor: Any, *, table: str = _fence.TABLE) -> None:
+        """Record the token in the transaction of a DB-API cursor, as that transaction's first statement.
+
+        If a later holder has been there, roll back and raise StaleError. Any other error rolls back too.
+        Commit even if the transaction only reads. The table must exist; see fence_schema.
+        """
+        _fence.check(cursor, table, self._kind, self.tokens)
+
+    def release(self) -> None:
+        """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""
+        complete(self._release_explicitly(None))
+
+    async def release_async(self) -> None:
+        """Like release, for a coroutine."""
+        await self._release_explicitly(asyncio.get_running_loop())
+
+    async def _release_explicitly(self, loop: Loop) -> None:
+        if self._in_block:
+            raise Error("this lease belongs to a block, whose end releases it", "invalid")
+        if self._open and (loss := await self._release(self._stop(), None, loop)):
+            raise loss
+
+    def _only(self) -> Hold:
+        if len(self._holds) > 1:
+            raise Error("this lease has several names; use lease.tokens", "invalid")
+        return self._holds[0]
+
+    def _add(self, session: Session, hold: Hold) -> None:
+        self._sessions.append(session)
+        self._holds.append(hold)
+        hold.on_loss = self._lost
+        if tick := hold.grant.get("tick"):
+            self.tick = datetime.datetime.fromisoformat(tick.replace("Z", "+00:00"))
+        self.attempt = hold.grant.get("attempt")
+        session.renewer.add(hold)
+
+    def _lost(self, hold: Hold, code: str) -> None:
+        if not green():
+            self.ended.set()
+        self._on_loss()
+        if hooks:
+            with contextlib.suppress(RuntimeError):  # No thread is left.
+                emit_later(Event("lost", hold.name, now() - hold.began, hold.token, code))
 
     def _loss(self) -> LostError | None:
-        if self._pid != os.getpid():
-            return LostError(f"the lease on {self.name!r} belongs to the parent process", "forked")
-        with self._mutex:
-            if now() >= self._deadline:
-                self._finish("it was not renewed in time, so another owner may have the lock", "expired")
-            return self._end and LostError(*self._end)
+        for hold in self._holds:
+            if loss := hold.loss():
+                return loss
+        return None
 
-    def _finish(self, reason: str, code: str) -> None:
-        with self._mutex:
-            if not self._end:
-                self._end = f"the lease on {self.name!r} has ended: {reason}", code
-                self.ended.set()
-
-    def _keep(self) -> None:
-        """Renew until the lease ends."""
-        while left := self.remaining():
-            if (pause := min(self._renew_at - now(), left)) > 0:
-                self.ended.wait(min(pause, 1.0))  # This wait does not count a suspend.
-            else:
-                self._renew(timeout=min(max(left / 3, RETRY_DELAY), left))
-        self._on_loss()
-
-    def _renew(self, timeout: float) -> None:
-        sent = now()
-        try:
-            grant = self._agent.send("POST", self._path + "/renew", None, timeout)
-        except LostError as loss:
-            self._finish(str(loss), loss.code)
-            return
-        except Error:
-            grant = {}
-        with self._mutex:
-            # A reply never revives a lease, because the program may have seen that it was lost.
-            if grant.get("token") == str(self.token) and not self._loss():
-                self._deadline = max(self._deadline, sent + grant["valid"])
-            self._renew_at = max(sent + grant.get("valid", 0) / 3, now() + RETRY_DELAY)
+    def _inherited(self) -> bool:
+        return bool(self._holds) and self._holds[0].inherited()
 
     def _stop(self) -> LostError | None:
-        """End the lease when its block ends, and return its loss if that came first."""
-        loss = self._loss()
-        if self._pid == os.getpid():
-            self._finish("it was released", "released")
+        """End the lease because its work has ended, and return its loss if that came first."""
+        if self._inherited():
+            return self._loss()
+        loss = None
+        for session, hold in zip(self._sessions, self._holds, strict=False):
+            if not hold.loss() and hold.end("it was released", "released", lost=False):
+                self._stopped.append(hold)
+            else:
+                loss = loss or hold.loss()
+            session.renewer.remove(hold)
+        self.ended.set()
         return loss
 
-    def _release(self, loss: LostError | None, error: BaseException | None) -> LostError | None:
-        """Tell the agent how the block has ended. Return the loss, or one that the agent knows of."""
-        if self._pid != os.getpid():
-            return loss
-        cause = loss or error
-        if cause is None or isinstance(cause, SystemExit) and not cause.code:
-            report = {"outcome": "succeeded"}
-        else:  # The message may contain secrets.
-            outcome = "failed" if isinstance(cause, Exception) else "interrupted"
-            report = {"outcome": outcome, "details": type(cause).__name__}
-        body = json.dumps(report).encode() if self.tick else None  # A body takes a second packet.
+    def _take(self) -> bool:
+        """Report whether this call is the one that must release the lease."""
         try:
-            self._agent.persist("DELETE", self._path, body, PATIENCE + 2)
-        except Error as failure:
-            if failure.code in ("lost", "revoked", "max_hold"):
-                return LostError(f"the lease on {self.name!r} has ended: {failure}", failure.code)
-            if not loss:  # The work is done, and an error might make the program repeat it.
-                _log.warning("the release of %r was not confirmed: %s", self.name, failure)
+            self._open.pop()
+        except IndexError:
+            return False
+        return not self._inherited()
+
+    def _abandon(self, loop: Loop) -> None:
+        """Give up a lease that no code has used."""
+        self._stop()
+        if self._take():
+            try:
+                for session, hold in zip(self._sessions, self._holds, strict=False):
+                    session.withdraw(hold.id, loop)
+            finally:
+                self._close({})
+
+    async def _release(
+        self, loss: LostError | None, error: BaseException | None, loop: Loop
+    ) -> LostError | None:
+        """Tell the agent how the work has ended. Return the loss, or one that the agent knows of."""
+        if not self._take():
+            return loss
+        report = {"body": self._report(loss or error)} if self.tick else {}
+        codes: dict[Hold, str] = {}
+        left = list(zip(self._sessions, self._holds, strict=False))
+        try:
+            while left:
+                session, hold = left.pop()
+                try:
+                    await session.ask(Call({"op": "release", "id": hold.id, **report}, PATIENCE + 2), loop)
+                except Error as failure:
+                    if failure.code in ("lost", "revoked", "max_hold"):
+                        codes[hold] = failure.code
+                        loss = LostError(f"the lease on {hold.name!r} has ended: {failure}", failure.code)
+                    elif not loss:  # The work is done, and an error might make the program repeat it.
+                        log.warning("the release of %r was not confirmed: %s", hold.name, failure)
+        finally:
+            for session, hold in left:
+                session.withdraw(hold.id, loop)
+            self._close(codes)
         return loss
+
+    def _close(self, codes: dict[Hold, str]) -> None:
+        self._store.leave()
+        for hold in self._stopped if hooks else ():
+            code = codes.get(hold, "")
+            emit(Event("lost" if code else "released", hold.name, now() - hold.began, hold.token, code))
+
+    def _report(self, cause: BaseException | None) -> dict[str, str]:
+        if cause is None or isinstance(cause, SystemExit) and not cause.code:
+            return {"outcome": "interrupted" if self._interrupted else "succeeded"}
+        outcome = "failed" if isinstance(cause, Exception) else "interrupted"
+        return {"outcome": outcome, "details": type(cause).__name__}  # The message may contain secrets.

@@ -1,153 +1,206 @@
-"""The blocks and decorators that run code under a lease."""
+"""The blocks, decorators and calls that acquire a lease."""
 
 import asyncio
-import concurrent.futures
-import contextlib
-import contextvars
 import functools
 import inspect
 import math
-import threading
-from collections.abc import Callable, Mapping
+import re
+import sys
+from collections.abc import Callable, Collection, Mapping
+from types import FrameType
 from typing import Any, ParamSpec, TypeVar, cast
 
-from ._acquire import Acquisition
-from ._errors import Error, LostError
+from ._acquire import acquire
+from ._block import Block, enclosing, refuse_nested, running_loop, within
+from ._errors import Error, HeldError, LostError
 from ._lease import Lease
+from ._report import warn_once
+from ._session import Loop, complete, post
+from ._store import Store
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
 
-_RUNS_LATER = "the function's body would run after the release; use a with block inside it"
+Name = str | Callable[..., str]
+"""A name, or for a decorator, a function that gets the arguments of each call and returns its name."""
+Names = str | Collection[str] | Callable[..., str | Collection[str]]
 
-_entered: contextvars.ContextVar[tuple["Lock", ...]] = contextvars.ContextVar("holdfast", default=())
-_on_loops: dict["Lock", asyncio.AbstractEventLoop] = {}  # the blocks that an event loop runs
-
-
-def _running_blocks() -> list["Lock"]:
-    return [block for block in _entered.get() if block._running]
-
-
-def _running_loop() -> asyncio.AbstractEventLoop | None:
-    try:
-        return asyncio.get_running_loop()
-    except RuntimeError:
-        return None
-
-
-def current_lease() -> Lease:
-    """Return the lease of the innermost block or decorated function."""
-    if blocks := _running_blocks():
-        return blocks[-1]._lease
-    raise Error("this code does not run under a lock", "not_held")
+_RUNS_LATER = (
+    "the function's body would run after the release; put a with block around the code that consumes it"
+)
+_NAME_NEEDED = 'the name must be a string, as in holdfast.lock("report")'
 
 
 class Lock:
-    """A lock for one ``with`` or ``async with`` block, or a decorator for any number of calls.
+    """A lock for ``with`` and ``async with`` blocks, a decorator, or explicit calls of acquire.
 
-    A block that ends after its lease was lost raises LostError. ``async with`` also cancels the block.
+    Any number of threads and tasks may use one object. A block that ends after its lease was lost raises
+    LostError. ``async with`` also cancels the block.
     """
 
-    _lease: Lease
-
-    def __init__(self, spec: dict[str, Any], options: Mapping[str, object]) -> None:
-        if not isinstance(spec["name"], str):
-            raise TypeError('the name must be a string, as in holdfast.lock("report")')
+    def __init__(
+        self, store: Callable[[], Store], name: Names, spec: dict[str, Any], options: Mapping[str, object]
+    ) -> None:
         for key, value in options.items():
             if key not in ("ttl", "wait", "max_hold"):
                 raise TypeError(f"unknown option {key!r}; use ttl, wait or max_hold")
             if value is not None and not (isinstance(value, int | float) and math.isfinite(value)):
                 raise TypeError(f"{key} must be a finite number of seconds, or None for the default")
-        self._spec = {**spec, **options}
-        self._used = threading.Lock()  # With several blocks, __exit__ could not tell which one has ended.
-        self._running = False
-        self._canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
+        self._store, self._spec = store, {**spec, **options}
+        self._namer = name if callable(name) else None
+        self._names = [] if self._namer else self._sorted(name)
+        self._frames: dict[FrameType, list[Block]] = {}  # the open blocks, by the code that has entered them
+        self._blocks: dict[Block, FrameType] = {}
+
+    def _sorted(self, name: object) -> list[str]:
+        """Return the names in the order in which all clients take them, that of their UTF-8."""
+        if isinstance(name, str):
+            return [name]
+        if not isinstance(name, Collection) or not all(isinstance(each, str) for each in name):
+            raise TypeError(_NAME_NEEDED)
+        if self._spec["kind"] not in ("mutex", "read", "write"):
+            raise TypeError("only lock, read_lock and write_lock take several names")
+        if not name:
+            raise Error("the list of names is empty", "invalid")
+        return sorted(set(name))
+
+    def acquire(self) -> Lease:
+        """Wait for the lock, and return a lease that is renewed until any thread calls its release."""
+        return complete(self._acquire(self._spec, None))
+
+    async def acquire_async(self) -> Lease:
+        """Like acquire, for a coroutine. A loss cancels nothing."""
+        return await self._acquire(self._spec, asyncio.get_running_loop())
+
+    def try_acquire(self) -> Lease | None:
+        """Like acquire, but return None at once if the lock is held."""
+        return complete(self._try(None))
+
+    async def try_acquire_async(self) -> Lease | None:
+        """Like try_acquire, for a coroutine."""
+        return await self._try(asyncio.get_running_loop())
 
     def __enter__(self) -> Lease:
-        # A plain wait also stops the other tasks of this thread's event loop.
-        loop = _running_loop()
-        acquisition = self._prepare([block for block, other in _on_loops.copy().items() if other is loop])
-        return self._begin(acquisition, acquisition.run())
+        return complete(self._enter(sys._getframe(1), None))
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        _raise_loss(self._lease._release(self._leave(), error), error)
+        complete(self._exit(sys._getframe(1), error, None))
 
     async def __aenter__(self) -> Lease:
-        acquisition, loop, task = self._prepare([]), asyncio.get_running_loop(), asyncio.current_task()
-        try:
-            lease = await _in_thread(acquisition.run)
-        except asyncio.CancelledError:
-            threading.Thread(target=acquisition.abandon).start()
-            raise
-
-        def cancel() -> None:
-            if self._running and task and task.cancel():
-                self._canceled = task
-
-        def on_loss() -> None:
-            with contextlib.suppress(RuntimeError):  # The loop is closed.
-                loop.call_soon_threadsafe(cancel)
-
-        lease._on_loss = on_loss
-        return self._begin(acquisition, lease)
+        return await self._enter(sys._getframe(1), asyncio.get_running_loop())
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        loss = self._leave()
-        if self._canceled and self._canceled.uncancel() == 0 and isinstance(error, asyncio.CancelledError):
-            error = None  # Nobody else has canceled the task.
-        _raise_loss(await _in_thread(lambda: self._lease._release(loss, error), daemon=False), error)
+        await self._exit(sys._getframe(1), error, asyncio.get_running_loop())
 
     def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
+        if not callable(function):  # as after @holdfast.lock without a name
+            raise TypeError(_NAME_NEEDED if self._namer else "a lock can decorate only a function")
         inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
             raise TypeError(_RUNS_LATER)
+        self._warn_of_template(inner)
+
+        def lock(args: Any, kwargs: Any) -> Lock:
+            return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {})
 
         async def locked_coroutine(*args: _P.args, **kwargs: _P.kwargs) -> Any:
-            async with Lock(self._spec, {}):
-                return await cast(Any, function(*args, **kwargs))
+            async with lock(args, kwargs):
+                result = await cast(Any, function(*args, **kwargs))
+                return _finished(result, inspect.iscoroutine(result))
 
         def locked(*args: _P.args, **kwargs: _P.kwargs) -> _T:
-            with Lock(self._spec, {}):
+            with lock(args, kwargs):
                 result = function(*args, **kwargs)
-                if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
-                    raise TypeError(_RUNS_LATER)
-                return result
+                return _finished(result, inspect.isawaitable(result))
 
         wrapper = locked_coroutine if inspect.iscoroutinefunction(function) else locked
         return cast(Callable[_P, _T], functools.wraps(function)(wrapper))
 
-    def _prepare(self, stalled: list["Lock"]) -> Acquisition:
-        """Check that the wait can end, given the other blocks that cannot go on during it."""
-        if not self._used.acquire(blocking=False):
-            raise Error('a lock serves one block; write "with holdfast.lock(name):" each time', "invalid")
-        name = self._spec["name"]
-        if any(b._lease.name == name and b._lease.remaining() for b in _running_blocks() + stalled):
-            remedy = "; in a coroutine, use async with" if stalled else ""
-            raise Error(
-                f"this code already runs under {name!r}, and would wait for itself{remedy}", "deadlock"
-            )
-        return Acquisition(self._spec)
+    def _sorted_for(self, args: Any, kwargs: Any) -> str | list[str]:
+        names = self._sorted(self._namer(*args, **kwargs)) if self._namer else self._names
+        return names[0] if len(names) == 1 else names
 
-    def _begin(self, acquisition: Acquisition, lease: Lease) -> Lease:
-        self._lease = lease
+    def _warn_of_template(self, function: object) -> None:
+        if code := getattr(function, "__code__", None):
+            parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+            for name in self._names:
+                if any(field in parameters for field in re.findall(r"\{(\w+)", name)):
+                    warn_once(
+                        f"all calls share the literal name {name!r}; pass a function that returns the name"
+                    )
+
+    async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
+        if self._namer:
+            raise TypeError("only a decorator takes a function as its name; " + _NAME_NEEDED)
+        store = self._store()
+        for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
+            refuse_nested(store, name, spec.get("wait") == 0, None if loop else running_loop())
+        return await acquire(store, self._names, spec, within(store), loop)
+
+    async def _try(self, loop: Loop) -> Lease | None:
         try:
-            lease.check()  # The event loop may have been blocked since the grant.
-            self._running = True
-            _entered.set((*_running_blocks(), self))
-            if loop := _running_loop():
-                _on_loops[self] = loop
-            threading.Thread(target=lease._keep, name="holdfast", daemon=True).start()
+            return await self._acquire(self._spec | {"wait": 0}, loop)
+        except HeldError:
+            return None
+
+    async def _enter(self, frame: FrameType, loop: Loop) -> Lease:
+        lease, block = await self._acquire(self._spec, loop), None
+        try:
+            block = Block(lease)
+            if loop:
+                cancel = functools.partial(_cancel, block, asyncio.current_task())
+                lease._on_loss = lambda: post(loop, cancel)
+            lease.check()
+            block.enter()
+            self._blocks[block] = frame
+            self._frames.setdefault(frame, []).append(block)
         except BaseException:  # After an interrupt, nothing would call __exit__.
-            self._leave()
-            acquisition.abandon()
+            if block:
+                block.leave()
+                self._blocks.pop(block, None)
+            lease._abandon(loop)
             raise
         return lease
 
-    def _leave(self) -> LostError | None:
-        loss = self._lease._stop()
-        self._running = False
-        _on_loops.pop(self, None)
-        return loss
+    def _ending_block(self, frame: FrameType) -> Block:
+        """Return the block that is ending. A with statement enters and exits it from one frame."""
+        if entered := self._frames.get(frame):
+            block = entered[-1]
+        elif found := next((block for block in enclosing() if block in self._blocks), None):
+            block = found
+        elif len(blocks := list(self._blocks)) == 1:
+            block = blocks[0]
+        else:  # A guess could release the lease of code that still runs.
+            raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
+        entered = self._frames[frame := self._blocks.pop(block)]
+        entered.remove(block)
+        if not entered:
+            del self._frames[frame]
+        return block
+
+    async def _exit(self, frame: FrameType, error: BaseException | None, loop: Loop) -> None:
+        block = self._ending_block(frame)
+        loss = block.lease._stop()
+        block.leave()
+        block.lease._on_loss = lambda: None
+        if block.canceled and _uncancel(block.canceled) == 0 and isinstance(error, asyncio.CancelledError):
+            error = None  # Nobody else has canceled the task.
+        _raise_loss(await block.lease._release(loss, error, loop), error)
+
+
+def _finished(result: _T, awaitable: bool) -> _T:
+    if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError(_RUNS_LATER)
+    return result
+
+
+def _cancel(block: Block, task: "asyncio.Task[Any] | None") -> None:
+    if block.running and not block.canceled and task and task.cancel():
+        block.canceled = task
+
+
+def _uncancel(task: "asyncio.Task[Any]") -> int:
+    return task.uncancel() if hasattr(task, "uncancel") else 0  # Python 3.10 does not count cancellations.
 
 
 def _raise_loss(loss: LostError | None, error: BaseException | None) -> None:
@@ -159,18 +212,3 @@ def _raise_loss(loss: LostError | None, error: BaseException | None) -> None:
             raise loss
     elif error is None or isinstance(error, Exception):
         raise loss
-
-
-async def _in_thread(function: Callable[[], _T], daemon: bool = True) -> _T:
-    """Like asyncio.to_thread, whose few threads could all be waiting for the lock that is to be released."""
-    future: concurrent.futures.Future[_T] = concurrent.futures.Future()
-    future.set_running_or_notify_cancel()
-
-    def run() -> None:
-        try:
-            future.set_result(function())
-        except Exception as error:
-            future.set_exception(error)
-
-    threading.Thread(target=run, name="holdfast", daemon=daemon).start()
-    return await asyncio.wrap_future(future)

@@ -1,0 +1,177 @@
+"""Requests to one agent. All of them are safe to repeat."""
+
+import contextlib
+import json
+import os
+import sys
+import time
+import urllib.parse
+import weakref
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from ._clock import now
+from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
+from ._http import Broken, Connection
+from ._report import warn_once
+
+LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.
+PATIENCE = 3.0  # for how long a request without a reply is repeated
+RETRY_DELAY = 0.05
+_MAX_IDLE = 8
+_PORTS = {"http": 80, "https": 443}
+_HOW_TO_START = "start this program with: holdfast agent -- python3 app.py"
+
+
+class NoReply(UnavailableError):
+    """The request may or may not have reached the agent."""
+
+
+class Reply(NamedTuple):
+    status: int
+    body: dict[str, Any]
+
+    def fields(self) -> dict[str, Any]:
+        """Return the body, of which 202 and 204 have none, or raise the problem that it describes."""
+        for text in self.body.get("warnings") or ():
+            warn_once(text)
+        if self.status < 300:
+            return self.body
+        code = self.body["code"]
+        by_code = {"held": HeldError, "not_due": NotDueError}.get(code, Error)
+        raise {410: LostError, 503: UnavailableError}.get(self.status, by_code)(self.body["error"], code)
+
+
+def encode(fields: object) -> bytes:
+    try:
+        return json.dumps(fields, allow_nan=False).encode()
+    except ValueError:  # It would spoil the other requests of its batch.
+        raise Error("an option is not a finite number", "invalid") from None
+
+
+def program() -> dict[str, Any]:
+    """Return how operators see this process."""
+    path = sys.argv[0] if getattr(sys, "argv", None) else ""
+    folder, name = os.path.split(path)
+    if name == "__main__.py":
+        name = os.path.basename(folder)
+    name = "".join(filter(str.isprintable, name))[:60]
+    return {"program": "python" if name in ("", "-", "-c", "-m") else name, "pid": os.getpid()}
+
+
+class Agent:
+    """The address of an agent, and the connections to it."""
+
+    def __init__(self, url: str, token: str, exited: Callable[[], bool] | None = None) -> None:
+        """Only a private agent has the function exited."""
+        try:
+            parts = urllib.parse.urlsplit(url if "://" in url else "http://" + url)
+            self._host = (parts.hostname or "").encode("idna").decode()
+            self._port, self._tls = parts.port or _PORTS[parts.scheme], _PORTS[parts.scheme] == 443
+        except (KeyError, ValueError):
+            self._host = ""
+        if not self._host or " " in self._host or not self._host.isprintable():
+            raise Error("HOLDFAST_AGENT is not an address like http://127.0.0.1:7421", "invalid")
+        if not (token and token.isascii() and token.isprintable()):
+            raise Error(
+                "HOLDFAST_AGENT_TOKEN is missing or invalid; set it to the agent's token", "unauthorized"
+            )
+        self._address = f"[{self._host}]:{self._port}" if ":" in self._host else f"{self._host}:{self._port}"
+        self._headers = (
+            f"Host: {self._address}\r\nAuthorization: Bearer {token}\r\nContent-Type: application/json\r\n"
+        )
+        self._exited, self._closed = exited, False
+        self._idle: list[Connection] = []
+        self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
+        self.batches = True  # An agent of v0.4.0 has only the routes for single leases.
+
+    def gone(self) -> bool:
+        """Report whether this agent is known never to answer again."""
+        return self._closed or self._exited is not None and self._exited()
+
+    def close(self, forked: bool = False) -> None:
+        """Refuse further requests. A forked child also closes the connections of its parent's threads."""
+        self._closed = True
+        self._close_idle()
+        for connection in list(self._connections) if forked else ():
+            connection.close()
+
+    def _close_idle(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop().close()
+
+    def connection(self) -> Connection:
+        """Return a connection that no other request uses."""
+        self._connections.add(connection := Connection(self._host, self._port, self._tls))
+        return connection
+
+    def send(
+        self, method: str, path: str, body: bytes, timeout: float, on: Connection | None = None
+    ) -> Reply:
+        if self._closed:
+            raise self._no_reply("it was closed")
+        try:
+            connection = on or self._idle.pop()
+        except IndexError:
+            connection = self.connection()
+        head = f"{method} {path} HTTP/1.1\r\n{self._headers}Content-Length: {len(body)}\r\n\r\n"
+        try:
+            status, text = connection.exchange(head.encode() + body, timeout)
+        except Broken as error:
+            if error.timed_out:  # A firewall may have forgotten the other connections too.
+                self._close_idle()
+            raise self._no_reply(str(error)) from None
+        if not on:
+            if len(self._idle) < _MAX_IDLE and not self._closed:
+                self._idle.append(connection)
+            else:
+                connection.close()
+        try:
+            return self._reply(status, json.loads(text) if text else None)
+        except (json.JSONDecodeError, UnicodeDecodeError):
+            raise self.stranger(status) from None
+
+    def persist(self, method: str, path: str, body: bytes, timeout: float) -> Reply:
+        """Like send, but repeat the request for a while."""
+        give_up = None
+        while True:
+            try:
+                return self.send(method, path, body, timeout)
+            except NoReply:
+                give_up = give_up or now() + PATIENCE
+                if now() >= give_up or self.gone():
+                    raise
+            time.sleep(RETRY_DELAY)
+
+    def batch(
+        self, head: bytes, requests: Sequence[bytes], timeout: float, on: Connection | None = None
+    ) -> list[Reply] | None:
+        """Return a reply for each request, or None if the agent lacks this route. head has further fields."""
+        body = b'{%s"requests": [%s]}' % (head, b",".join(requests))
+        reply = self.send("POST", "/v1/batch", body, timeout, on)
+        if reply.status == 404:
+            self.batches = False
+            return None
+        if reply.status >= 300:
+            return [reply] * len(requests)
+        replies = reply.body.get("replies")
+        if not isinstance(replies, list) or len(replies) != len(requests):
+            raise self.stranger(reply.status)
+        return [self._reply(each.get("status"), each.get("body")) for each in replies]
+
+    def stranger(self, status: object) -> NoReply:
+        """Return the error for a reply that no agent would give."""
+        return self._no_reply(f"something else answered with HTTP status {status}")
+
+    def _reply(self, status: int, body: object) -> Reply:
+        if status in (202, 204):
+            return Reply(status, {})
+        if isinstance(body, dict) and (status == 200 or status >= 400 and "code" in body and "error" in body):
+            return Reply(status, body)
+        raise self.stranger(status)
+
+    def _no_reply(self, cause: str) -> NoReply:
+        if self._exited:
+            return NoReply(f"no reply from this program's agent ({cause})", "no_agent")
+        return NoReply(f"no reply from an agent at {self._address} ({cause}); {_HOW_TO_START}", "no_agent")

@@ -1,0 +1,120 @@
+"""The blocks that enclose the calling code."""
+
+import _thread
+import asyncio
+import contextvars
+import itertools
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+from ._acquire import MAX_WITHIN
+from ._errors import Error, HeldError
+from ._lease import Lease
+from ._session import Loop
+from ._store import Store
+from ._threads import at_fork
+
+_innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
+_probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")
+_holders: dict[tuple[Store, str], set["Block"]] = {}
+_mutex = _thread.RLock()  # guards _holders
+
+
+def _after_fork() -> None:
+    global _mutex
+    _mutex = _thread.RLock()
+
+
+at_fork(_after_fork)
+
+
+def running_loop() -> Loop:
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
+
+
+class Block:
+    """Code that runs under a lease."""
+
+    def __init__(self, lease: Lease) -> None:
+        self.lease, self.running = lease, True
+        self.canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
+        self.outer = next(enclosing(), None)
+        self.thread, self.loop = threading.get_ident(), running_loop()
+        self._keys = [(lease._store, hold.name) for hold in lease._holds]
+
+    def enter(self) -> None:
+        self.lease._in_block = True
+        _innermost.set(self)
+        with _mutex:
+            for key in self._keys:
+                _holders.setdefault(key, set()).add(self)
+
+    def leave(self) -> None:
+        self.running, self.loop = False, None
+        with _mutex:
+            for key in self._keys:
+                _holders.get(key, set()).discard(self)
+                if not _holders.get(key):
+                    _holders.pop(key, None)
+
+
+def enclosing() -> Iterator[Block]:
+    """Yield the running blocks of this context, from the inside."""
+    block, inner = _innermost.get(), None
+    while block:
+        if block.running:
+            yield (inner := block)
+        elif inner:  # Blocks may end in any order, and the chain must not grow.
+            inner.outer = block.outer
+        block = block.outer
+
+
+def current_lease() -> Lease:
+    """Return the lease of the innermost block or decorated function."""
+    for block in enclosing():
+        return block.lease
+    raise Error("this code does not run under a lock", "not_held")
+
+
+def _inherited_context() -> bool:
+    """Report whether this is the context that a thread gets from its creator since Python 3.14."""
+    if (context := getattr(threading.current_thread(), "_context", None)) is None:
+        return False
+    _probe.set(mark := object())
+    return context.get(_probe) is mark
+
+
+def _waiting_blocks(store: Store) -> Iterator[Block]:
+    """Yield the enclosing blocks that presumably wait for this code.
+
+    A thread is independent of the block that has started it, unless it works for an event loop.
+    """
+    thread = threading.get_ident()
+    for block in enclosing():
+        if block.lease._store is store and block.lease.remaining():
+            if block.thread == thread or (block.loop or running_loop()) and not _inherited_context():
+                yield block
+
+
+def within(store: Store) -> list[str]:
+    """Return the IDs of the enclosing holds, from which the agent finds deadlocks."""
+    ids = (hold.id for block in _waiting_blocks(store) for hold in block.lease._holds)
+    return list(itertools.islice(ids, MAX_WITHIN))
+
+
+def refuse_nested(store: Store, name: str, tries_once: bool, stalled: Loop) -> None:
+    """Raise an error if the wait cannot end. stalled is an event loop that cannot run during the wait."""
+    if not (holders := _holders.get((store, name))):
+        return
+    if any(block in holders for block in _waiting_blocks(store)):
+        remedy = ""
+    elif stalled and any(block.loop is stalled and block.lease.remaining() for block in holders.copy()):
+        remedy = "; in a coroutine, use async with"
+    else:
+        return
+    kind = HeldError if tries_once else Error
+    raise kind(f"this code already runs under {name!r}, and would wait for itself{remedy}", "deadlock")

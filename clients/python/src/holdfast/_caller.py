@@ -1,0 +1,270 @@
+"""Acquisitions and releases in batches, and the poll that tells which of them to repeat."""
+
+import atexit
+import collections
+import contextlib
+import functools
+import os
+import threading
+import time
+from collections.abc import Callable, Iterable
+from typing import Any
+
+from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, program
+from ._clock import now
+from ._errors import Error, UnavailableError
+from ._threads import Job, at_fork, in_background
+
+_BATCH_TIMEOUT = 15.0
+_POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
+_RELEASE_LIMIT = 4.0  # for how long a block waits for the store to confirm its release
+_MAX_REQUESTS, _MAX_BYTES = 1000, 1 << 20
+
+_unsent: set["Call"] = set()  # the releases that no agent has received yet
+at_fork(_unsent.clear)
+
+
+@atexit.register
+def _flush() -> None:
+    """Let the releases of canceled tasks leave before the threads that send them are ended."""
+    give_up = now() + 2
+    while _unsent and now() < give_up:
+        time.sleep(0.005)
+
+
+class Call:
+    """A request to acquire or release, which is repeated until it has a result."""
+
+    def __init__(self, request: dict[str, Any], timeout: float, patient: bool = True) -> None:
+        """A call that is not patient is sent once, and 202 counts as its result."""
+        self.id: str = request["id"]
+        self.releases: bool = request["op"] == "release"
+        self.request, self.text, self.timeout, self.patient = request, encode(request), timeout, patient
+        self.on_result: Job = lambda: None
+        self.result: Reply | Exception | None = None
+        self.started = self.sent = now()
+        self.give_up: float | None = None  # set while there is no reply
+        self.parked = False  # It has got 202, and waits for the poll.
+        self.again = False  # The poll has named it while it was in flight.
+
+    def fields(self) -> dict[str, Any]:
+        """Return the body of the result, or raise its error."""
+        if isinstance(self.result, Error):  # The calls of a batch share it.
+            raise type(self.result)(str(self.result), self.result.code)
+        if isinstance(self.result, Exception):
+            raise self.result
+        assert self.result is not None
+        return self.result.fields()
+
+    def overdue(self) -> bool:
+        return self.releases and now() > self.started + _RELEASE_LIMIT
+
+
+class Caller:
+    """The calls of a process's threads, or of one event loop. They share one batch and one poll at a time.
+
+    post runs a function where the calls' owners run, and returns False if they never will again. Each poll
+    follows from such a function, so a blocked event loop stops polling and collecting.
+    """
+
+    def __init__(self, agent: Agent, lingers: list[None], post: Callable[[Job], bool]) -> None:
+        """lingers has an item for each further connection on which a single call may wait for its result."""
+        self._agent, self._lingers, self._post = agent, lingers, post
+        self._id, self._cursor = os.urandom(16).hex(), ""
+        self._head = encode({"caller": self._id, **program()})[1:-1] + b", "
+        self._mutex = threading.RLock()  # guards the fields below and those of the calls
+        self._calls: dict[str, Call] = {}
+        self._queue: collections.deque[Call] = collections.deque()
+        self._accepted: set[Call] = set()  # the calls that have got 202
+        self._accepted_releases: set[Call] = set()
+        self._sending = self._polling = False
+
+    def run(self, call: Call) -> None:
+        """Wait for the call's result. Without contention, no other thread takes part."""
+        done = threading.Lock()
+        done.acquire()
+        call.on_result = done.release
+        try:
+            self.start(call, lambda job: job())
+            while not done.acquire(timeout=1):  # Windows interrupts no wait for a lock.
+                if self._agent.gone():  # A signal handler may have forked.
+                    self._finish(call, NoReply("this program's agent has ended", "no_agent"))
+        except BaseException:
+            if call.releases:
+                self._enqueue([call])
+            raise
+
+    def start(self, call: Call, where: Callable[[Job], object] = in_background) -> None:
+        """Begin the call. Its on_result is called once, on any thread."""
+        with self._mutex:
+            self._calls[call.id] = call
+        if call.releases:
+            _unsent.add(call)
+        if not self._agent.batches:
+            where(lambda: self._send_alone(call))
+            return
+        try:
+            self._lingers.pop()
+        except IndexError:
+            self._enqueue([call])
+            return
+
+        def linger() -> None:
+            try:
+                self._send([call], b'"linger": true, ')
+            finally:
+                self._lingers.append(None)
+
+        where(linger if where is not in_background else lambda: self._guard([call], linger))
+
+    def forget(self, call: Call) -> None:
+        """Stop repeating an acquisition."""
+        self._finish(call, Error("the wait was canceled", "abandoned"))
+
+    def _finish(self, call: Call, result: Reply | Exception) -> None:
+        with self._mutex:
+            if call.result is not None:
+                return
+            call.result = result
+            if self._calls.get(call.id) is call:
+                del self._calls[call.id]
+            for calls in (self._accepted, self._accepted_releases, _unsent):
+                calls.discard(call)
+        call.on_result()
+
+    def _guard(self, calls: Iterable[Call], job: Job) -> None:
+        """Pass an unexpected error of a background thread to the calls, which would wait forever."""
+        try:
+            job()
+        except Exception as error:
+            for call in list(calls):
+                self._finish(call, error)
+
+    def _enqueue(self, calls: list[Call]) -> None:
+        try:
+            with self._mutex:
+                self._queue.extend(calls)
+                if self._sending or not self._queue:
+                    return
+                self._sending = True
+            in_background(self._drain)
+        except BaseException:
+            self._sending = False
+            raise
+
+    def _drain(self) -> None:
+        while True:
+            calls: list[Call] = []
+            size = 0
+            with self._mutex:
+                while self._queue and len(calls) < _MAX_REQUESTS:
+                    size += len(self._queue[0].text)
+                    if calls and size > _MAX_BYTES:
+                        break
+                    if (call := self._queue.popleft()).result is None:
+                        calls.append(call)
+                if not calls:
+                    self._sending = False
+                    return
+            self._guard(calls, functools.partial(self._send, calls, b""))
+
+    def _send(self, calls: list[Call], linger: bytes) -> None:
+        sent, timeout = now(), min(max(call.timeout for call in calls), _BATCH_TIMEOUT)
+        for call in calls:
+            call.sent, call.again = sent, False
+        try:
+            replies = self._agent.batch(self._head + linger, [call.text for call in calls], timeout)
+        except NoReply as error:
+            self._retry(calls, error)
+            return
+        if replies is None:
+            for call in calls:
+                in_background(functools.partial(self._send_alone, call))
+            return
+        again = []
+        for call, reply in zip(calls, replies, strict=True):
+            if reply.status != 202 or not call.patient:
+                self._finish(call, reply)
+            elif call.overdue():
+                self._finish(
+                    call, UnavailableError("the agent is still waiting for the store", "unavailable")
+                )
+            elif not self._park(call):
+                again.append(call)
+        if again:
+            self._enqueue(again)
+        if self._accepted:
+            self._start_poll()
+
+    def _retry(self, calls: list[Call], error: NoReply) -> None:
+        gone = self._agent.gone()
+        for call in calls:
+            call.give_up = call.give_up or now() + PATIENCE
+            if gone or not call.patient or now() >= call.give_up:
+                self._finish(call, error)
+        if calls := [call for call in calls if call.result is None]:
+            time.sleep(RETRY_DELAY)
+            self._enqueue(calls)
+
+    def _park(self, call: Call) -> bool:
+        """Leave a call that has got 202 to the poll, unless that has named it already."""
+        with self._mutex:
+            _unsent.discard(call)
+            call.give_up, call.parked = None, not call.again
+            if call.result is None:
+                self._accepted.add(call)
+                if call.releases:
+                    self._accepted_releases.add(call)
+            return call.parked
+
+    def _start_poll(self) -> None:
+        try:
+            with self._mutex:
+                if self._polling or not self._accepted:
+                    return
+                self._polling = True
+            in_background(self._poll)
+        except BaseException:
+            self._polling = False
+            raise
+
+    def _poll(self) -> None:
+        news: dict[str, Any] = {}
+        with contextlib.suppress(Exception):
+            body = encode({"caller": self._id, "cursor": self._cursor})
+            news = self._agent.send("POST", "/v1/poll", body, _POLL_TIMEOUT).body
+        if "cursor" not in news:  # The repeated calls will find out what is wrong.
+            news = {"cursor": "", "all": True}
+            time.sleep(RETRY_DELAY)
+        if not self._post(lambda: self._guard(self._accepted, lambda: self._repeat(news))):
+            for call in list(self._accepted):
+                self.forget(call)
+
+    def _repeat(self, news: dict[str, Any]) -> None:
+        with self._mutex:
+            self._cursor, self._polling = news["cursor"], False
+            if news.get("all"):
+                named = list(self._calls.values())
+            else:
+                named = [self._calls[each] for each in news.get("ready") or () if each in self._calls]
+                named += [call for call in self._accepted_releases if call.overdue()]
+            calls = []
+            for call in named:
+                if call.parked:
+                    calls.append(call)
+                call.parked, call.again = False, True
+        self._enqueue(calls)
+        self._start_poll()
+
+    def _send_alone(self, call: Call) -> None:
+        """Use the routes of v0.4.0, on which each call occupies a thread and a connection."""
+        method, path = "DELETE" if call.releases else "PUT", "/v1/leases/" + call.id
+        body = encode(call.request["body"]) if "body" in call.request else b""
+        send = self._agent.persist if call.patient else self._agent.send
+        try:
+            while call.result is None:
+                call.sent = now()
+                if (reply := send(method, path, body, call.timeout)).status != 202:
+                    self._finish(call, reply)
+        except NoReply as error:
+            self._finish(call, error)

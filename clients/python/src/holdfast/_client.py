@@ -1,0 +1,129 @@
+"""The kinds of locks in one store."""
+
+from __future__ import annotations
+
+import dataclasses
+import urllib.parse
+from typing import TYPE_CHECKING, Any, TypedDict
+
+from ._agent import LONG_TIMEOUT
+from ._errors import Error
+from ._lock import Lock, Name, Names
+from ._session import complete
+from ._store import Store, default_store, stand_ins, store_at
+
+if TYPE_CHECKING:
+    from typing_extensions import Self, Unpack
+
+
+class Options(TypedDict, total=False):
+    """The options of every kind; see Client.lock."""
+
+    ttl: float
+    wait: float | None
+    max_hold: float | None
+
+
+@dataclasses.dataclass(frozen=True)
+class Leader:
+    """The leader of an election."""
+
+    value: str
+    token: int
+
+
+class Client:
+    """The locks of one store; see connect. It is safe for threads and tasks, and across a fork."""
+
+    def __init__(self, store: Store | None) -> None:
+        """Without a store, each call uses the one that the environment names."""
+        self._own, self._open = store, [None]
+        if store:
+            store.use()
+
+    def close(self) -> None:
+        """Refuse further calls. The agent stops once no other client, lease or wait needs it."""
+        try:
+            self._open.pop()
+        except IndexError:
+            return
+        if self._own:
+            self._own.leave(wait=True)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, kind: object, error: object, traceback: object) -> None:
+        self.close()
+
+    def lock(self, name: Names, *, fair: bool = False, **options: Unpack[Options]) -> Lock:
+        """Return a mutex. With ``fair``, callers get it in the order of their arrival.
+
+        A list of names takes all or none. For a decorator, the name can be a function of the arguments.
+        All kinds have these options, in seconds:
+
+        ttl: how long the lock outlasts a holder that has crashed. The default is 30.
+        wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
+        max_hold: when the lease ends even if it is renewed. The default is never.
+        """
+        return Lock(self._store, name, {"kind": "mutex", "fair": fair}, options)
+
+    def read_lock(self, name: Names, **options: Unpack[Options]) -> Lock:
+        """Return a lock that readers share, and that excludes writers and the mutex of this name."""
+        return Lock(self._store, name, {"kind": "read"}, options)
+
+    def write_lock(self, name: Names, **options: Unpack[Options]) -> Lock:
+        """Return a lock that excludes readers and other writers."""
+        return Lock(self._store, name, {"kind": "write"}, options)
+
+    def semaphore(self, name: Name, limit: int, *, permits: int = 1, **options: Unpack[Options]) -> Lock:
+        """Return a lock on some of ``limit`` permits. All callers must give the same limit."""
+        return Lock(self._store, name, {"kind": "permit", "limit": limit, "permits": permits}, options)
+
+    def elect(self, name: Name, value: str = "", **options: Unpack[Options]) -> Lock:
+        """Return a lock whose holder is the leader, and publishes ``value``."""
+        return Lock(self._store, name, {"kind": "election", "value": value}, options)
+
+    def tick(self, name: Name, schedule: str, *, attempts: int = 1, **options: Unpack[Options]) -> Lock:
+        """Return a lock that one caller gets for each tick of a cron expression. The others get NotDueError.
+
+        A block that raises an exception counts as a failed attempt. After the last one, callers get an
+        Error with the code "exhausted".
+        """
+        return Lock(self._store, name, {"kind": "once", "schedule": schedule, "attempts": attempts}, options)
+
+    def leader(self, name: str, *, after: int | None = None) -> Leader | None:
+        """Return the leader of an election, or None.
+
+        With ``after``, which is a leader's token or 0 for none, wait up to 20 seconds for a change.
+        """
+        reply = self._get("/v1/leader", {"name": name} | ({} if after is None else {"token": str(after)}))
+        return None if reply["token"] == "0" else Leader(reply["value"], int(reply["token"]))
+
+    def _get(self, path: str, query: dict[str, str]) -> dict[str, Any]:
+        store = self._store()
+        store.use()
+        try:
+            agent = complete(store.open(None)).agent
+            return agent.persist("GET", f"{path}?{urllib.parse.urlencode(query)}", b"", LONG_TIMEOUT).fields()
+        finally:
+            store.leave()
+
+    def _store(self) -> Store:
+        if not self._open:
+            raise Error("this client is closed", "invalid")
+        return stand_ins[-1] if stand_ins else self._own or default_store()
+
+
+def connect(url: str) -> Client:
+    """Return a client for the store at a URL such as ``redis://localhost`` or ``sqlite:``.
+
+    Its first call starts a private agent, which all clients of this process and URL share.
+    """
+    if not isinstance(url, str):
+        raise TypeError('the URL must be a string, as in holdfast.connect("redis://localhost")')
+    if not url.strip():
+        raise Error(
+            "the URL is empty; give one such as redis://localhost, or sqlite: for this machine", "invalid"
+        )
+    return Client(store_at(url.strip()))

@@ -1,0 +1,66 @@
+"""The grant of one name, and its local deadline."""
+
+import _thread
+import os
+from collections.abc import Callable
+from typing import Any
+
+from ._agent import RETRY_DELAY
+from ._clock import now
+from ._errors import LostError
+
+PERIOD = 1.0  # between renewals, which also bring the news of a revocation
+
+
+class Hold:
+    """Once it has ended, nothing revives it. Any thread or signal handler may call its methods."""
+
+    def __init__(self, key: str, name: str, grant: dict[str, Any], sent: float) -> None:
+        self.id, self.name, self.token, self.grant = key, name, int(grant["token"]), grant
+        self.began = now()
+        self.on_loss: Callable[[Hold, str], object] = lambda hold, code: None
+        self._pid = os.getpid()
+        self._mutex = _thread.RLock()  # guards the fields below
+        self._end: tuple[str, str] | None = None  # the message and the code
+        self.deadline = self.renew_at = 0.0
+        self._final = False
+        self._accept(grant, sent)
+
+    def inherited(self) -> bool:
+        return self._pid != os.getpid()
+
+    def loss(self) -> LostError | None:
+        """Return why the hold has ended, if it has."""
+        if self.inherited():
+            return LostError(f"the lease on {self.name!r} belongs to the parent process", "forked")
+        if not self._end and now() >= self.deadline:
+            with self._mutex:
+                if now() < self.deadline:
+                    return self.loss()
+                if self._final:
+                    self.end("it has reached its max_hold", "max_hold")
+                else:
+                    self.end("it was not renewed in time, so another owner may have the lock", "expired")
+        return LostError(*self._end) if self._end else None
+
+    def end(self, reason: str, code: str, lost: bool = True) -> bool:
+        """End the hold, and report whether it had not ended before."""
+        with self._mutex:
+            if self._end:
+                return False
+            self._end = f"the lease on {self.name!r} has ended: {reason}", code
+        if lost:
+            self.on_loss(self, code)
+        return True
+
+    def extend(self, grant: dict[str, Any], sent: float) -> None:
+        with self._mutex:
+            # A reply never revives a lease, because the program may have seen that it was lost.
+            if not self.loss():
+                self._accept(grant, sent)
+
+    def _accept(self, grant: dict[str, Any], sent: float) -> None:
+        self.deadline = max(self.deadline, sent + grant["valid"])
+        self._final = self._final or bool(grant.get("final"))
+        pause = PERIOD if self._final else min(grant["valid"] / 3, PERIOD)
+        self.renew_at = max(sent + pause, now() + min(RETRY_DELAY, grant["valid"] / 3), now() + 0.005)

@@ -1,0 +1,116 @@
+"""The process of a private agent, which ends with this program."""
+
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import sys
+import threading
+from typing import Any
+
+from ._agent import Agent, encode, program
+from ._errors import Error, UnavailableError
+
+_START_LIMIT = 60.0
+_EXIT_LIMIT = 5.0
+_USAGE = 64  # the exit code for an unknown flag
+
+
+def find_command() -> str:
+    if command := os.getenv("HOLDFAST_COMMAND", "").strip():
+        return os.path.abspath(command) if os.path.dirname(command) else command
+    name = "holdfast.exe" if sys.platform == "win32" else "holdfast"
+    packaged = os.path.join(os.path.dirname(os.path.abspath(__file__)), "bin", name)
+    if os.path.isfile(packaged) and not os.access(packaged, os.X_OK):
+        with contextlib.suppress(OSError):  # Some installers and archives drop the permission.
+            os.chmod(packaged, os.stat(packaged).st_mode | 0o111)
+    if found := shutil.which(packaged) or shutil.which(name):
+        return os.path.abspath(found)
+    raise UnavailableError(
+        f"the command holdfast was not found in HOLDFAST_COMMAND, at {packaged} or on the PATH; "
+        "install the wheel of holdfast-locks for this system",
+        "no_agent",
+    )
+
+
+class PrivateAgent:
+    """The agent exits at the end of its input, so only this process may keep that pipe open."""
+
+    def __init__(self, url: str, folder: str | None) -> None:
+        command = find_command()
+        options: dict[str, Any] = {"start_new_session": True}  # Signals to the program's group must miss it.
+        if sys.platform == "win32":
+            options = {"creationflags": subprocess.CREATE_NEW_PROCESS_GROUP | subprocess.CREATE_NO_WINDOW}
+        try:
+            reader, self._input = os.pipe()
+            self._pipe: os.stat_result | None = os.fstat(self._input)
+            try:
+                self._process = subprocess.Popen(
+                    [command, "agent", "--private"],
+                    stdin=reader,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.DEVNULL,
+                    cwd=folder,
+                    **options,
+                )
+            except BaseException:
+                self._close_input()
+                raise
+            finally:
+                os.close(reader)
+        except OSError as error:
+            source = " from HOLDFAST_COMMAND" if os.getenv("HOLDFAST_COMMAND", "").strip() else ""
+            raise UnavailableError(f"cannot start {command}{source}: {error.strerror}", "no_agent") from None
+        try:
+            self.agent = self._greet(command, url)
+        except BaseException:
+            self.stop()
+            raise
+
+    def _greet(self, command: str, url: str) -> Agent:
+        assert self._process.stdout
+        timer = threading.Timer(_START_LIMIT, self._process.kill)
+        timer.daemon = True
+        timer.start()
+        try:
+            with contextlib.suppress(OSError):  # If it has exited, its output or its code says why.
+                os.write(self._input, encode({"store": url, **program()}) + b"\n")
+            with self._process.stdout as output:
+                line = output.readline(1 << 16)
+            with contextlib.suppress(KeyError, TypeError, ValueError):
+                fields = json.loads(line)
+                if "url" in fields:
+                    return Agent(fields["url"], fields["token"], lambda: self._process.poll() is not None)
+                kind = Error if fields["code"] == "invalid" else UnavailableError
+                raise kind(fields["error"], fields["code"])
+            code = None if line else self._process.wait()
+        finally:
+            timer.cancel()
+        if code == _USAGE:
+            problem = "is too old to be a private agent; use a version after v0.4.0"
+        elif code is None:
+            problem = "did not answer as an agent; set HOLDFAST_COMMAND to Holdfast's command"
+        else:
+            problem = f"has exited with code {code} before it was ready"
+        raise UnavailableError(f"{command} {problem}", "no_agent")
+
+    def stop(self) -> None:
+        """End the process, and wait for it."""
+        self._close_input()
+        try:
+            self._process.wait(_EXIT_LIMIT)
+        except subprocess.TimeoutExpired:
+            self._process.kill()
+            self._process.wait()
+
+    def disown(self) -> None:
+        """Leave the agent to the parent of this forked process."""
+        self._close_input()
+        self._process.returncode = 0
+
+    def _close_input(self) -> None:
+        pipe, self._pipe = self._pipe, None
+        with contextlib.suppress(OSError):  # The program may have closed the descriptor, and reused it.
+            if pipe and os.path.samestat(pipe, os.fstat(self._input)):
+                os.close(self._input)

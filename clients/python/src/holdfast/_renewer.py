@@ -1,0 +1,156 @@
+"""The renewal of all holds at one agent."""
+
+import _queue
+import _thread
+import contextlib
+import math
+
+from ._agent import RETRY_DELAY, Agent, Reply
+from ._clock import now
+from ._hold import PERIOD, Hold
+from ._http import Connection
+from ._threads import start_native
+
+_MAX_SENDERS = 4
+_MAX_REQUESTS = 5000
+_MAX_TIMEOUT = 60.0
+
+
+class Renewer:
+    """One thread watches the clock. Others send the requests, on connections that no wait can occupy."""
+
+    def __init__(self, agent: Agent) -> None:
+        self._agent = agent
+        self._alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
+        self._rounds: _queue.SimpleQueue[tuple[list[Hold], float] | None] = _queue.SimpleQueue()
+        self._mutex = _thread.RLock()  # guards the fields below
+        self._holds: dict[str, Hold] = {}
+        self._wake_at = math.inf
+        self._watching = self._retired = False
+        self._senders = self._busy = 0
+
+    def add(self, hold: Hold) -> None:
+        with self._mutex:
+            self._holds[hold.id] = hold
+            if not self._watching:
+                start_native(self._watch, "holdfast clock")
+                self._watching = True
+            elif min(hold.renew_at, hold.deadline) < self._wake_at:
+                self._alarm.put(None)
+
+    def remove(self, hold: Hold) -> None:
+        with self._mutex:
+            self._holds.pop(hold.id, None)
+
+    def holds(self) -> list[Hold]:
+        with self._mutex:
+            return list(self._holds.values())
+
+    def retire(self) -> None:
+        """End the threads when the last hold has ended."""
+        self._retired = True
+        self._alarm.put(None)
+
+    def close(self) -> None:
+        """End the holds and the threads."""
+        for hold in self.holds():
+            hold.end("its agent has ended", "lost")
+        self.retire()
+
+    def _watch(self) -> None:
+        try:
+            if not self._senders:
+                self._add_sender()
+            while True:
+                self._wake_at = math.inf  # A hold that is added meanwhile rings the alarm.
+                self._wake_at = self._step()
+                if self._retired and not self._holds:
+                    return
+                with contextlib.suppress(_queue.Empty):
+                    self._alarm.get(timeout=max(self._wake_at - now(), 0))
+                    while True:
+                        self._alarm.get_nowait()
+        finally:
+            with self._mutex:
+                holds, self._holds, self._watching = self._holds, {}, False
+                while self._retired and self._senders:
+                    self._senders -= 1
+                    self._rounds.put(None)
+            for hold in holds.values():
+                hold.end("the thread that renews it has stopped", "lost")
+
+    def _step(self) -> float:
+        """End the holds that have expired, renew those that are due, and return the time of the next step."""
+        holds = []
+        for hold in self.holds():
+            if hold.loss():
+                self.remove(hold)
+            else:
+                holds.append(hold)
+        time = now()
+        if self._busy < _MAX_SENDERS and any(hold.renew_at <= time for hold in holds):
+            self._renew([hold for hold in holds if hold.renew_at <= time + PERIOD * 0.75], time)
+        times = [hold.deadline for hold in holds]
+        if self._busy < _MAX_SENDERS:  # Otherwise the first sender that is done rings the alarm.
+            times += [hold.renew_at for hold in holds]
+        return min([time + PERIOD, *times])  # A timer does not count a suspend.
+
+    def _renew(self, holds: list[Hold], time: float) -> None:
+        holds.sort(key=lambda hold: hold.deadline)
+        for hold in holds:  # Without a reply by then, another request goes out beside this one.
+            hold.renew_at = time + max(min((hold.deadline - time) / 3, 2 * PERIOD), RETRY_DELAY)
+        # A late reply counts, but only one request waits that long, in case the others' replies are lost.
+        timeout = (holds[0].deadline - time) / 3 if self._busy else holds[-1].deadline - time
+        with self._mutex:
+            self._busy += 1
+        self._rounds.put((holds, min(max(timeout, RETRY_DELAY), _MAX_TIMEOUT)))
+        if self._busy > self._senders:
+            with contextlib.suppress(RuntimeError):  # No thread is left, so the round waits for a sender.
+                self._add_sender()
+
+    def _add_sender(self) -> None:
+        start_native(self._serve, "holdfast renewal")
+        self._senders += 1
+
+    def _serve(self) -> None:
+        connection = self._agent.connection()
+        with contextlib.suppress(Exception):  # The program may have no descriptor left later.
+            connection.exchange(b"", PERIOD)
+        while task := self._rounds.get():
+            holds, timeout = task
+            try:
+                while holds:
+                    holds = holds[self._send(holds[:_MAX_REQUESTS], timeout, connection) :]
+            except Exception:  # Whatever has failed, the holds end at their deadlines.
+                for hold in holds:
+                    _retry_soon(hold)
+            with self._mutex:
+                self._busy -= 1
+            self._alarm.put(None)
+        connection.close()
+
+    def _send(self, holds: list[Hold], timeout: float, connection: Connection) -> int:
+        """Renew some of the first holds, and return their number."""
+        sent = now()
+        if self._agent.batches:
+            requests = [b'{"op": "renew", "id": "%s"}' % hold.id.encode() for hold in holds]
+            replies = self._agent.batch(b"", requests, timeout, connection) or []
+        else:
+            replies = [self._agent.send("POST", f"/v1/leases/{holds[0].id}/renew", b"", timeout, connection)]
+        for hold, reply in zip(holds, replies, strict=False):
+            _apply(hold, reply, sent)
+        return len(replies)
+
+
+def _apply(hold: Hold, reply: Reply, sent: float) -> None:
+    if reply.status == 410:
+        if not hold.loss():
+            hold.end(reply.body["error"], reply.body["code"])
+    elif reply.status == 200 and reply.body.get("token") == str(hold.token):
+        hold.extend(reply.body, sent)
+    else:
+        _retry_soon(hold)
+
+
+def _retry_soon(hold: Hold) -> None:
+    hold.renew_at = now() + min(max((hold.deadline - now()) / 20, RETRY_DELAY), PERIOD / 4)

@@ -1,0 +1,76 @@
+"""Warnings for the log, and events for the program's hooks."""
+
+import _queue
+import dataclasses
+import logging
+from collections.abc import Callable
+from typing import Literal
+
+from ._threads import at_fork, start_native
+
+log = logging.getLogger("holdfast")
+
+_MAX_WARNINGS = 1000
+_warned: dict[str, None] = {}
+
+
+def warn_once(text: str) -> None:
+    if text not in _warned:
+        if len(_warned) >= _MAX_WARNINGS:
+            _warned.clear()
+        _warned[text] = None
+        log.warning("%s", text)
+
+
+@dataclasses.dataclass(frozen=True)
+class Event:
+    """What has happened to one name. Each "acquired" is followed by one "released" or "lost"."""
+
+    type: Literal["acquired", "failed", "released", "lost"]
+    name: str
+    seconds: float
+    """How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted."""
+    token: int | None = None
+    code: str = ""
+    """The code of the error, for "failed" and "lost"."""
+
+
+Hook = Callable[[Event], object]
+
+hooks: dict[object, Hook] = {}
+_later: list["_queue.SimpleQueue[Event]"] = []
+at_fork(_later.clear)
+
+
+def on_event(hook: Hook) -> Callable[[], None]:
+    """Call hook with each Event of this process, on any thread. Return a function that removes the hook."""
+    if not callable(hook):
+        raise TypeError("the hook must be a function of one event")
+    hooks[key := object()] = hook
+
+    def remove() -> None:
+        hooks.pop(key, None)
+
+    return remove
+
+
+def emit(event: Event) -> None:
+    for hook in list(hooks.values()):
+        try:
+            hook(event)
+        except Exception:
+            log.exception("a hook for events has failed")
+
+
+def emit_later(event: Event) -> None:
+    """Emit the event on a thread of its own, so that a slow hook cannot delay renewals."""
+    if not _later:
+        events: _queue.SimpleQueue[Event] = _queue.SimpleQueue()
+
+        def deliver() -> None:
+            while True:
+                emit(events.get())
+
+        start_native(deliver, "holdfast events")
+        _later.append(events)
+    _later[0].put(event)

@@ -1,0 +1,94 @@
+"""All that a process has at one agent, for blocking code and for event loops alike."""
+
+import asyncio
+import contextlib
+import weakref
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+
+from ._agent import Agent
+from ._caller import Call, Caller
+from ._renewer import Renewer
+from ._threads import Job
+
+_T = TypeVar("_T")
+
+Loop = asyncio.AbstractEventLoop | None
+"""The event loop that awaits a coroutine of this package. With None, it blocks instead; see complete."""
+
+_MAX_LINGERS = 4
+
+
+def complete(coroutine: Coroutine[Any, Any, _T]) -> _T:
+    """Run a coroutine that was given no loop, and so is never suspended."""
+    try:
+        coroutine.send(None)
+    except StopIteration as stop:
+        result: _T = stop.value
+        return result
+    raise AssertionError("the coroutine was suspended")
+
+
+def post(loop: Loop, job: Job) -> bool:
+    """Run job on the loop, from any thread. Return False if the loop is closed."""
+    with contextlib.suppress(RuntimeError):
+        return bool(loop and loop.call_soon_threadsafe(job))
+    return False
+
+
+def signal(loop: asyncio.AbstractEventLoop) -> tuple["asyncio.Future[None]", Callable[..., object]]:
+    """Return a future, and a function with which any thread can complete it."""
+    future = loop.create_future()
+
+    def finish() -> None:
+        if not future.done():
+            future.set_result(None)
+
+    return future, lambda *_: post(loop, finish)
+
+
+def _run_here(job: Job) -> bool:
+    job()
+    return True
+
+
+class Session:
+    def __init__(self, agent: Agent) -> None:
+        self.agent, self.renewer = agent, Renewer(agent)
+        self._lingers = [None] * _MAX_LINGERS
+        self._threads = Caller(agent, self._lingers, _run_here)
+        self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, Caller] = (
+            weakref.WeakKeyDictionary()
+        )
+
+    def _caller(self, loop: Loop) -> Caller:
+        if loop is None:
+            return self._threads
+        if loop not in self._loops:
+            reference = weakref.ref(loop)
+            self._loops[loop] = Caller(self.agent, self._lingers, lambda job: post(reference(), job))
+        return self._loops[loop]
+
+    async def ask(self, call: Call, loop: Loop) -> dict[str, Any]:
+        """Return the fields of the call's result. A release goes on if this is interrupted."""
+        caller = self._caller(loop)
+        try:
+            if loop:
+                done, call.on_result = signal(loop)
+                caller.start(call)
+                await done
+            else:
+                caller.run(call)
+        except BaseException:
+            if not call.releases:
+                caller.forget(call)
+            raise
+        return call.fields()
+
+    def withdraw(self, key: str, loop: Loop) -> None:
+        """End a wait, or a hold that no code has used. The agent also ends those whose caller is silent."""
+        call = Call({"op": "release", "id": key, "body": {"outcome": "not_started"}}, 1.0, patient=False)
+        if loop:
+            self._caller(loop).start(call)
+        else:
+            self._threads.run(call)

@@ -1,0 +1,197 @@
+"""Which agent serves a call, and its start."""
+
+import _thread
+import concurrent.futures
+import os
+import re
+
+from ._agent import Agent, encode
+from ._errors import Error, UnavailableError
+from ._private import PrivateAgent
+from ._session import Loop, Session, signal
+from ._threads import at_fork, in_background
+
+_HELLO_TIMEOUT = 7.0
+
+
+class Store:
+    """A store behind a private agent, or with a token, behind the shared agent at url.
+
+    The private agent starts at the first call, is replaced if it dies, and stops when the last user has left.
+    """
+
+    def __init__(self, url: str, token: str | None = None, quiet: bool = False) -> None:
+        self._url, self._token, self._quiet = url, token, quiet
+        self._folder: str | None = None
+        self._users = 0
+        self._reset()
+
+    def _reset(self) -> None:
+        self._mutex = _thread.RLock()  # guards _users and the fields below
+        self.session: Session | None = None
+        self._process: PrivateAgent | None = None
+        self._checked: str | None = None  # the setting that the agent has accepted
+        self._opening: concurrent.futures.Future[Session] | None = None
+
+    def use(self) -> None:
+        with self._mutex:
+            self._users += 1
+
+    def leave(self, wait: bool = False) -> None:
+        with self._mutex:
+            self._users -= 1
+            if self._users or self._token is not None:
+                return
+            session, process = self._detach()
+        if wait:
+            _stop(session, process)
+        elif session:
+            in_background(lambda: _stop(session, process))
+
+    def close(self) -> None:
+        """Stop the agent although it has users, which ends their leases."""
+        _stop(*self._detach())
+
+    def _detach(self) -> tuple[Session | None, PrivateAgent | None]:
+        with self._mutex:
+            parts = self.session, self._process
+            self.session = self._process = self._checked = None
+            return parts
+
+    def after_fork(self) -> None:
+        if self.session:
+            self.session.agent.close(forked=True)
+        if self._process:
+            self._process.disown()
+        self._reset()
+
+    async def open(self, loop: Loop) -> Session:
+        """Return the session with a live agent. Concurrent calls share one start, and its error."""
+        setting = "" if self._token is None else _own_store()
+        while True:
+            session = self.session
+            if session and self._checked == setting and not session.agent.gone():
+                return session
+            opening = self._begin_opening(setting)
+            if loop:
+                done, finish = signal(loop)
+                opening.add_done_callback(finish)
+                await done
+            if isinstance(error := opening.exception(), Error):
+                raise type(error)(str(error), error.code)
+            if self._token is None:  # A loop would never end with an agent that always dies.
+                return opening.result()
+            opening.result()
+
+    def _begin_opening(self, setting: str) -> "concurrent.futures.Future[Session]":
+        def run() -> None:
+            self.use()
+            try:
+                session = self._open(setting)
+            except Exception as error:
+                self._opening = None
+                opening.set_exception(error)
+            else:
+                self._opening = None
+                opening.set_result(session)
+            finally:
+                self.leave()
+
+        opening: concurrent.futures.Future[Session] = concurrent.futures.Future()
+        try:
+            with self._mutex:
+                if other := self._opening:
+                    return other
+                self._opening = opening
+            in_background(run)  # There, no interrupt can leave an agent half started.
+        except BaseException:
+            self._opening = None
+            raise
+        return opening
+
+    def _open(self, setting: str) -> Session:
+        if self._process and self._process.agent.gone():
+            self._bury()
+        if not (session := self.session):
+            if self._token is None:
+                if self._url.lower().startswith("sqlite"):  # A relative path must not follow a chdir.
+                    self._folder = self._folder or _working_folder()
+                folder = self._folder if self._folder and os.path.isdir(self._folder) else None
+                self._process = PrivateAgent(self._url, folder)
+            agent = self._process.agent if self._process else Agent(self._url, self._token or "")
+            session = self.session = Session(agent)
+        body = encode({"store": setting} if setting else {})
+        reply = session.agent.persist("POST", "/v1/hello", body, _HELLO_TIMEOUT)
+        session.agent.batches = reply.status != 404
+        if self._quiet:
+            reply.body.pop("warnings", None)
+        if session.agent.batches and "version" not in reply.fields():
+            raise session.agent.stranger(reply.status)
+        self._checked = setting
+        return session
+
+    def _bury(self) -> None:
+        """Forget a dead agent. Its leases last until their deadlines, unless the store has died with it."""
+        session, process = self._detach()
+        if session and not self._url.lower().startswith("memory"):
+            session.renewer.retire()
+            session.agent.close()
+            session = None
+        _stop(session, process)
+
+
+def _stop(session: Session | None, process: PrivateAgent | None) -> None:
+    if session:
+        session.renewer.close()
+        session.agent.close()
+    if process:
+        process.stop()
+
+
+def _working_folder() -> str | None:
+    try:
+        return os.getcwd()
+    except OSError:
+        return None
+
+
+def _own_store() -> str:
+    """Return as much of HOLDFAST_STORE as an agent needs to compare it with its own, and no secret."""
+    url = os.getenv("HOLDFAST_STORE", "").strip()
+    if not url or url.lower().startswith("sqlite"):
+        return url
+    scheme = re.match(r"[A-Za-z][A-Za-z0-9+.-]{0,31}:", url)
+    return scheme[0] if scheme else "unknown:"
+
+
+_stores: dict[tuple[str, str | None], Store] = {}
+_defaults: set[Store] = set()
+stand_ins: list[Store] = []  # In a test, the last one serves all calls.
+
+
+def _after_fork() -> None:
+    for store in [*_stores.values(), *stand_ins]:
+        store.after_fork()
+
+
+at_fork(_after_fork)
+
+
+def store_at(url: str, token: str | None = None) -> Store:
+    return _stores.get((url, token)) or _stores.setdefault((url, token), Store(url, token))
+
+
+def default_store() -> Store:
+    """Return the store that the environment names."""
+    if address := os.getenv("HOLDFAST_AGENT", "").strip():
+        return store_at(address, os.getenv("HOLDFAST_AGENT_TOKEN", "").strip())
+    if url := os.getenv("HOLDFAST_STORE", "").strip():
+        if (store := store_at(url)) not in _defaults:
+            _defaults.add(store)
+            store.use()  # Nothing closes the module's functions.
+        return store
+    raise UnavailableError(
+        "neither HOLDFAST_STORE nor HOLDFAST_AGENT is set; set HOLDFAST_STORE to a URL such as "
+        "redis://localhost, or to sqlite: to lock only on this machine",
+        "no_agent",
+    )

@@ -1,0 +1,70 @@
+"""The client's background threads, also under gevent and eventlet."""
+
+import os
+import queue
+import sys
+import threading
+from collections.abc import Callable
+from typing import Any
+
+_IDLE_LIMIT = 5.0
+
+Job = Callable[[], object]
+
+_idle: list["queue.SimpleQueue[Job]"] = []
+
+
+def at_fork(reset: Job) -> None:
+    """Call reset in each forked child."""
+    if hasattr(os, "register_at_fork"):
+        os.register_at_fork(after_in_child=reset)
+
+
+at_fork(_idle.clear)
+
+
+def in_background(job: Job) -> None:
+    """Run job on an idle thread or a new one, which is a greenlet under gevent. Callers limit their jobs."""
+    try:
+        _idle.pop().put(job)
+    except IndexError:
+        inbox: queue.SimpleQueue[Job] = queue.SimpleQueue()
+        inbox.put(job)
+        threading.Thread(target=_work, args=(inbox,), name="holdfast", daemon=True).start()
+
+
+def _work(inbox: "queue.SimpleQueue[Job]") -> None:
+    while True:
+        try:
+            inbox.get(timeout=_IDLE_LIMIT)()
+            _idle.append(inbox)
+        except queue.Empty:
+            try:
+                return _idle.remove(inbox)
+            except ValueError:  # A job is on its way.
+                continue
+
+
+def _unpatched_start() -> Any:
+    """Return the function that starts a real thread, if a library has replaced threads by greenlets."""
+    if (gevent := sys.modules.get("gevent.monkey")) and gevent.is_module_patched("threading"):
+        return gevent.get_original("_thread", "start_new_thread")
+    if (eventlet := sys.modules.get("eventlet.patcher")) and eventlet.is_monkey_patched("thread"):
+        return eventlet.original("_thread").start_new_thread
+    return None
+
+
+def green() -> bool:
+    """Report whether the locks and events of the module threading serve greenlets."""
+    return _unpatched_start() is not None
+
+
+def start_native(job: Job, name: str) -> None:
+    """Run job on a real thread, which a busy greenlet cannot delay.
+
+    Such a thread may share only the locks of _thread.RLock and the queues of _queue, which are never patched.
+    """
+    if start := _unpatched_start():
+        start(job, ())
+    else:
+        threading.Thread(target=job, name=name, daemon=True).start()

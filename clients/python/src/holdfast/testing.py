@@ -1,0 +1,59 @@
+"""Tests without a server.
+
+::
+
+    with holdfast.testing.store() as locks, locks.busy("invoice:42"):
+        assert send_invoice(42) == "try again later"
+"""
+
+import contextlib
+import contextvars
+from collections.abc import Iterator
+
+from ._caller import Call
+from ._client import Client
+from ._errors import Error
+from ._session import complete
+from ._store import Store, stand_ins
+
+__all__ = ["Locks", "store"]
+
+
+class Locks(Client):
+    """The client of a test's store, which can also play the part of other programs."""
+
+    @contextlib.contextmanager
+    def busy(self, name: str, *, limit: int | None = None) -> Iterator[None]:
+        """Hold a name as another program would. For a semaphore, give its limit."""
+        lock = (
+            self.lock(name, wait=0) if limit is None else self.semaphore(name, limit, permits=limit, wait=0)
+        )
+        lease = contextvars.Context().run(lock.acquire)
+        try:
+            yield
+        finally:
+            lease.release()
+
+    def lose(self, name: str) -> None:
+        """End all leases on a name as if the store had lost them, and free the name."""
+        session = self._store().session
+        holds = [hold for hold in session.renewer.holds() if hold.name == name] if session else []
+        if not (holds := [hold for hold in holds if hold.end("a test has taken it away", "lost")]):
+            raise Error(f"no lease on {name!r} is held", "not_held")
+        assert session
+        for hold in holds:
+            request = {"op": "release", "id": hold.id, "body": {"outcome": "failed"}}
+            complete(session.ask(Call(request, 10), None))
+
+
+@contextlib.contextmanager
+def store() -> Iterator[Locks]:
+    """Put an empty store in memory in the place of all others, for the module's functions and all clients."""
+    memory = Store("memory:", quiet=True)  # A test needs no warning about other processes.
+    stand_ins.append(memory)
+    try:
+        with Locks(memory) as locks:
+            yield locks
+    finally:
+        stand_ins.remove(memory)
+        memory.close()

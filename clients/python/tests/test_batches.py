@@ -1,0 +1,102 @@
+"""What the client gains from the agent's routes for hello, batches and polls."""
+
+import asyncio
+import contextlib
+import os
+import threading
+import unittest
+from unittest import mock
+
+import holdfast
+import holdfast.testing
+from holdfast._agent import Agent, NoReply
+
+
+class Batches(unittest.TestCase):
+    def setUp(self):
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        self.locks = stack.enter_context(holdfast.testing.store())
+
+    def spy(self, after=lambda path, body: None):
+        """Return a list of the requests, and call after between each one and its reply."""
+        requests, send = [], Agent.send
+
+        def record(agent, method, path, body, *rest):
+            requests.append((path, body, threading.current_thread()))
+            reply = send(agent, method, path, body, *rest)
+            after(path, body)
+            return reply
+
+        patch = mock.patch.object(Agent, "send", record)
+        patch.start()
+        self.addCleanup(patch.stop)
+        return requests
+
+    def test_waits_and_leases_share_a_few_threads_and_connections(self):
+        async def main():
+            leases = await asyncio.gather(*(holdfast.lock(f"own:{i}").acquire_async() for i in range(200)))
+            threads, agent = threading.active_count(), leases[0]._sessions[0].agent
+
+            @holdfast.semaphore("few", 10)
+            async def one():
+                return threading.active_count() - threads, len(agent._connections)
+
+            sizes = await asyncio.gather(*(one() for _ in range(200)))
+            await asyncio.gather(*(lease.release_async() for lease in leases))
+            self.assertLess(max(map(max, sizes)), 20)
+
+        asyncio.run(main())
+
+    def test_plain_block_sends_its_own_requests(self):
+        holdfast.lock("k").acquire().release()
+        requests = self.spy()
+        with holdfast.lock("k"):
+            pass
+        own = [body for _, body, thread in requests if thread is threading.current_thread()]
+        self.assertEqual([(b'"acquire"' in body, b'"release"' in body) for body in own], [(1, 0), (0, 1)])
+
+    def test_nested_call_names_the_enclosing_leases(self):
+        with holdfast.lock("a") as outer:
+            requests = self.spy()
+            with holdfast.lock("b"):
+                self.assertIn(
+                    b'"within": ["%s"]' % outer._holds[0].id.encode(), b"".join(r[1] for r in requests)
+                )
+
+    def test_lost_replies_are_made_up_for(self):
+        seen, lease = set(), holdfast.lock("k").acquire()
+
+        def lose_the_first(path, body):
+            kind = path, b'"release"' in body, b'"acquire"' in body
+            if kind not in seen:
+                seen.add(kind)
+                if path == "/v1/poll":
+                    lease.release()
+                raise NoReply("lost", "no_agent")
+
+        self.spy(lose_the_first)
+        with self.assertNoLogs("holdfast"), holdfast.lock("k") as second:
+            self.assertGreater(second.token, lease.token)
+
+    def test_lease_that_reaches_max_hold_says_so(self):
+        with self.assertRaises(holdfast.Error) as caught, holdfast.lock("k", max_hold=10) as lease:
+            with mock.patch("holdfast._hold.now", return_value=holdfast._clock.now() + 10):
+                lease.check()
+        self.assertEqual(caught.exception.code, "max_hold")
+
+    def test_warning_of_the_agent_is_logged_once(self):
+        with self.assertLogs("holdfast") as logs:
+            for _ in range(2):
+                holdfast.lock("$UNEXPANDED ").acquire().release()
+        self.assertEqual(len(logs.output), 1)
+
+
+class Hello(unittest.TestCase):
+    def test_agent_is_told_of_a_new_store_but_not_of_its_password(self):
+        holdfast.lock("hello").acquire().release()
+        with mock.patch.object(Agent, "persist", autospec=True, side_effect=Agent.persist) as persist:
+            with mock.patch.dict(os.environ, HOLDFAST_STORE="other://user:secret@127.0.0.1:1"):
+                for _ in range(2):
+                    holdfast.lock("hello").acquire().release()
+        self.assertEqual([call.args[3] for call in persist.call_args_list], [b'{"store": "other:"}'])

@@ -1,0 +1,85 @@
+"""connect, and the private agent that it starts from the command on the PATH."""
+
+import os
+import pathlib
+import tempfile
+import unittest
+from unittest import mock
+
+import holdfast
+
+
+def process(client):
+    return client._own._process._process
+
+
+class PrivateAgents(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        self.url = f"sqlite:{self.folder}/locks"
+
+    def test_clients_of_a_url_share_an_agent_until_the_last_use(self):
+        with holdfast.connect(self.url) as first, holdfast.connect(self.url) as second:
+            self.assertIsNone(first._own.session)
+            lease = first.lock("k").acquire()
+            agent = process(first)
+            self.assertIs(process(second), agent)
+        self.assertRaisesRegex(holdfast.Error, "closed", first.lock("k").acquire)
+        self.assertIsNone(agent.poll())
+        lease.release()
+        agent.wait(60)
+
+    def test_module_uses_the_store_of_the_environment_without_an_agent(self):
+        with holdfast.connect(self.url) as locks, locks.lock("k"):
+            self.addCleanup(locks._own.close)
+            with mock.patch.dict(os.environ, HOLDFAST_AGENT="", HOLDFAST_STORE=self.url):
+                self.assertIsNone(holdfast.lock("k").try_acquire())
+            holdfast.lock("k", wait=15).acquire().release()  # The shared agent has another store.
+
+    def test_killed_agent_is_replaced_and_its_lease_stays_exclusive(self):
+        with holdfast.connect(self.url) as locks:
+            lease = locks.lock("k", ttl=600).acquire()
+            process(locks).kill()
+            self.assertIsNone(locks.lock("k").try_acquire())
+            with self.assertLogs("holdfast"):
+                lease.release()
+
+    def test_leases_end_with_a_store_in_memory(self):
+        with holdfast.connect("memory:") as locks:
+            lease = locks.lock("k").acquire()
+            process(locks).kill()
+            locks.lock("k").acquire().release()
+            self.assertRaises(holdfast.LostError, lease.release)
+
+    def test_forked_child_starts_its_own_agent(self):
+        with holdfast.connect(self.url) as locks, locks.lock("k"):
+            parents = process(locks).pid
+            if (child := os.fork()) == 0:
+                try:
+                    os._exit(locks.lock("k").try_acquire() is not None or process(locks).pid == parents)
+                finally:
+                    os._exit(2)
+            self.assertEqual(os.waitpid(child, 0)[1], 0)
+
+    def test_failed_start_gives_its_cause_and_is_tried_again(self):
+        with holdfast.connect("nosuch://user:secret@127.0.0.1:1") as locks:
+            with self.assertRaises(holdfast.Error) as caught:
+                locks.lock("k").acquire()
+        self.assertEqual(caught.exception.code, "invalid")
+        self.assertNotIn("secret", str(caught.exception))
+        old = self.folder / "old"
+        old.write_text("#!/bin/sh\nexit 64\n")
+        old.chmod(0o700)
+        with holdfast.connect("memory:") as locks:
+            for variables, message in [
+                ({"HOLDFAST_COMMAND": str(old)}, "too old"),
+                ({"HOLDFAST_COMMAND": str(self.folder / "none")}, "from HOLDFAST_COMMAND"),
+                ({"HOLDFAST_COMMAND": "", "PATH": str(self.folder)}, "HOLDFAST_COMMAND.*bin/holdfast.*PATH"),
+            ]:
+                with mock.patch.dict(os.environ, variables):
+                    self.assertRaisesRegex(holdfast.UnavailableError, message, locks.lock("k").acquire)
+            locks.lock("k").acquire().release()
+        self.assertRaises(TypeError, holdfast.connect, None)
+        self.assertRaises(holdfast.Error, holdfast.connect, " ")
