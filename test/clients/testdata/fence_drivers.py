@@ -1,0 +1,111 @@
+"""The client's tests of fencing, on the database in DATABASE_URL with each of its drivers."""
+
+import os
+import unittest
+import urllib.parse
+
+import django.db.transaction
+import psycopg
+import psycopg.rows
+import psycopg2
+import psycopg2.extras
+import pymysql
+from django.conf import settings
+from test_fence import Fencing
+
+import holdfast
+
+URL = urllib.parse.urlsplit(os.environ["DATABASE_URL"])
+NAME = URL.path[1:]
+pymysql.install_as_MySQLdb()
+settings.configure(
+    DATABASES={
+        "default": {
+            "ENGINE": "django.db.backends." + ("mysql" if URL.scheme == "mysql" else "postgresql"),
+            "NAME": NAME,
+            "HOST": URL.hostname,
+            "PORT": URL.port,
+            "USER": URL.username,
+            "PASSWORD": URL.password or "",
+        }
+    }
+)
+
+
+class UnderDjango:
+    def test_atomic_block_of_django_is_rolled_back(self):
+        old, new = self.leases(holdfast.lock, holdfast.lock)
+        atomic = django.db.transaction.atomic
+        self.addCleanup(django.db.connection.close)
+        with django.db.connection.cursor() as cursor:
+            self.assertRaisesRegex(holdfast.Error, "inside a transaction", new.fence, cursor)
+            with atomic():
+                new.fence(cursor)
+            with atomic():
+                self.assertRaises(holdfast.StaleError, old.fence, cursor)
+                self.assertRaises(django.db.Error, cursor.execute, "INSERT INTO item VALUES (1)")
+            with self.assertRaises(holdfast.StaleError), atomic(), atomic():
+                old.fence(cursor)
+            with atomic():
+                new.fence(cursor)
+                cursor.execute("INSERT INTO item VALUES (2)")
+        self.assertEqual(self.rows("SELECT n FROM item"), [(2,)])
+
+
+class Postgres(Fencing):
+    dialect = "postgres"
+
+    def test_table_in_another_schema_is_refused(self):
+        (lease,) = self.leases(holdfast.lock)
+        self.admin.execute(
+            "CREATE SCHEMA other; " + holdfast.fence_schema("postgres", "other.holdfast_fence")
+        )
+        self.addCleanup(self.admin.execute, "DROP SCHEMA other CASCADE")
+        self.assertRaisesRegex(holdfast.Error, "another schema", self.commit, lease)
+        self.commit(lease, table="other.holdfast_fence")
+
+
+class Psycopg(Postgres, UnderDjango, unittest.TestCase):
+    def connect(self, autocommit):
+        return psycopg.connect(URL.geturl(), autocommit=autocommit, row_factory=psycopg.rows.dict_row)
+
+    def test_transaction_block_fails_although_the_error_is_caught(self):
+        old, new = self.leases(holdfast.lock, holdfast.lock)
+        self.commit(new)
+        with self.assertRaises(psycopg.errors.InFailedSqlTransaction), self.admin.connection.transaction():
+            self.assertRaises(holdfast.StaleError, old.fence, self.admin)
+            self.admin.execute("INSERT INTO item VALUES (1)")
+
+
+class Psycopg2(Postgres, unittest.TestCase):
+    def connect(self, autocommit):
+        connection = psycopg2.connect(URL.geturl(), cursor_factory=psycopg2.extras.RealDictCursor)
+        connection.autocommit = autocommit
+        return connection
+
+
+class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
+    dialect = "mysql"
+
+    def connect(self, autocommit):
+        login = {"user": URL.username, "password": URL.password or "", "database": NAME}
+        return pymysql.connect(
+            host=URL.hostname, port=URL.port, autocommit=autocommit, charset="latin1", **login
+        )
+
+    def test_name_is_stored_as_utf8(self):
+        self.commit(*self.leases(holdfast.lock))
+        self.assertEqual(self.rows("SELECT name FROM holdfast_fence"), [("é:1".encode(),)])
+
+    def test_table_that_would_pass_stale_tokens_is_refused(self):
+        (lease,) = self.leases(holdfast.lock)
+        self.admin.execute("ALTER TABLE holdfast_fence DROP PRIMARY KEY")
+        for _ in range(2):
+            self.assertRaisesRegex(holdfast.Error, "unique key", self.commit, lease)
+        self.admin.execute("ALTER TABLE holdfast_fence ENGINE=MyISAM")
+        for _ in range(2):
+            self.assertRaisesRegex(holdfast.Error, "InnoDB", self.commit, lease)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,132 @@
+"""The programs of the Python client's soak. The first argument names one, and the others are passed to it."""
+
+import os
+import sys
+
+if os.getenv("GREEN"):
+    import gevent.monkey
+
+    gevent.monkey.patch_all()
+
+import asyncio
+import contextlib
+import pathlib
+import threading
+import time
+
+import holdfast
+
+MANY = 5000
+
+
+def await_file(name):
+    while not os.path.exists(name):
+        time.sleep(0.02)
+
+
+def announce(name):
+    """Create a file with the pids of this program and of its private agent, if it has one."""
+    private = holdfast._store.default_store()._process
+    pathlib.Path(f"{name}.new").write_text(f"{os.getpid()} {private._process.pid if private else 0}")
+    os.rename(f"{name}.new", name)
+
+
+def many_tasks():
+    inside = 0
+
+    async def one():
+        nonlocal inside
+        async with holdfast.semaphore("api", 10):
+            inside += 1
+            with open(os.devnull):
+                await asyncio.sleep(0.001)
+            assert inside <= 10 and threading.active_count() < 20
+            inside -= 1
+
+    async def main():
+        async with holdfast.lock("beside"):
+            await asyncio.gather(*(one() for _ in range(MANY)))
+
+    asyncio.run(main())
+
+
+def many_greenlets():
+    @holdfast.semaphore("api", 10)
+    def one():
+        with open(os.devnull):
+            time.sleep(0.001)
+
+    gevent.joinall([gevent.spawn(one) for _ in range(MANY)], raise_error=True)
+
+
+def many_leases():
+    async def one(number, held, end):
+        async with holdfast.lock(f"k{number}"):
+            held.release()
+            await end.wait()
+
+    async def main():
+        held, end = asyncio.Semaphore(0), asyncio.Event()
+        tasks = asyncio.gather(*(one(number, held, end) for number in range(MANY)))
+        for _ in range(MANY):
+            await asyncio.wait_for(held.acquire(), 60)
+        await asyncio.sleep(35)  # longer than the TTL
+        assert threading.active_count() < 20
+        end.set()
+        await tasks
+
+    asyncio.run(main())
+
+
+def busy_greenlet():
+    with holdfast.lock("k", ttl=6) as lease:
+        end = time.monotonic() + 9
+        while time.monotonic() < end:
+            pass
+        lease.check()
+    with contextlib.suppress(holdfast.LostError), holdfast.lock("k", max_hold=1) as lease:
+        assert lease.ended.wait()
+
+
+def blocked_loop():
+    async def main():
+        tasks = [asyncio.create_task(holdfast.lock("k")(asyncio.sleep)(0)) for _ in range(10)]
+        async with holdfast.lock("own", ttl=6):
+            await asyncio.sleep(1)
+            announce("started")
+            await_file("done")
+        await asyncio.gather(*tasks)
+
+    asyncio.run(main())
+
+
+def hold():
+    """Hold a lease until the file done exists, and then take the lock again."""
+    with holdfast.lock("k"):
+        announce("started")
+        await_file("done")
+    holdfast.lock("k").acquire().release()
+
+
+def until_lost():
+    """Hold a lease, and write its local deadlines to a file. After its loss, take the lock again."""
+    with contextlib.suppress(holdfast.LostError), holdfast.lock("k", ttl=6) as lease:
+        with open("deadline", "w") as file:
+            while (now := time.time()) and (left := lease.remaining()):
+                print(now + left, file=file, flush=True)
+                announce("started")
+                time.sleep(0.02)
+    holdfast.lock("k").acquire().release()
+
+
+def paused_write():
+    import psycopg
+
+    with holdfast.lock("k", ttl=3) as lease, psycopg.connect(os.environ["DATABASE_URL"]) as db:
+        announce("started")
+        await_file("done")
+        lease.fence(db.cursor())
+        db.execute("UPDATE item SET writer = 'python'")
+
+
+globals()[sys.argv[1]](*sys.argv[2:])
