@@ -1,0 +1,42 @@
+// These tests take real time, and need a current agent. The soak of test/clients runs them.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import * as holdfast from "../dist/index.js";
+import { has, relay } from "./relay.mjs";
+
+const work = (seconds) => (lease) => sleep(seconds * 1000, undefined, { signal: lease.signal });
+const never = new Promise(() => {});
+
+test("leases outlast replies that take 5 s", async (t) => {
+  await relay(t, async ({ forward }) => sleep(5000, await forward()));
+  await Promise.all([0, 3, 7].map((delay) => sleep(delay * 1000).then(() => holdfast.withLock(`slow${delay}`, work(35)))));
+});
+
+test("a lease outlasts connections that never reply", async (t) => {
+  let renewals = 0;
+  await relay(t, (request) => (has(request, "renew") && ++renewals <= 6 ? never : request.forward()));
+  await holdfast.withLock("silent", work(20), { ttl: 15 });
+});
+
+test("a reply after the deadline revives nothing", async (t) => {
+  let deliver;
+  const ended = new Promise((resolve) => (deliver = resolve));
+  await relay(t, async (request) => {
+    const reply = await request.forward();
+    if (has(request, "renew")) (await ended, (reply.body.replies[0].body.valid = 600));
+    return reply;
+  });
+  let seen;
+  const outlive = async (lease) => {
+    await once(lease.signal, "abort");
+    deliver();
+    await sleep(500);
+    seen = [lease.signal.reason.code, lease.remaining()];
+  };
+  await assert.rejects(holdfast.withLock("late", outlive, { ttl: 3 }), holdfast.LostError);
+  assert.deepEqual(seen, ["expired", 0]);
+});
