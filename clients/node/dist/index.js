@@ -339,6 +339,7 @@ var Batcher = class {
     let entry;
     const result = new Promise((resolve, reject) => entry = { ...limits, operation, json, resolve, reject });
     this.#entries.set(operation.id, entry);
+    this.#stayAlive();
     this.#enqueue(entry);
     if (limits.once) entry.limit = after(limits.timeout, () => entry.reject(this.#connections.noReply("timed out")));
     try {
@@ -386,9 +387,8 @@ var Batcher = class {
   async #send(batch, mode) {
     const head = JSON.stringify({ caller: this.#caller, ...program(), linger: mode === "lingering" });
     const body = `${head.slice(0, -1)},"requests":[${batch.map((entry) => entry.json).join()}]}`;
-    const timeout = Math.min(...batch.map((entry) => entry.timeout));
+    const timeout = Math.max(...batch.map((entry) => entry.timeout));
     this.#open[mode]++;
-    this.#stayAlive();
     try {
       const reply = await this.#post("/v1/batch", body, timeout);
       const replies = reply.body?.replies;

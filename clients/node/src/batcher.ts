@@ -53,6 +53,7 @@ export class Batcher {
     let entry!: Entry;
     const result = new Promise<Reply<Grant>>((resolve, reject) => (entry = { ...limits, operation, json, resolve, reject }));
     this.#entries.set(operation.id, entry);
+    this.#stayAlive();
     this.#enqueue(entry);
     // The time in the queue counts, too.
     if (limits.once) entry.limit = after(limits.timeout, () => entry.reject(this.#connections.noReply("timed out")));
@@ -107,9 +108,8 @@ export class Batcher {
   async #send(batch: Entry[], mode: keyof typeof maxOpen): Promise<void> {
     const head = JSON.stringify({ caller: this.#caller, ...program(), linger: mode === "lingering" });
     const body = `${head.slice(0, -1)},"requests":[${batch.map((entry) => entry.json).join()}]}`;
-    const timeout = Math.min(...batch.map((entry) => entry.timeout));
+    const timeout = Math.max(...batch.map((entry) => entry.timeout));
     this.#open[mode]++;
-    this.#stayAlive();
     try {
       const reply = await this.#post<{ replies: Reply<Grant>[] }>("/v1/batch", body, timeout);
       const replies = reply.body?.replies;

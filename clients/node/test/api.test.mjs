@@ -63,7 +63,7 @@ test("several names are taken in the order of their bytes, all or none", async (
   assert.deepEqual(await holdfast.withLock(names, (lease) => [...lease.tokens.keys()]), ["a", "b", "\uff61", "\u{1f600}"]);
   await store.busy("b");
   const events = record(t);
-  await assert.rejects(holdfast.withLock(names, token, { waitMs: 50 }), holdfast.HeldError);
+  await assert.rejects(holdfast.withLock(names, token, noWait), holdfast.HeldError);
   assert.deepEqual(events, ["acquired a", "failed b held", "released a"]);
   await store.busy("a");
   await assert.rejects(holdfast.withLock([], token), { code: "invalid" });

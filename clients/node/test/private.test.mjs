@@ -30,6 +30,7 @@ test("the clients of a URL share one agent, from the first lock until the last l
   const [a, b] = [holdfast.connect("sqlite:shared"), holdfast.connect("sqlite:shared")];
   assert.deepEqual(agents(), []);
   const [lease] = await Promise.all([a.acquire("a"), b.withLock("b", token)]);
+  assert.equal(agents().length, 1);
   await Promise.all([a.close(), a.close(), b.close()]);
   await assert.rejects(a.withLock("c", token), { code: "closed" });
   assert.equal(agents().length, 1);

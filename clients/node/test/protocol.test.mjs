@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import * as holdfast from "../dist/index.js";
 import { has, relay } from "./relay.mjs";
@@ -52,11 +53,30 @@ test("calls survive lost and repeated messages", async (t) => {
   assert.equal(new Set(tokens).size, 3);
 });
 
-test("a call names the leases around it", async (t) => {
+test("a call that has to wait for a connection keeps its program alive", async (t) => {
+  let open;
+  const opened = new Promise((resolve) => (open = resolve));
+  let stuck = 0;
+  await relay(t, (request) => (has(request, "acquire") && ++stuck <= 12 ? opened.then(request.forward) : request.forward()));
+  const canceled = new AbortController();
+  const calls = [];
+  while (stuck < 12) {
+    calls.push(holdfast.withLock(`stuck${calls.length}`, token, { signal: canceled.signal }).catch(() => {}));
+    await sleep(5);
+  }
+  canceled.abort();
+  await Promise.all(calls);
+  setTimeout(open, 100).unref();
+  await holdfast.withLock("queued", token);
+});
+
+test("a call names the leases around it, and several names share one wait", async (t) => {
   const calls = [];
   await relay(t, ({ body, forward }) => (calls.push(...(body.requests ?? []).filter(({ op }) => op === "acquire")), forward()));
-  await holdfast.withLock("outer", () => holdfast.withLock("inner", token));
-  assert.deepEqual([calls[0].within, calls.at(-1).within], [[], [calls[0].id]]);
+  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], token, { wait: 60 }));
+  const [outer, first, second] = ["outer", "first", "second"].map((name) => calls.findLast(({ body }) => body.name === name));
+  assert.deepEqual([outer.within, first.within, second.within], [[], [outer.id], [outer.id, first.id]]);
+  assert.ok(second.body.wait < 60);
 });
 
 test("the greeting has no secret, and is repeated when HOLDFAST_STORE changes", async (t) => {
@@ -84,7 +104,7 @@ test("each of the agent's warnings is shown once", async (t) => {
 test("a lease that reaches maxHold says so", async () => {
   let code;
   const work = ({ signal }) => once(signal, "abort").then(() => (code = signal.reason.code));
-  await assert.rejects(holdfast.withLock("limited", work, { maxHold: 2 }), { code: "max_hold" });
+  await assert.rejects(holdfast.withLock("limited", work, { maxHold: 4 }), { code: "max_hold" });
   assert.equal(code, "max_hold");
 });
 
