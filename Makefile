@@ -54,7 +54,7 @@ bench-stores: ## compare the stores (*)
 release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 selects systems (*)
 	@scripts/release.sh
 
-clients: ## build the Python wheel and the Node tarball into build/clients
+clients: ## build a wheel and an npm tarball without the command into build/clients
 	@scripts/clients.sh pack
 
 clean: ## remove build/ and this module's test results

@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:450 interop:340 versions:450 proxies:80 packages:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
+areas=(compat:450 interop:340 versions:450 proxies:80 packages:200 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 
@@ -43,7 +43,7 @@ run_area() {
       try_install haproxy pip3 && try_use_servers "$envoy" &&
         PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
       ;;
-    packages) try_install make dpkg rpm man && gotest "${flags[@]}" ./test/packages ;;
+    packages) try_install make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
     emulation)
       try_install zip unzip qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime && gotest "${flags[@]}" ./test/emulation
       ;;

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds an archive of the command for each system, deb and rpm packages for Linux, and
-# their checksums. CONTRIBUTING.md describes the variables.
+# Builds an archive of the command, a wheel and an npm tarball for each system, deb and rpm
+# packages for Linux, and their checksums. CONTRIBUTING.md describes the variables.
 #
 #   SYSTEMS=linux/amd64 scripts/release.sh
 set -euo pipefail
@@ -59,6 +59,7 @@ build() (
   cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
     go build -trimpath -buildvcs=false -o "$work/$name/" \
       -ldflags "-s -w -X $(go list .)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+    python3 scripts/add_command.py "$1/$2" "$work/clients" "$work/$name" "$work/out" &&
     cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit
   if [ "$1" = windows ]; then
     find "$name" | sort | TZ=UTC zip -qX "out/$name.zip" -@
@@ -84,6 +85,7 @@ fi
   die "the version \"${VERSION:-}\" is missing or invalid; set VERSION to one like v1.2.3"
 [[ $(tar --version) == *GNU* ]] || die "tar is not GNU tar; build the release on Linux"
 [[ ${systems[*]} != *windows* ]] || scripts/install.sh zip
+scripts/install.sh python3 node npm
 
 export VERSION SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)} MAINTAINER=${MAINTAINER:-Holdfast maintainers} LC_ALL=C
 out=${RELEASE_DIR:-build/release} config=$PWD/scripts/nfpm.yaml nfpm=$PWD/build/${NFPM##*/}/nfpm
@@ -95,11 +97,12 @@ unset GOOS GOARCH
 [[ ${systems[*]} != *linux* || -x $nfpm ]] || GOBIN=${nfpm%/*} stage "install nfpm" go install "$NFPM"
 export CGO_ENABLED=0
 stage "man pages and completions" documents
+stage "Python and Node clients" scripts/clients.sh pack "$work/clients"
 for system in "${systems[@]}"; do
   stage "build $VERSION for $system" build "${system%/*}" "${system#*/}"
 done
 
 # The last release is replaced only by a complete one.
-rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm}
+rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm,whl,tgz}
 (cd "$work/out" && sha256sum holdfast*) | tee "$out/SHA256SUMS"
 mv "$work"/out/* "$out"

@@ -18,13 +18,13 @@ import (
 
 // TestRelease builds a release for this system and tries each of its files.
 func TestRelease(t *testing.T) {
-	for _, tool := range []string{"git", "make", "dpkg", "rpm", "man"} {
+	for _, tool := range []string{"git", "make", "dpkg", "rpm", "man", "python3", "npm"} {
 		testutil.NeedCommand(t, tool)
 	}
 	dir, commit := t.TempDir(), lastCommit(t)
 	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION="}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
-	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 3 {
-		t.Errorf("checksums:\n%s\nwant those of an archive and two packages", got)
+	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 5 {
+		t.Errorf("checksums:\n%s\nwant those of an archive and four packages", got)
 	}
 	archive, deb, rpm := find(t, dir, "*.tar.gz"), find(t, dir, "*.deb"), find(t, dir, "*.rpm")
 
@@ -49,6 +49,7 @@ func TestRelease(t *testing.T) {
 		checkVersions(t, program)
 		checkManual(t, filepath.Dir(program))
 	})
+	t.Run("clients", func(t *testing.T) { checkClients(t, find(t, dir, "*.whl"), find(t, dir, "*.tgz"), archive, commit) })
 	t.Run("deb", func(t *testing.T) {
 		root := installDeb(t, deb)
 		checkCommand(t, filepath.Join(root, "usr/bin/holdfast"), commit)
