@@ -66,16 +66,13 @@ func TestFourKindsOfCallersShareOneCounter(t *testing.T) {
 	}
 }
 
-func TestExamplesOfTheGuideRunOnTheDefaultStore(t *testing.T) {
+func TestScriptOfTheAgentsGuideRunsOnTheDefaultStore(t *testing.T) {
 	s := newSite(t, "sqlite")
 	shell := s.guideBlocks("sh")
-	servertest.WriteFile(t, s.dir, "app.py", s.guideBlocks("python")...)
-	servertest.WriteFile(t, s.dir, "app.mjs", s.guideBlocks("js")...)
 	servertest.WriteFile(t, s.dir, "app.sh", shell[len(shell)-1])
 	out := s.run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
-		mkdir node_modules; ln -s "$ROOT/clients/node" node_modules/holdfast
-		holdfast agent -- python3 app.py; holdfast agent -- node app.mjs; holdfast agent -- sh -e app.sh`)
-	if tokens := regexp.MustCompile(`token\W+\d{16}`).FindAllString(out, -1); len(tokens) != 6 || strings.Contains(out, "code") {
-		t.Errorf("want six tokens and no error in:\n%s", out)
+		holdfast agent -- sh -e app.sh`)
+	if tokens := regexp.MustCompile(`token\W+\d{16}`).FindAllString(out, -1); len(tokens) != 2 || strings.Contains(out, "code") {
+		t.Errorf("want two tokens and no error in:\n%s", out)
 	}
 }

@@ -132,8 +132,8 @@ func TestAgentDoesNotWaitForTheLeasesOfACrashedCommand(t *testing.T) {
 
 func TestClientsInstallFromAPathAndFromAPackage(t *testing.T) {
 	s := newSite(t, "sqlite")
-	servertest.WriteFile(t, s.dir, "app.py", s.guideBlocks("python")...)
-	servertest.WriteFile(t, s.dir, "app.mjs", s.guideBlocks("js")...)
+	servertest.WriteFile(t, s.dir, "app.py", "import holdfast", `with holdfast.lock("k") as lease: lease.check()`)
+	servertest.WriteFile(t, s.dir, "app.mjs", `import { withLock } from "holdfast";`, `await withLock("k", (lease) => lease.check());`)
 	s.run(`unset PYTHONPATH; mkdir clone; echo {} >package.json
 		git -C "$ROOT" ls-files -co --exclude-standard clients scripts Makefile LICENSE | tar -C "$ROOT" -cT - | tar -C clone -x
 		python3 -m venv venv; . venv/bin/activate
