@@ -2,6 +2,8 @@
 
 import os
 import pathlib
+import subprocess
+import sys
 import tempfile
 import unittest
 from unittest import mock
@@ -62,6 +64,21 @@ class PrivateAgents(unittest.TestCase):
                 finally:
                     os._exit(2)
             self.assertEqual(os.waitpid(child, 0)[1], 0)
+
+    def test_descriptors_that_the_program_has_closed_and_reused_are_left_alone(self):
+        program = """if True:
+            import holdfast, os, socket, sys
+            locks = holdfast.connect(sys.argv[1])
+            locks.lock("k").acquire().release()
+            os.closerange(3, 100)
+            pairs = [socket.socketpair() for _ in range(8)]
+            locks._own._process._process.wait(60)
+            locks.lock("k").acquire().release()
+            for one, other in pairs:
+                one.send(b"x"), other.send(b"y")
+                assert (one.recv(9), other.recv(9)) == (b"y", b"x")
+        """
+        subprocess.run([sys.executable, "-c", program, self.url], check=True, timeout=120)
 
     def test_failed_start_gives_its_cause_and_is_tried_again(self):
         with holdfast.connect("nosuch://user:secret@127.0.0.1:1") as locks:

@@ -85,7 +85,8 @@ class Caller:
         done.acquire()
         call.on_result = done.release
         try:
-            self.start(call, lambda job: job())
+            if job := self._prepare(call):
+                job()
             while not done.acquire(timeout=1):  # Windows interrupts no wait for a lock.
                 if self._agent.gone():  # A signal handler may have forked.
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
@@ -94,20 +95,27 @@ class Caller:
                 self._enqueue([call])
             raise
 
-    def start(self, call: Call, where: Callable[[Job], object] = in_background) -> None:
+    def start(self, call: Call) -> None:
         """Begin the call. Its on_result is called once, on any thread."""
+        if job := self._prepare(call):
+            self._spawn(call, job)
+
+    def _spawn(self, call: Call, job: Job) -> None:
+        in_background(lambda: self._guard([call], job))
+
+    def _prepare(self, call: Call) -> Job | None:
+        """Return the job that sends the call on a connection of its own, or else queue it for a batch."""
         with self._mutex:
             self._calls[call.id] = call
         if call.releases:
             _unsent.add(call)
         if not self._agent.batches:
-            where(lambda: self._send_alone(call))
-            return
+            return lambda: self._send_alone(call)
         try:
             self._lingers.pop()
         except IndexError:
             self._enqueue([call])
-            return
+            return None
 
         def linger() -> None:
             try:
@@ -115,7 +123,7 @@ class Caller:
             finally:
                 self._lingers.append(None)
 
-        where(linger if where is not in_background else lambda: self._guard([call], linger))
+        return linger
 
     def forget(self, call: Call) -> None:
         """Stop repeating an acquisition."""
@@ -179,7 +187,7 @@ class Caller:
             return
         if replies is None:
             for call in calls:
-                in_background(functools.partial(self._send_alone, call))
+                self._spawn(call, functools.partial(self._send_alone, call))
             return
         again = []
         for call, reply in zip(calls, replies, strict=True):

@@ -1,8 +1,9 @@
 """One HTTP connection. http.client would take a second packet for each body, and much more time."""
 
 import contextlib
-import errno
+import os
 import socket
+import sys
 import traceback
 
 _MAX_HEAD = 64 << 10
@@ -32,10 +33,12 @@ class Connection:
     def __init__(self, host: str, port: int, tls: bool) -> None:
         self._address, self._tls = (host, port), tls
         self._socket: socket.socket | None = None
+        self._inode = 0
         self._buffer = bytearray()
 
     def exchange(self, request: bytes, timeout: float) -> tuple[int, bytes]:
         """Return the status and the body of the reply. An empty request only opens the connection."""
+        self._check_descriptor()
         if self._socket:
             try:
                 return self._attempt(request, timeout)
@@ -44,7 +47,15 @@ class Connection:
                     raise
         return self._attempt(request, timeout)
 
+    def _check_descriptor(self) -> None:
+        """Forget a socket whose descriptor the program has closed, and may have reused."""
+        if self._socket and self._inode and _inode(self._socket) != self._inode:
+            with contextlib.suppress(OSError):
+                self._socket.detach()
+            self._socket = None
+
     def close(self) -> None:
+        self._check_descriptor()
         sock, self._socket, self._buffer = self._socket, None, bytearray()
         if sock:
             with contextlib.suppress(OSError):
@@ -60,8 +71,6 @@ class Connection:
             sock.sendall(request)
             return self._read_reply(sock)
         except BaseException as error:
-            if self._socket and getattr(error, "errno", 0) in (errno.EBADF, errno.ENOTSOCK):
-                self._socket.detach()  # The program has closed the descriptor, and may have reused it.
             self.close()
             if isinstance(error, OSError) and _from_socket(error):
                 raise Broken(str(error), isinstance(error, TimeoutError)) from None
@@ -70,6 +79,7 @@ class Connection:
     def _open(self, timeout: float) -> socket.socket:
         host, port = self._address
         self._socket = socket.create_connection((host, port), timeout)
+        self._inode = _inode(self._socket)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if self._tls:
             import ssl  # It is slow to load, and gevent wants to patch it first.
@@ -114,6 +124,12 @@ class Connection:
         if not (data := sock.recv(1 << 16)):
             raise Broken("the connection was closed")
         self._buffer += data
+
+
+def _inode(sock: socket.socket) -> int:
+    with contextlib.suppress(OSError):
+        return 0 if sys.platform == "win32" else os.fstat(sock.fileno()).st_ino
+    return 0
 
 
 def _number(text: bytes, base: int) -> int:

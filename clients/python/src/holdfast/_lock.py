@@ -166,10 +166,10 @@ class Lock:
         """Return the block that is ending. A with statement enters and exits it from one frame."""
         if entered := self._frames.get(frame):
             block = entered[-1]
-        elif found := next((block for block in enclosing() if block in self._blocks), None):
-            block = found
         elif len(blocks := list(self._blocks)) == 1:
             block = blocks[0]
+        elif found := next((block for block in enclosing() if block in self._blocks), None):
+            block = found
         else:  # A guess could release the lease of code that still runs.
             raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
         entered = self._frames[frame := self._blocks.pop(block)]

@@ -87,15 +87,15 @@ class Store:
         def run() -> None:
             self.use()
             try:
-                session = self._open(setting)
+                try:
+                    session = self._open(setting)
+                finally:
+                    self._opening = None
+                    self.leave()
             except Exception as error:
-                self._opening = None
                 opening.set_exception(error)
             else:
-                self._opening = None
                 opening.set_result(session)
-            finally:
-                self.leave()
 
         opening: concurrent.futures.Future[Session] = concurrent.futures.Future()
         try:

@@ -1,7 +1,6 @@
 """The client's background threads, also under gevent and eventlet."""
 
 import os
-import queue
 import sys
 import threading
 from collections.abc import Callable
@@ -11,7 +10,7 @@ _IDLE_LIMIT = 5.0
 
 Job = Callable[[], object]
 
-_idle: list["queue.SimpleQueue[Job]"] = []
+_idle: list["_Worker"] = []
 
 
 def at_fork(reset: Job) -> None:
@@ -26,23 +25,29 @@ at_fork(_idle.clear)
 def in_background(job: Job) -> None:
     """Run job on an idle thread or a new one, which is a greenlet under gevent. Callers limit their jobs."""
     try:
-        _idle.pop().put(job)
+        worker = _idle.pop()
     except IndexError:
-        inbox: queue.SimpleQueue[Job] = queue.SimpleQueue()
-        inbox.put(job)
-        threading.Thread(target=_work, args=(inbox,), name="holdfast", daemon=True).start()
+        threading.Thread(target=_Worker(job).run, name="holdfast", daemon=True).start()
+    else:
+        worker.jobs.append(job)
+        worker.alarm.release()
 
 
-def _work(inbox: "queue.SimpleQueue[Job]") -> None:
-    while True:
-        try:
-            inbox.get(timeout=_IDLE_LIMIT)()
-            _idle.append(inbox)
-        except queue.Empty:
-            try:
-                return _idle.remove(inbox)
-            except ValueError:  # A job is on its way.
-                continue
+class _Worker:
+    def __init__(self, job: Job) -> None:
+        self.jobs = [job]
+        self.alarm = threading.Lock()  # Unlike a SimpleQueue, it suits every kind of greenlet.
+        self.alarm.acquire()
+
+    def run(self) -> None:
+        while True:
+            self.jobs.pop()()
+            _idle.append(self)
+            if not self.alarm.acquire(timeout=_IDLE_LIMIT):
+                try:
+                    return _idle.remove(self)
+                except ValueError:  # A job is on its way.
+                    self.alarm.acquire()
 
 
 def _unpatched_start() -> Any:
