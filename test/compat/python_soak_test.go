@@ -1,0 +1,28 @@
+//go:build soak && (linux || darwin || freebsd)
+
+package compat
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+)
+
+// The released calls of the current Python client work with the agent of each release.
+func TestReleaseAgentsServePython(t *testing.T) {
+	t.Parallel()
+	testutil.NeedCommand(t, "python3")
+	client := filepath.Join(moduleRoot, "clients", "python")
+	for _, v := range releasesSince(v040) {
+		bin := v.command(t)
+		for _, kind := range []storeKind{sqliteKind, hashKind} {
+			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
+				t.Parallel()
+				cli{"env", kind.url(t)}.run(t, 0, "", "PATH="+filepath.Dir(bin)+":"+os.Getenv("PATH"), "PYTHONPATH="+client+"/src",
+					bin, "agent", "--", "python3", "-B", "-m", "unittest", "discover", client+"/tests", "test_client.py")
+			})
+		}
+	}
+}
