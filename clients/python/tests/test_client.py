@@ -105,6 +105,15 @@ class Blocks(unittest.TestCase):
             self.assertRaises(KeyboardInterrupt, lock.__enter__)
         self.assertIsInstance(elsewhere(holdfast.lock("interrupted", wait=15)), int)
 
+    def test_interrupt_at_the_end_of_a_block_leaves_nothing(self):
+        def interrupt():
+            del lease._stop
+            raise KeyboardInterrupt
+
+        with self.assertRaises(KeyboardInterrupt), holdfast.lock("ending") as lease:
+            lease._stop = interrupt
+        self.assertIsInstance(elsewhere(holdfast.lock("ending", wait=15)), int)
+
     def test_block_that_ends_after_a_loss_raises(self):
         for ending in (lambda: None, lambda: exit(0), lambda: 1 / 0):
             with self.assertRaises(holdfast.LostError), holdfast.lock("late") as lease:

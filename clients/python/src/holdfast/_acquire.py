@@ -18,10 +18,13 @@ _MAX_RESTARTS = 2  # of a private agent that dies during one wait
 
 
 async def acquire(
-    store: Store, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
-) -> Lease:
-    """Return a renewed lease on all names, or hold none. within has the IDs of the enclosing holds."""
-    lease, start = Lease(store, spec["kind"]), now()
+    lease: Lease, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
+) -> None:
+    """Add a hold on each name to the lease, or release it. within has the IDs of the enclosing holds.
+
+    After an interrupt or a cancellation, the caller must abandon the lease.
+    """
+    store, start = lease._store, now()
     try:
         for name in names:
             began = now()
@@ -39,10 +42,6 @@ async def acquire(
     except Error:
         await lease._release(lease._stop(), None, loop)
         raise
-    except BaseException:
-        lease._abandon(loop)
-        raise
-    return lease
 
 
 async def _acquire(

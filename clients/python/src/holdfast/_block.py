@@ -40,14 +40,16 @@ class Block:
     """Code that runs under a lease."""
 
     def __init__(self, lease: Lease) -> None:
-        self.lease, self.running = lease, True
+        self.lease, self.running = lease, False
         self.canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
-        self.outer = next(enclosing(), None)
+        self.outer: Block | None = None
         self.thread, self.loop = threading.get_ident(), running_loop()
-        self._keys = [(lease._store, hold.name) for hold in lease._holds]
+        self._keys: list[tuple[Store, str]] = []
 
     def enter(self) -> None:
-        self.lease._in_block = True
+        self._keys = [(self.lease._store, hold.name) for hold in self.lease._holds]
+        self.outer = next(enclosing(), None)
+        self.running = self.lease._in_block = True
         _innermost.set(self)
         with _mutex:
             for key in self._keys:

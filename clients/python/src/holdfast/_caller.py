@@ -18,6 +18,7 @@ from ._threads import Job, at_fork, in_background
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
 _RELEASE_LIMIT = 4.0  # for how long a block waits for the store to confirm its release
+_MAX_LINGERING = 4
 _MAX_REQUESTS, _MAX_BYTES = 1000, 1 << 20
 
 _unsent: set["Call"] = set()  # the releases that no agent has received yet
@@ -67,9 +68,9 @@ class Caller:
     follows from such a function, so a blocked event loop stops polling and collecting.
     """
 
-    def __init__(self, agent: Agent, lingers: list[None], post: Callable[[Job], bool]) -> None:
-        """lingers has an item for each further connection on which a single call may wait for its result."""
-        self._agent, self._lingers, self._post = agent, lingers, post
+    def __init__(self, agent: Agent, lingering: set[Call], post: Callable[[Job], bool]) -> None:
+        """lingering has the calls of all callers that wait for their results on connections of their own."""
+        self._agent, self._lingering, self._post = agent, lingering, post
         self._id, self._cursor = os.urandom(16).hex(), ""
         self._head = encode({"caller": self._id, **program()})[1:-1] + b", "
         self._mutex = threading.RLock()  # guards the fields below and those of the calls
@@ -91,6 +92,7 @@ class Caller:
                 if self._agent.gone():  # A signal handler may have forked.
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
         except BaseException:
+            self._lingering.discard(call)
             if call.releases:
                 self._enqueue([call])
             raise
@@ -111,17 +113,16 @@ class Caller:
             _unsent.add(call)
         if not self._agent.batches:
             return lambda: self._send_alone(call)
-        try:
-            self._lingers.pop()
-        except IndexError:
+        if len(self._lingering) >= _MAX_LINGERING:
             self._enqueue([call])
             return None
+        self._lingering.add(call)
 
         def linger() -> None:
             try:
                 self._send([call], b'"linger": true, ')
             finally:
-                self._lingers.append(None)
+                self._lingering.discard(call)
 
         return linger
 

@@ -153,7 +153,7 @@ class Lease:
         for session, hold in zip(self._sessions, self._holds, strict=False):
             if not hold.loss() and hold.end("it was released", "released", lost=False):
                 self._stopped.append(hold)
-            else:
+            elif hold not in self._stopped:
                 loss = loss or hold.loss()
             session.renewer.remove(hold)
         self.ended.set()

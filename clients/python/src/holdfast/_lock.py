@@ -1,6 +1,7 @@
 """The blocks, decorators and calls that acquire a lease."""
 
 import asyncio
+import contextlib
 import functools
 import inspect
 import math
@@ -81,16 +82,34 @@ class Lock:
         return await self._try(asyncio.get_running_loop())
 
     def __enter__(self) -> Lease:
-        return complete(self._enter(sys._getframe(1), None))
+        block = Block(self._new_lease())
+        try:
+            return complete(self._enter(block, sys._getframe(1), None))
+        except BaseException:  # An interrupt may come after the grant, and nothing would call __exit__.
+            self._discard(block, None)
+            raise
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        complete(self._exit(sys._getframe(1), error, None))
+        block = None
+        try:
+            block = self._ending_block(sys._getframe(1))
+            complete(self._exit(block, error, None))
+        except BaseException:
+            if not block or block.lease._open:  # After an interrupt, the lease would be renewed forever.
+                with contextlib.suppress(Error):
+                    complete(self._exit(block or self._ending_block(sys._getframe(1)), error, None))
+            raise
 
     async def __aenter__(self) -> Lease:
-        return await self._enter(sys._getframe(1), asyncio.get_running_loop())
+        block, loop = Block(self._new_lease()), asyncio.get_running_loop()
+        try:
+            return await self._enter(block, sys._getframe(1), loop)
+        except BaseException:
+            self._discard(block, loop)
+            raise
 
     async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._exit(sys._getframe(1), error, asyncio.get_running_loop())
+        await self._exit(self._ending_block(sys._getframe(1)), error, asyncio.get_running_loop())
 
     def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
         if not callable(function):  # as after @holdfast.lock without a name
@@ -129,13 +148,24 @@ class Lock:
                         f"all calls share the literal name {name!r}; pass a function that returns the name"
                     )
 
-    async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
+    def _new_lease(self) -> Lease:
         if self._namer:
             raise TypeError("only a decorator takes a function as its name; " + _NAME_NEEDED)
-        store = self._store()
+        return Lease(self._store(), self._spec["kind"])
+
+    async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
-            refuse_nested(store, name, spec.get("wait") == 0, None if loop else running_loop())
-        return await acquire(store, self._names, spec, within(store), loop)
+            refuse_nested(lease._store, name, spec.get("wait") == 0, None if loop else running_loop())
+        await acquire(lease, self._names, spec, within(lease._store), loop)
+
+    async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
+        lease = self._new_lease()
+        try:
+            await self._fill(lease, spec, loop)
+        except BaseException:
+            lease._abandon(loop)
+            raise
+        return lease
 
     async def _try(self, loop: Loop) -> Lease | None:
         try:
@@ -143,46 +173,46 @@ class Lock:
         except HeldError:
             return None
 
-    async def _enter(self, frame: FrameType, loop: Loop) -> Lease:
-        lease, block = await self._acquire(self._spec, loop), None
-        try:
-            block = Block(lease)
-            if loop:
-                cancel = functools.partial(_cancel, block, asyncio.current_task())
-                lease._on_loss = lambda: post(loop, cancel)
-            lease.check()
-            block.enter()
-            self._blocks[block] = frame
-            self._frames.setdefault(frame, []).append(block)
-        except BaseException:  # After an interrupt, nothing would call __exit__.
-            if block:
-                block.leave()
-                self._blocks.pop(block, None)
-            lease._abandon(loop)
-            raise
-        return lease
+    async def _enter(self, block: Block, frame: FrameType, loop: Loop) -> Lease:
+        await self._fill(block.lease, self._spec, loop)
+        if loop:
+            cancel = functools.partial(_cancel, block, asyncio.current_task())
+            block.lease._on_loss = lambda: post(loop, cancel)
+        block.lease.check()
+        block.enter()
+        self._blocks[block] = frame
+        self._frames.setdefault(frame, []).append(block)
+        return block.lease
+
+    def _discard(self, block: Block, loop: Loop) -> None:
+        self._leave(block)
+        block.lease._abandon(loop)
+
+    def _leave(self, block: Block) -> None:
+        block.leave()
+        block.lease._on_loss = lambda: None
+        if frame := self._blocks.get(block):
+            if others := [other for other in self._frames.get(frame, ()) if other is not block]:
+                self._frames[frame] = others
+            else:
+                self._frames.pop(frame, None)
+            del self._blocks[block]
 
     def _ending_block(self, frame: FrameType) -> Block:
         """Return the block that is ending. A with statement enters and exits it from one frame."""
         if entered := self._frames.get(frame):
-            block = entered[-1]
-        elif len(blocks := list(self._blocks)) == 1:
-            block = blocks[0]
-        elif found := next((block for block in enclosing() if block in self._blocks), None):
-            block = found
-        else:  # A guess could release the lease of code that still runs.
-            raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
-        entered = self._frames[frame := self._blocks.pop(block)]
-        entered.remove(block)
-        if not entered:
-            del self._frames[frame]
-        return block
+            return entered[-1]
+        if len(blocks := list(self._blocks)) == 1:
+            return blocks[0]
+        for block in enclosing():
+            if block in self._blocks:
+                return block
+        # A guess could release the lease of code that still runs.
+        raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
 
-    async def _exit(self, frame: FrameType, error: BaseException | None, loop: Loop) -> None:
-        block = self._ending_block(frame)
+    async def _exit(self, block: Block, error: BaseException | None, loop: Loop) -> None:
         loss = block.lease._stop()
-        block.leave()
-        block.lease._on_loss = lambda: None
+        self._leave(block)
         if block.canceled and _uncancel(block.canceled) == 0 and isinstance(error, asyncio.CancelledError):
             error = None  # Nobody else has canceled the task.
         _raise_loss(await block.lease._release(loss, error, loop), error)

@@ -16,8 +16,6 @@ _T = TypeVar("_T")
 Loop = asyncio.AbstractEventLoop | None
 """The event loop that awaits a coroutine of this package. With None, it blocks instead; see complete."""
 
-_MAX_LINGERS = 4
-
 
 def complete(coroutine: Coroutine[Any, Any, _T]) -> _T:
     """Run a coroutine that was given no loop, and so is never suspended."""
@@ -55,8 +53,8 @@ def _run_here(job: Job) -> bool:
 class Session:
     def __init__(self, agent: Agent) -> None:
         self.agent, self.renewer = agent, Renewer(agent)
-        self._lingers = [None] * _MAX_LINGERS
-        self._threads = Caller(agent, self._lingers, _run_here)
+        self._lingering: set[Call] = set()
+        self._threads = Caller(agent, self._lingering, _run_here)
         self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, Caller] = (
             weakref.WeakKeyDictionary()
         )
@@ -66,7 +64,7 @@ class Session:
             return self._threads
         if loop not in self._loops:
             reference = weakref.ref(loop)
-            self._loops[loop] = Caller(self.agent, self._lingers, lambda job: post(reference(), job))
+            self._loops[loop] = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
         return self._loops[loop]
 
     async def ask(self, call: Call, loop: Loop) -> dict[str, Any]:
