@@ -65,6 +65,13 @@ class PrivateAgents(unittest.TestCase):
                     os._exit(2)
             self.assertEqual(os.waitpid(child, 0)[1], 0)
 
+    def test_forked_child_does_not_keep_its_parents_agent_alive(self):
+        with holdfast.connect(self.url) as locks, locks.lock("k"):
+            pipe = locks._own._process._input
+            if (child := os.fork()) == 0:
+                os._exit(os.path.exists(f"/dev/fd/{pipe}"))
+            self.assertEqual(os.waitpid(child, 0)[1], 0)
+
     def test_descriptors_that_the_program_has_closed_and_reused_are_left_alone(self):
         program = """if True:
             import holdfast, os, socket, sys

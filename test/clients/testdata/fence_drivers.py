@@ -1,8 +1,10 @@
 """The client's tests of fencing, on the database in DATABASE_URL with each of its drivers."""
 
 import os
+import types
 import unittest
 import urllib.parse
+import weakref
 
 import django.db.transaction
 import psycopg
@@ -92,6 +94,10 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         return pymysql.connect(
             host=URL.hostname, port=URL.port, autocommit=autocommit, charset="latin1", **login
         )
+
+    def test_cursor_may_have_only_a_proxy_as_in_mysql_connector(self):
+        (lease,) = self.leases(holdfast.lock)
+        lease.fence(types.SimpleNamespace(_connection=weakref.proxy(self.db)))
 
     def test_name_is_stored_as_utf8(self):
         self.commit(*self.leases(holdfast.lock))

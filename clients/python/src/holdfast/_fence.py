@@ -153,7 +153,11 @@ class _Transaction:
 
     def examine(self, table: str) -> None:
         """Refuse a table that would let stale tokens pass. Once is enough for each connection."""
-        if self._dialect == "sqlite" or table in _examined.get(self._connection, ()):
+        try:
+            examined = _examined.setdefault(self._connection, set())
+        except TypeError:  # MySQL Connector's cursor has only a proxy, which allows no weak reference.
+            examined = set()
+        if self._dialect == "sqlite" or table in examined:
             return
         if self._dialect == "mysql":
             if defect := self._execute(_statement("mysql", "defect", table)):
@@ -166,8 +170,7 @@ class _Transaction:
                 f'tokens; pass table="SCHEMA.{table}"',
                 "invalid",
             )
-        with contextlib.suppress(TypeError):  # A proxy of a connection has no weak reference.
-            _examined.setdefault(self._connection, set()).add(table)
+        examined.add(table)
 
     def roll_back(self) -> None:
         """Undo the transaction. A block that manages it must fail even if the program catches the error."""
