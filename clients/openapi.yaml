@@ -58,10 +58,23 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Leader" }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/holders:
+    get:
+      operationId: holders
+      summary: Look up the holders of a lock. This and the following requests are missing in v0.4.0.
+      parameters:
+        - { name: name, in: query, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: The holders, of which a free lock has none
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Holders" }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/hello:
     post:
       operationId: hello
-      summary: Check that the agent suits the program. Like batch and poll, this is missing in v0.4.0.
+      summary: Check that the agent suits the program
       requestBody:
         content:
           application/json:
@@ -188,6 +201,21 @@ components:
         code: { type: string }
         error: { type: string, description: A message for people }
         warnings: { type: array, items: { type: string } }
+    Holders:
+      type: object
+      required: [holders]
+      properties:
+        holders: { type: array, items: { $ref: "#/components/schemas/Holder" } }
+    Holder:
+      type: object
+      description: Only the kind is known of another library's holder.
+      required: [kind, host, pid, program, label]
+      properties:
+        kind: { type: string, enum: [mutex, read, write, permit] }
+        host: { type: string }
+        pid: { type: integer }
+        program: { type: string }
+        label: { type: string }
     Hello:
       type: object
       additionalProperties: false

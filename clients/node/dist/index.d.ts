@@ -18,4 +18,5 @@ export declare const readLock: Locks["readLock"];
 export declare const writeLock: Locks["writeLock"];
 export declare const semaphore: Locks["semaphore"];
 export declare const election: Locks["election"];
+export declare const holders: Locks["holders"];
 export declare const leader: Locks["leader"];

@@ -160,6 +160,7 @@ __export(index_exports, {
   connect: () => connect,
   election: () => election,
   fenceSchema: () => fenceSchema,
+  holders: () => holders2,
   leader: () => leader2,
   lock: () => lock,
   onEvent: () => onEvent,
@@ -591,9 +592,9 @@ var Agent = class {
       throw error;
     }
   }
-  async leader(query, signal) {
-    const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: longestWait, signal };
-    return (await this.#persist(request, "token")).body ?? {};
+  /** Returns the reply to a GET, which must have the given field. */
+  async get(path, field, signal) {
+    return (await this.#persist({ method: "GET", path, timeout: longestWait, signal }, field)).body;
   }
   /** Repeats a request without a reply for a while. */
   async #persist(request, field) {
@@ -1467,7 +1468,8 @@ function locksOn(source) {
     writeLock: (name, options) => reusable(target(name, { kind: "write" }), options),
     semaphore: (name, limit, options) => reusable(target(name, { kind: "permit", limit }), options),
     election: (name, value, options) => reusable(target(name, { kind: "election", value }), options),
-    leader: async (name, options = {}) => leader(source(), name, options)
+    leader: async (name, options = {}) => leader(source(), name, options),
+    holders: async (name, options = {}) => holders(source(), name, options.signal)
   };
 }
 function merge(options = {}, more = {}) {
@@ -1476,15 +1478,26 @@ function merge(options = {}, more = {}) {
 async function leader(source, name, options) {
   const query = new URLSearchParams({ name: name ?? "" });
   if (options.after !== void 0) query.set("token", String(options.after));
-  const limits = { timeout: longestWait, signal: options.signal };
+  const { token, value } = await get(source, `/v1/leader?${query.toString()}`, "token", options.signal);
+  return token === "0" ? void 0 : { value, token: BigInt(token) };
+}
+async function holders(source, name, signal) {
+  const query = new URLSearchParams({ name: name ?? "" });
+  try {
+    return (await get(source, `/v1/holders?${query.toString()}`, "holders", signal)).holders;
+  } catch (error) {
+    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
+  }
+}
+async function get(source, path, field, signal) {
+  const limits = { timeout: longestWait, signal };
   source.enter();
   try {
     const agent = await source.agent(limits);
-    const { token = "0", value = "" } = await agent.leader(query, options.signal).catch(async (error) => {
+    return await agent.get(path, field, signal).catch(async (error) => {
       if (!agent.gone || !hasCode(error, "no_agent")) throw error;
-      return (await source.agent(limits)).leader(query, options.signal);
+      return (await source.agent(limits)).get(path, field, signal);
     });
-    return token === "0" ? void 0 : { value, token: BigInt(token) };
   } finally {
     void source.leave();
   }
@@ -1597,6 +1610,7 @@ var readLock = locks.readLock;
 var writeLock = locks.writeLock;
 var semaphore = locks.semaphore;
 var election = locks.election;
+var holders2 = locks.holders;
 var leader2 = locks.leader;
 // Annotate the CommonJS export names for ESM import in node:
 0 && (module.exports = {
@@ -1610,6 +1624,7 @@ var leader2 = locks.leader;
   connect,
   election,
   fenceSchema,
+  holders,
   leader,
   lock,
   onEvent,

@@ -91,6 +91,14 @@ export interface Leader {
     value: string;
     token: bigint;
 }
+/** A holder of a lock. Only the kind is known if it uses another library. */
+export interface Holder {
+    kind: "mutex" | "read" | "write" | "permit";
+    host: string;
+    pid: number;
+    program: string;
+    label: string;
+}
 /** The locks in one store. */
 export interface Locks {
     /**
@@ -135,6 +143,10 @@ export interface Locks {
         after?: bigint;
         signal?: AbortSignal;
     }): Promise<Leader | undefined>;
+    /** Returns who holds a lock, for display. That can change at once, so use `waitMs: 0` to act on it. */
+    holders(this: void, name: string, options?: {
+        signal?: AbortSignal;
+    }): Promise<Holder[]>;
 }
 export interface Client extends Locks, Scoped {
     /** Refuses further calls. The agent stops once no other client, lease or wait needs it. */

@@ -71,9 +71,9 @@ export class Agent {
     }
   }
 
-  async leader(query: URLSearchParams, signal?: AbortSignal): Promise<{ token?: string; value?: string }> {
-    const request = { method: "GET", path: `/v1/leader?${query.toString()}`, timeout: longestWait, signal };
-    return (await this.#persist<{ token: string; value: string }>(request, "token")).body ?? {};
+  /** Returns the reply to a GET, which must have the given field. */
+  async get<T>(path: string, field: keyof T & string, signal?: AbortSignal): Promise<T> {
+    return (await this.#persist<T>({ method: "GET", path, timeout: longestWait, signal }, field)).body as T;
   }
 
   /** Repeats a request without a reply for a while. */

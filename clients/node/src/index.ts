@@ -25,4 +25,5 @@ export const readLock: Locks["readLock"] = locks.readLock;
 export const writeLock: Locks["writeLock"] = locks.writeLock;
 export const semaphore: Locks["semaphore"] = locks.semaphore;
 export const election: Locks["election"] = locks.election;
+export const holders: Locks["holders"] = locks.holders;
 export const leader: Locks["leader"] = locks.leader;

@@ -5,7 +5,7 @@ import { closedError, PrivateStore } from "./private";
 import { hasCode, longestWait } from "./protocol";
 import { hold, run, type Target } from "./run";
 import type { Source } from "./source";
-import type { Client, Leader, Lock, Locks, Options } from "./types";
+import type { Client, Holder, Leader, Lock, Locks, Options } from "./types";
 
 /** @internal The stores of tests. The last one takes the place of all others. */
 export const standIns: Source[] = [];
@@ -34,6 +34,7 @@ export function locksOn(source: () => Source): Locks {
     semaphore: (name, limit, options) => reusable(target(name, { kind: "permit", limit }), options),
     election: (name, value, options) => reusable(target(name, { kind: "election", value }), options),
     leader: async (name, options = {}) => leader(source(), name, options),
+    holders: async (name, options = {}) => holders(source(), name, options.signal),
   };
 }
 
@@ -45,15 +46,28 @@ function merge(options: Options = {}, more: Options = {}): Options {
 async function leader(source: Source, name: string, options: { after?: bigint; signal?: AbortSignal }): Promise<Leader | undefined> {
   const query = new URLSearchParams({ name: name ?? "" }); // The agent refuses an empty name.
   if (options.after !== undefined) query.set("token", String(options.after));
-  const limits = { timeout: longestWait, signal: options.signal };
+  const { token, value } = await get<{ token: string; value: string }>(source, `/v1/leader?${query.toString()}`, "token", options.signal);
+  return token === "0" ? undefined : { value, token: BigInt(token) };
+}
+
+async function holders(source: Source, name: string, signal?: AbortSignal): Promise<Holder[]> {
+  const query = new URLSearchParams({ name: name ?? "" });
+  try {
+    return (await get<{ holders: Holder[] }>(source, `/v1/holders?${query.toString()}`, "holders", signal)).holders;
+  } catch (error) {
+    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
+  }
+}
+
+async function get<T>(source: Source, path: string, field: keyof T & string, signal?: AbortSignal): Promise<T> {
+  const limits = { timeout: longestWait, signal };
   source.enter();
   try {
     const agent = await source.agent(limits);
-    const { token = "0", value = "" } = await agent.leader(query, options.signal).catch(async (error: unknown) => {
+    return await agent.get<T>(path, field, signal).catch(async (error: unknown) => {
       if (!agent.gone || !hasCode(error, "no_agent")) throw error;
-      return (await source.agent(limits)).leader(query, options.signal);
+      return (await source.agent(limits)).get<T>(path, field, signal);
     });
-    return token === "0" ? undefined : { value, token: BigInt(token) };
   } finally {
     void source.leave();
   }

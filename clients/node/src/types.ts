@@ -107,6 +107,15 @@ export interface Leader {
   token: bigint;
 }
 
+/** A holder of a lock. Only the kind is known if it uses another library. */
+export interface Holder {
+  kind: "mutex" | "read" | "write" | "permit";
+  host: string;
+  pid: number;
+  program: string;
+  label: string;
+}
+
 /** The locks in one store. */
 export interface Locks {
   /**
@@ -156,6 +165,9 @@ export interface Locks {
    * for none, it waits up to 20 seconds for a change.
    */
   leader(this: void, name: string, options?: { after?: bigint; signal?: AbortSignal }): Promise<Leader | undefined>;
+
+  /** Returns who holds a lock, for display. That can change at once, so use `waitMs: 0` to act on it. */
+  holders(this: void, name: string, options?: { signal?: AbortSignal }): Promise<Holder[]>;
 }
 
 export interface Client extends Locks, Scoped {

@@ -97,3 +97,8 @@ test("seconds that look like milliseconds get a warning", async (_, t) => {
   await assert.rejects(holdfast.withLock("k", token, { ttlMs: 7_200_000 }), /ttlMs must be/);
   await assert.rejects(holdfast.withLock("k", token, { waitMs: "5" }), /waitMs must be/);
 });
+
+test("holders names the program that holds a lock", async (locks) => {
+  const held = await locks.withLock("a&b", () => locks.holders("a&b"));
+  assert.deepEqual([held.map(({ kind, pid }) => [kind, pid]), await locks.holders("a&b")], [[["mutex", process.pid]], []]);
+});

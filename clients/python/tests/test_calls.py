@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import contextvars
+import os
 import queue
 import unittest
 
@@ -109,3 +110,11 @@ class Calls(unittest.TestCase):
         with self.locks.busy("pool", limit=3):
             self.assertIsNone(holdfast.semaphore("pool", 3).try_acquire())
         self.assertRaises(holdfast.Error, self.locks.lose, "k")
+
+
+class Holders(unittest.TestCase):
+    def test_holders_names_the_program_that_holds_a_lock(self):
+        with holdfast.connect("memory:") as locks:
+            with locks.lock("a&b"):
+                self.assertEqual([(h.kind, h.pid) for h in locks.holders("a&b")], [("mutex", os.getpid())])
+            self.assertEqual(locks.holders("a&b"), [])

@@ -10,7 +10,7 @@ The module's own functions use the agent in HOLDFAST_AGENT, or else the store in
 """
 
 from ._block import current_lease
-from ._client import Client, Leader, connect
+from ._client import Client, Holder, Leader, connect
 from ._errors import Error, HeldError, LostError, NotDueError, StaleError, UnavailableError
 from ._fence import fence_schema
 from ._lease import Lease
@@ -19,6 +19,7 @@ from ._report import Event, on_event
 
 _default = Client(None)
 elect = _default.elect
+holders = _default.holders
 leader = _default.leader
 lock = _default.lock
 read_lock = _default.read_lock
@@ -31,6 +32,7 @@ __all__ = [
     "Error",
     "Event",
     "HeldError",
+    "Holder",
     "Leader",
     "Lease",
     "Lock",
@@ -42,6 +44,7 @@ __all__ = [
     "current_lease",
     "elect",
     "fence_schema",
+    "holders",
     "leader",
     "lock",
     "on_event",

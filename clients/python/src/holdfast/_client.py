@@ -32,6 +32,17 @@ class Leader:
     token: int
 
 
+@dataclasses.dataclass(frozen=True)
+class Holder:
+    """A holder of a lock. Only the kind is known if it uses another library."""
+
+    kind: str
+    host: str
+    pid: int
+    program: str
+    label: str
+
+
 class Client:
     """The locks of one store; see connect. It is safe for threads and tasks, and across a fork."""
 
@@ -99,6 +110,16 @@ class Client:
         """
         reply = self._get("/v1/leader", {"name": name} | ({} if after is None else {"token": str(after)}))
         return None if reply["token"] == "0" else Leader(reply["value"], int(reply["token"]))
+
+    def holders(self, name: str) -> list[Holder]:
+        """Return who holds a lock, for display. That can change at once, so use try_acquire to act on it."""
+        try:
+            found = self._get("/v1/holders", {"name": name})["holders"]
+        except Error as error:
+            if error.code == "not_found":
+                raise Error("holders needs an agent newer than v0.4.0; upgrade it", error.code) from None
+            raise
+        return [Holder(h["kind"], h["host"], h["pid"], h["program"], h["label"]) for h in found]
 
     def _get(self, path: str, query: dict[str, str]) -> dict[str, Any]:
         store = self._store()

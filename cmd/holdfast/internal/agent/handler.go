@@ -22,6 +22,7 @@ var routes = map[string]endpoint{
 	"POST /v1/leases/{id}/renew": (*Agent).renew,
 	"DELETE /v1/leases/{id}":     (*Agent).release,
 	"GET /v1/leader":             (*Agent).leader,
+	"GET /v1/holders":            (*Agent).holders,
 	"POST /v1/batch":             (*Agent).batch,
 	"POST /v1/poll":              (*Agent).poll,
 	"POST /v1/hello":             (*Agent).hello,
