@@ -82,8 +82,7 @@ func NewAgent(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.config.Addr, "listen", "", "listen on `HOST:PORT` instead of running a command")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.allowPlaintext, "allow-plaintext", false, "allow an address beyond loopback without TLS")
-	f.BoolVar(&s.private, "private", false, "serve the program that has started this agent; see clients/README.md")
-	_ = f.MarkHidden("private")
+	f.BoolVar(&s.private, "private", false, "serve only the parent process; the Python and Node clients use this")
 	return c
 }
 
