@@ -75,20 +75,20 @@ func TestAgentStopsServingADaemon(t *testing.T) {
 	}
 }
 
-func TestAgentLeavesADaemonsLeaseToExpire(t *testing.T) {
+func TestAgentKeepsADescendantsLeaseAfterRefusingNewOnes(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
 	r := e.agent(detachedWorker).start()
 	worker := e.awaitPID("worker")
-	time.Sleep(5*time.Minute - 10*time.Second)
-	if !alive(r.Process.Pid) {
+	time.Sleep(25 * time.Second)
+	r.awaitStderr("get no further locks")
+	if time.Sleep(2 * time.Second); !alive(r.Process.Pid) {
 		t.Error("the agent has exited early")
 	}
-	r.wantExit(0)
-	time.Sleep(time.Second)
 	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
 	e.kill(worker, syscall.SIGKILL)
-	e.holdfast("--wait", "10s", "job", "--", "true").start().wantExit(0)
+	r.wantExit(0)
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
 }
 
 func TestCtrlCEndsAnAgentsWaitForDescendants(t *testing.T) {

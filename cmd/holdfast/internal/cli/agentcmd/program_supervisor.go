@@ -9,11 +9,11 @@ import (
 	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
-// These times count from the command's exit, and apply while some of its descendants run.
+// These times count from the command's exit, and apply while some of its descendants run. Their
+// leases have no limit, because a worker behind a shell may be finishing a long task.
 const (
 	announceAfter = time.Second
 	acceptFor     = 30 * time.Second // the usual time for a graceful shutdown
-	renewFor      = 5 * time.Minute
 )
 
 // releaseFor limits the wait for the store once no caller is left.
@@ -109,10 +109,6 @@ func (v *supervisor) finished() bool {
 		return v.finishWithoutCallers(proven)
 	}
 	switch waited := time.Since(v.exitedAt); {
-	case waited >= renewFor:
-		v.Out.Warnf("the command's processes still hold leases after %v, which now expire; keep the program in the foreground, or use --listen", duration.Format(renewFor))
-		v.agent.Stop()
-		return true
 	case v.refusing:
 	case waited >= acceptFor:
 		v.Out.Warnf("the command's processes still run after %v, and get no further locks; keep the program in the foreground, or use --listen", duration.Format(acceptFor))
