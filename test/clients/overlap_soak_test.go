@@ -5,6 +5,7 @@ package clients
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -13,7 +14,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -40,7 +40,7 @@ func (p *faultyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fault, delay := p.random.IntN(16), time.Duration(p.random.IntN(2500))*time.Millisecond
 	p.mu.Unlock()
 	body, _ := io.ReadAll(r.Body)
-	send := func(method, path string) (status int, text []byte) {
+	send := func(method, path string, body []byte) (status int, text []byte) {
 		request, _ := http.NewRequest(method, "http://"+p.agent+path, bytes.NewReader(body))
 		request.Header.Set("Authorization", r.Header.Get("Authorization"))
 		if reply, err := http.DefaultClient.Do(request); err == nil {
@@ -55,15 +55,19 @@ func (p *faultyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case lateRequest:
 		time.Sleep(delay)
 	case repeatedRequest:
-		time.AfterFunc(delay, func() { send(r.Method, r.URL.Path) })
+		time.AfterFunc(delay, func() { send(r.Method, r.URL.Path, body) })
 	}
-	status, text := send(r.Method, r.URL.Path)
+	status, text := send(r.Method, r.URL.Path, body)
 	if fault == lateReply {
 		time.Sleep(delay)
 	}
 	if fault >= firstLostReply || status == 0 {
-		if lease, renewal := strings.CutSuffix(r.URL.Path, "/renew"); renewal && p.eager {
-			send("DELETE", lease)
+		var batch struct{ Requests []struct{ Op, ID string } }
+		_ = json.Unmarshal(body, &batch)
+		for _, request := range batch.Requests {
+			if request.Op == "renew" && p.eager {
+				send("DELETE", "/v1/leases/"+request.ID, nil)
+			}
 		}
 		panic(http.ErrAbortHandler)
 	}
