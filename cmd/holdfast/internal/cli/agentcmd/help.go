@@ -2,9 +2,7 @@ package agentcmd
 
 const agentHelp = `Agent keeps locks for programs in Python, Node and other languages, and serves
 them over HTTP. It runs COMMAND with HOLDFAST_AGENT and HOLDFAST_AGENT_TOKEN
-set, forwards signals to it, and serves until it has exited. Its remaining
-processes get new locks for another 30s. The command also starts if the store is
-unreachable.`
+set, forwards signals to it, and serves until it has exited.`
 
 const agentExamples = `  holdfast agent -- python3 app.py
   holdfast agent --store redis://redis.example -- gunicorn app:app
@@ -12,7 +10,10 @@ const agentExamples = `  holdfast agent -- python3 app.py
   export HOLDFAST_AGENT_TOKEN=$(cat /etc/holdfast/agent-token)
   holdfast agent --store redis://redis.example --listen 127.0.0.1:7421`
 
-const agentNotes = `With --listen, the agent serves programs that something else starts. Set
+const agentNotes = `The command also starts if the store is unreachable. After its exit, its
+remaining processes get new locks for another 30s.
+
+With --listen, the agent serves programs that something else starts. Set
 HOLDFAST_AGENT_TOKEN to the same random text of at least 16 characters for both.
 This needs a store with a server. After SIGINT or SIGTERM, the agent refuses new
 leases and exits when the others have ended, or at a second signal. It serves
