@@ -156,7 +156,10 @@ func TestCallerLearnsThatAPollsReplyWasLost(t *testing.T) {
 			t.Errorf("got %+v and then %+v, want all requests once", first, second)
 		}
 		time.Sleep(time.Minute)
-		if forgotten := len(r.agent.pollers) == 0; !forgotten || !c.poll().All {
+		r.agent.mu.Lock()
+		forgotten := len(r.agent.pollers) == 0
+		r.agent.mu.Unlock()
+		if !forgotten || !c.poll().All {
 			t.Errorf("the silent caller is forgotten: %v; want that, and to be told", forgotten)
 		}
 	})
