@@ -59,7 +59,7 @@ type response struct {
 	grant
 	problem
 	Value    string
-	Warnings []string `json:"warnings"`
+	Warnings []string // of the grant or the problem
 }
 
 func (r response) validity() time.Duration { return seconds(r.Valid).duration() }
@@ -283,6 +283,35 @@ func TestNumberOfIDsIsLimited(t *testing.T) {
 		time.Sleep(rememberFor + 1)
 		if r.delete(1, ""); most != maxRemembered || len(r.agent.ended) != 1 {
 			t.Errorf("the agent remembers %d IDs, and later %d", most, len(r.agent.ended))
+		}
+	})
+}
+
+func TestLimitedWaitOutlastsAnOutageAtTheStart(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		start, open := time.Now(), r.agent.config.Locks
+		r.agent.config.Locks = func() (*holdfast.Client, error) {
+			if time.Since(start) < 10*time.Second {
+				return nil, holdfast.ErrUnavailable
+			}
+			return open()
+		}
+		r.hold(time.Minute)
+		for id, c := range []struct {
+			body, want string
+			at         time.Duration
+		}{
+			{mutex, "503 unavailable", 0},
+			{`{"name": "k", "wait": 5}`, "503 unavailable", 5 * time.Second},
+			{`{"name": "k", "wait": 20}`, "409 held", 25 * time.Second},
+		} {
+			got := r.put(id, c.body)
+			for got.status == http.StatusAccepted {
+				got = r.put(id, c.body)
+			}
+			if r.want(c.want, got); time.Since(start).Round(time.Second) != c.at {
+				t.Errorf("%s ended at %v, want %v", c.body, time.Since(start), c.at)
+			}
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
 const (
@@ -82,9 +83,9 @@ func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *cal
 }
 
 func (c *call) decide(ctx context.Context) {
-	locks, err := c.agent.config.Locks()
+	locks, s, err := c.awaitStore(ctx)
 	if err == nil {
-		c.lease, c.run, err = c.spec.acquire(ctx, locks, c.started)
+		c.lease, c.run, err = s.acquire(ctx, locks, c.started)
 	}
 	granted := time.Now()
 	if !errors.Is(err, holdfast.ErrInvalid) {
@@ -105,6 +106,18 @@ func (c *call) decide(ctx context.Context) {
 	c.mu.Unlock()
 	if err == nil {
 		c.notify()
+	}
+}
+
+// awaitStore returns the client, and the spec with what is left of its wait. As under "run", only
+// a call with a limited wait outlasts an outage of a store that has never replied.
+func (c *call) awaitStore(ctx context.Context) (*holdfast.Client, spec, error) {
+	for s := c.spec; ; s.Wait = max(c.spec.Wait-seconds(time.Since(c.started).Seconds()), 0) {
+		locks, err := c.agent.config.Locks()
+		if err == nil || s.Wait == 0 || s.Wait == unlimited || ctx.Err() != nil || problemOf(err).Code != codeUnavailable {
+			return locks, s, err
+		}
+		backoff.Sleep(ctx, min(s.Wait.duration(), 100*time.Millisecond))
 	}
 }
 
