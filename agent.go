@@ -97,7 +97,7 @@ func (c *Client) withCallers(ctx context.Context, holders []Holder) []Holder {
 		if h.Waiters >= 0 {
 			h.Waiters += len(f.waitsBehind(ctx, *h))
 		}
-		deadlock.HolderOf(f.callsOf(ctx, h.Owner, h.Program), h.Fingerprint).Describe(&h.Host, &h.PID, &h.Program)
+		deadlock.HolderOf(f.callsOf(ctx, h.Owner, h.Program), h.Fingerprint).Describe(&h.Host, &h.PID, &h.Program, &h.Label)
 	}
 	return holders
 }
@@ -111,7 +111,7 @@ func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []
 	for _, h := range newHolders(holds) {
 		for _, call := range f.waitsBehind(ctx, h) {
 			w := Waiter{Kind: call.Kind, Owner: h.Owner, Host: h.Host, Program: h.Program, PID: h.PID, Label: h.Label, Since: time.UnixMilli(call.Since)}
-			call.Describe(&w.Host, &w.PID, &w.Program)
+			call.Describe(&w.Host, &w.PID, &w.Program, &w.Label)
 			behind = append(behind, w)
 		}
 	}
@@ -126,7 +126,7 @@ func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []
 			}
 		}
 		if j := slices.IndexFunc(calls, func(c deadlock.Call) bool { return c.Kind == w.Kind }); j >= 0 {
-			calls[j].Describe(&w.Host, &w.PID, &w.Program)
+			calls[j].Describe(&w.Host, &w.PID, &w.Program, &w.Label)
 			calls = slices.Delete(calls, j, j+1)
 		}
 		unmatched[w.Owner] = calls
@@ -138,7 +138,7 @@ func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []
 func (f *callerFinder) withDeadlockedCallers(ctx context.Context, d Deadlock) Deadlock {
 	for i := range d.Members {
 		m := &d.Members[i]
-		deadlock.HolderOf(f.callsOf(ctx, m.Owner, m.Program), m.Fingerprint).Describe(&m.Host, &m.PID, &m.Program)
+		deadlock.HolderOf(f.callsOf(ctx, m.Owner, m.Program), m.Fingerprint).Describe(&m.Host, &m.PID, &m.Program, &m.Label)
 	}
 	return d
 }

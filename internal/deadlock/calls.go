@@ -43,9 +43,9 @@ func HolderOf(calls []Call, fingerprint string) Call {
 }
 
 // Describe overwrites the description of an agent with that of the caller, if it is known.
-func (c Call) Describe(host *string, pid *int, program *string) {
+func (c Call) Describe(host *string, pid *int, program, label *string) {
 	if c.PID != 0 {
-		*host, *pid, *program = cmp.Or(c.Host, *host), c.PID, c.Program
+		*host, *pid, *program, *label = cmp.Or(c.Host, *host), c.PID, c.Program, ""
 	}
 }
 

@@ -20,7 +20,7 @@ func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
 		var holding, queued atomic.Pointer[[]holdfast.AgentCall]
 		agentWith := func(calls *atomic.Pointer[[]holdfast.AgentCall]) *holdfast.Options {
 			calls.Store(new([]holdfast.AgentCall))
-			return &holdfast.Options{Agent: &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall { return *calls.Load() }}}
+			return &holdfast.Options{Label: "server", Agent: &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall { return *calls.Load() }}}
 		}
 		a, b, operator := e.ClientFor(e.NewStore(), agentWith(&holding)), e.ClientFor(e.NewStore(), agentWith(&queued)), e.Client()
 		call := func(pid int, l *holdfast.Lease) holdfast.AgentCall {
@@ -35,7 +35,7 @@ func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
 			return func() bool {
 				h, _ := operator.Holder(context.Background(), "k")
 				ws, _ := operator.Waiters(context.Background(), "k")
-				return h.PID == holder && h.Program == "app.py" && h.Waiters == len(waiters) &&
+				return h.PID == holder && h.Program == "app.py" && h.Label == "" && h.Waiters == len(waiters) &&
 					slices.EqualFunc(ws, waiters, func(w holdfast.Waiter, pid int) bool { return w.PID == pid })
 			}
 		}
