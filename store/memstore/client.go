@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
@@ -42,7 +43,11 @@ func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Cl
 	}
 	o = new(storeutil.ClientOptions(rawURL, o))
 	if name == "" {
-		return storeutil.Open(ctx, NewServer().Store(), o)
+		server := NewServer()
+		if o.Agent != nil { // The tests of a client use one agent after another, and may fence one database.
+			server.purgedToken = time.Now().UnixMicro()
+		}
+		return storeutil.Open(ctx, server.Store(), o)
 	}
 	return storeutil.Open(ctx, namedServer(name).Store(), o)
 }
