@@ -1187,6 +1187,9 @@ var RenewedLease = class {
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
   }
+  get tokens() {
+    return /* @__PURE__ */ new Map([[this.name, this.token]]);
+  }
   get origin() {
     return this.#origin;
   }
@@ -1204,7 +1207,7 @@ var RenewedLease = class {
   markInterrupted = () => {
     this.#interrupted = true;
   };
-  fence = (connection, options) => fence(connection, this.#origin.spec.kind, /* @__PURE__ */ new Map([[this.name, this.token]]), options);
+  fence = (connection, options) => fence(connection, this.#origin.spec.kind, this.tokens, options);
   /** Ends the lease as if the store had lost it, and frees its name. */
   async lose() {
     this.#finish("a test has taken it away", "lost");
@@ -1350,6 +1353,10 @@ var LeaseSet = class {
       else signal.addEventListener("abort", () => this.#end.abort(signal.reason));
     }
   }
+  get token() {
+    if (this.#leases.length > 1) throw new HoldfastError("each of several names has its own token; use tokens.get(name)", "invalid");
+    return this.#leases[0].token;
+  }
   get leases() {
     return this.#leases;
   }
@@ -1473,7 +1480,8 @@ function locksOn(source) {
   };
 }
 function merge(options = {}, more = {}) {
-  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...more };
+  const defined = Object.entries(more ?? {}).filter(([, value]) => value !== void 0);
+  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...Object.fromEntries(defined) };
 }
 async function leader(source, name, options) {
   const query = new URLSearchParams({ name: name ?? "" });

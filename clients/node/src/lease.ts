@@ -56,6 +56,10 @@ export class RenewedLease implements Lease {
     this.#watch();
   }
 
+  get tokens(): ReadonlyMap<string, bigint> {
+    return new Map([[this.name, this.token]]);
+  }
+
   get origin(): Origin {
     return this.#origin;
   }
@@ -78,7 +82,7 @@ export class RenewedLease implements Lease {
   };
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
-    fence(connection, this.#origin.spec.kind, new Map([[this.name, this.token]]), options);
+    fence(connection, this.#origin.spec.kind, this.tokens, options);
 
   /** Ends the lease as if the store had lost it, and frees its name. */
   async lose(): Promise<void> {

@@ -40,7 +40,8 @@ export function locksOn(source: () => Source): Locks {
 
 // What is not an object is passed on, so that the call refuses it.
 function merge(options: Options = {}, more: Options = {}): Options {
-  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...more };
+  const defined = Object.entries(more ?? {}).filter(([, value]) => value !== undefined);
+  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...Object.fromEntries(defined) };
 }
 
 async function leader(source: Source, name: string, options: { after?: bigint; signal?: AbortSignal }): Promise<Leader | undefined> {

@@ -45,6 +45,11 @@ export class LeaseSet implements MultiLease {
     }
   }
 
+  get token(): bigint {
+    if (this.#leases.length > 1) throw new HoldfastError("each of several names has its own token; use tokens.get(name)", "invalid");
+    return this.#leases[0].token;
+  }
+
   get leases(): RenewedLease[] {
     return this.#leases;
   }

@@ -16,6 +16,8 @@ export interface Scoped {
 export interface Hold {
   /** Aborted, with a LostError, when the lease ends. That is late if the event loop is blocked. */
   readonly signal: AbortSignal;
+  /** The fencing token of each name. */
+  readonly tokens: ReadonlyMap<string, bigint>;
   /** Throws LostError if the lease has ended. It reads the clock and sends no request. */
   check(): void;
   /** Returns for how many seconds the lease is valid without a renewal, or 0 if it has ended. */
@@ -43,8 +45,8 @@ export interface Lease extends Hold {
 
 /** The leases on several names. It ends with the first of them. */
 export interface MultiLease extends Hold {
-  /** The fencing token of each name. */
-  readonly tokens: ReadonlyMap<string, bigint>;
+  /** The fencing token of the only name. With several, this throws. */
+  readonly token: bigint;
 }
 
 /** A lease from acquire. It works with `await using`, and does not keep the program alive. */

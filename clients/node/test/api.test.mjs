@@ -102,3 +102,16 @@ test("holders names the program that holds a lock", async (locks) => {
   const held = await locks.withLock("a&b", () => locks.holders("a&b"));
   assert.deepEqual([held.map(({ kind, pid }) => [kind, pid]), await locks.holders("a&b")], [[["mutex", process.pid]], []]);
 });
+
+test("no lease has an undefined token", async () => {
+  for (const name of ["k", ["k"]]) assert.ok(await holdfast.withLock(name, (lease) => lease.token > 0 && lease.token === lease.tokens.get("k")));
+  const lease = await holdfast.acquire(["k"]);
+  assert.ok(lease.token > 0);
+  await lease.release();
+  await assert.rejects(holdfast.withLock(["a", "b"], token), /tokens.get/);
+});
+
+test("an undefined option leaves that of the lock object", async (store) => {
+  await store.busy("k");
+  await assert.rejects(holdfast.lock("k", noWait).run(token, { waitMs: undefined }), holdfast.HeldError);
+});

@@ -73,7 +73,7 @@ test("a call that has to wait for a connection keeps its program alive", async (
 test("a call names the leases around it, and several names share one wait", async (t) => {
   const calls = [];
   await relay(t, ({ body, forward }) => (calls.push(...(body.requests ?? []).filter(({ op }) => op === "acquire")), forward()));
-  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], token, { wait: 60 }));
+  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], () => {}, { wait: 60 }));
   const [outer, first, second] = ["outer", "first", "second"].map((name) => calls.findLast(({ body }) => body.name === name));
   assert.deepEqual([outer.within, first.within, second.within], [[], [outer.id], [outer.id, first.id]]);
   assert.ok(second.body.wait < 60);
