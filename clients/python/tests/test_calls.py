@@ -5,6 +5,7 @@ import contextlib
 import contextvars
 import os
 import queue
+import tempfile
 import unittest
 
 import holdfast
@@ -31,6 +32,16 @@ class Calls(unittest.TestCase):
         self.assertTrue(lease.ended.is_set() and free("k"))
         with holdfast.lock("k") as lease:
             self.assertRaisesRegex(holdfast.Error, "belongs to a block", lease.release)
+
+    def test_explicit_calls_that_would_mislead_are_refused(self):
+        self.assertRaisesRegex(TypeError, "with block", holdfast.tick("k", "@daily").acquire)
+        self.assertRaisesRegex(TypeError, "on the lease", holdfast.lock("k").release)
+
+    def test_tokens_grow_from_one_store_to_the_next(self):
+        with holdfast.lock("k") as first:
+            pass
+        with holdfast.testing.store(), holdfast.lock("k") as second:
+            self.assertGreater(second.token, first.token)
 
     def test_tasks_share_a_lock_object(self):
         lock = holdfast.semaphore("k", 3)
@@ -118,3 +129,13 @@ class Holders(unittest.TestCase):
             with locks.lock("a&b"):
                 self.assertEqual([(h.kind, h.pid) for h in locks.holders("a&b")], [("mutex", os.getpid())])
             self.assertEqual(locks.holders("a&b"), [])
+
+
+class RelativePaths(unittest.TestCase):
+    def test_new_client_starts_from_the_current_directory(self):
+        self.addCleanup(os.chdir, os.getcwd())
+        with tempfile.TemporaryDirectory() as a, tempfile.TemporaryDirectory() as b:
+            for folder in (a, b):
+                os.chdir(folder)
+                with holdfast.connect("sqlite:locks") as locks, locks.lock("k"):
+                    self.assertTrue(os.path.isdir("locks"))

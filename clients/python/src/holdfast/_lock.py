@@ -9,7 +9,7 @@ import re
 import sys
 from collections.abc import Callable, Collection, Mapping
 from types import FrameType
-from typing import Any, ParamSpec, TypeVar, cast
+from typing import Any, NoReturn, ParamSpec, TypeVar, cast
 
 from ._acquire import acquire
 from ._block import Block, enclosing, refuse_nested, running_loop, within
@@ -80,6 +80,10 @@ class Lock:
     async def try_acquire_async(self) -> Lease | None:
         """Like try_acquire, for a coroutine."""
         return await self._try(asyncio.get_running_loop())
+
+    def release(self) -> NoReturn:
+        """Refuse the habit of other libraries. Any number of callers share this object."""
+        raise TypeError("call release on the lease that acquire has returned, and not on the lock")
 
     def __enter__(self) -> Lease:
         block = Block(self._new_lease())
@@ -159,6 +163,8 @@ class Lock:
         await acquire(lease, self._names, spec, within(lease._store), loop)
 
     async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
+        if spec["kind"] == "once":  # A release in a finally clause would report failed work as a success.
+            raise TypeError("a tick needs a with block or a decorator, which learns how the work has ended")
         lease = self._new_lease()
         try:
             await self._fill(lease, spec, loop)

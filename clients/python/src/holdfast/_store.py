@@ -42,6 +42,7 @@ class Store:
             self._users -= 1
             if self._users or self._token is not None:
                 return
+            self._folder = None
             session, process = self._detach()
         if wait:
             _stop(session, process)
