@@ -55,11 +55,12 @@ func newRig(t *testing.T, lab *holdfasttest.Lab) *rig {
 	return r
 }
 
+// A response has the fields of a grant, a problem and a leader.
 type response struct {
 	grant
-	problem
-	Value    string
-	Warnings []string // of the grant or the problem
+	status      int
+	Code, Value string
+	Message     string `json:"error"`
 }
 
 func (r response) validity() time.Duration { return seconds(r.Valid).duration() }
