@@ -76,6 +76,9 @@ func (c *Client) WithLostReply(m drivertest.Method, name string, f func()) {
 		return
 	}
 	held := c.env.Held(name)
+	// A pool checks a connection that has been idle, and would wait for that reply instead.
+	_, err := c.HoldersOf(context.Background(), name)
+	c.env.NoErr(err)
 	c.Links.Each(func(l *servertest.Link) { l.DropReplies() })
 	var call sync.WaitGroup
 	defer call.Wait()
