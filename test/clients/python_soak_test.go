@@ -247,10 +247,11 @@ func (s *site) familyOf(pid int) []int {
 // terminateShop sends SIGTERM to every process of a server that is at work, and checks that the work is finished.
 func (s *site) terminateShop(server *exec.Cmd, processes int) {
 	s.awaitFile("started")
-	family := s.familyOf(server.Process.Pid)
-	if len(family) < processes {
-		s.Errorf("got the processes %v, want %d with the agents", family, processes)
-	}
+	var family []int
+	testutil.Eventually(s, "all workers and agents have started", func() bool {
+		family = s.familyOf(server.Process.Pid)
+		return len(family) >= processes
+	})
 	for _, pid := range family {
 		_ = syscall.Kill(pid, syscall.SIGTERM)
 	}
