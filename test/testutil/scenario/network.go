@@ -76,9 +76,11 @@ func (c *Client) WithLostReply(m drivertest.Method, name string, f func()) {
 		return
 	}
 	held := c.env.Held(name)
-	// A pool checks a connection that has been idle, and would wait for that reply instead.
-	_, err := c.HoldersOf(context.Background(), name)
-	c.env.NoErr(err)
+	// Otherwise the dropped reply may be that of a ping on an idle connection, or of preparing a
+	// statement at its second use, and the request itself is never sent.
+	for range 3 {
+		c.Cycle("warm-up "+c.ID(), 1)
+	}
 	c.Links.Each(func(l *servertest.Link) { l.DropReplies() })
 	var call sync.WaitGroup
 	defer call.Wait()
