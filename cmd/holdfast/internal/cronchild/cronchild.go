@@ -15,6 +15,19 @@ import (
 // TickFlag is the name of the hidden flag. Its value is a Unix time in seconds.
 const TickFlag = "cron-tick"
 
+// These hidden flags put the job's output through pipes. Without them, the job inherits the
+// daemon's descriptors.
+const (
+	LabelFlag      = "cron-label"       // puts the job's name and tick on each line
+	KeepOutputFlag = "cron-keep-output" // adds the masked end to the event "finished", unless the run succeeded
+)
+
+// These are the values of LabelFlag.
+const (
+	LabelText = "text"
+	LabelJSON = "json"
+)
+
 // eventsFD is the first of exec.Cmd.ExtraFiles.
 const eventsFD = 3
 

@@ -49,6 +49,7 @@ type Event struct {
 	Outcome  holdfast.Outcome `json:"outcome,omitempty"`
 	LastTick time.Time        `json:"last_tick,omitzero"` // of several that were missed
 	Line     int              `json:"line,omitempty"`     // of the crontab
+	Output   string           `json:"output,omitempty"`   // the masked end of a failed run's output
 
 	lockjson.Stored // the last run or the latch of a name that is not held
 

@@ -19,6 +19,7 @@ type Spec struct {
 	Args           []string // including the command name
 	Env            []string
 	Inherit        []*os.File // extra files that the command and its descendants keep open
+	Stdout, Stderr *os.File   // replace those of this process if both are set; only for Start on Unix
 	Nested         bool       // keep the command in this process's group
 	NoGroupSignals bool       // forward signals to the command alone
 	Server         bool       // the command serves under an agent; see Status.Term, AllGone and Leave

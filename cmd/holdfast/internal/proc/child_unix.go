@@ -63,6 +63,7 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 		path, args = withOwnPID(path, args, s.Env)
 		c.watchdog, err = watchdog.Start(Executable(), watchdog.Command{
 			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline, WholeJob: !s.NoGroupSignals,
+			Stdout: s.Stdout, Stderr: s.Stderr,
 			Options: watchdog.Options{
 				OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup,
 				Server: s.Server, KeepFiles: s.Server && len(s.Inherit) > 0,
@@ -284,6 +285,16 @@ func (c *Child) close(restore bool, endWatchdog func()) {
 // Wait waits until the watchdog has exited after Close, which adds the command's CPU time
 // to that of this process. Call it before the next Start.
 func (c *Child) Wait() { awaitExit(c.watchdog.PID) }
+
+// LeftProcesses reports whether a descendant of the command still runs. Call it after Wait, when
+// the orphans are children of this process. That usually saves listing all processes.
+func (c *Child) LeftProcesses() bool {
+	_, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
+	if errors.Is(err, syscall.ECHILD) && errors.Is(syscall.Kill(-c.pid, 0), syscall.ESRCH) {
+		return false
+	}
+	return !c.Gone(All)
+}
 
 // Exec replaces this process with the command. It returns only on failure.
 func Exec(s Spec) error {

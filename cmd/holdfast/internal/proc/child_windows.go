@@ -196,5 +196,8 @@ func (c *Child) Leave(restore bool) { c.Close(restore) }
 // Wait does nothing, because Windows needs no watchdog.
 func (c *Child) Wait() {}
 
+// LeftProcesses returns false, because Close has killed them.
+func (c *Child) LeftProcesses() bool { return false }
+
 // Exec fails, because Windows cannot replace a process.
 func Exec(s Spec) error { return startError(s, errors.ErrUnsupported) }

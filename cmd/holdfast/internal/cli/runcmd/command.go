@@ -54,6 +54,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 	r.Flags.Register(f)
 	f.Int64Var(&r.Flags.CronTick, cronchild.TickFlag, 0, "")
 	f.Lookup(cronchild.TickFlag).Hidden = true
+	r.output.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)
 	f.Bool("quiet", false, "print only errors, and nothing if the lock is held")

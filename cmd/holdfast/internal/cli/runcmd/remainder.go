@@ -12,6 +12,7 @@ import (
 const (
 	remainderPollInterval = 25 * time.Millisecond
 	maxTermDelay          = 2 * time.Second
+	leftoverWait          = 200 * time.Millisecond // for helpers such as tee, which exit just after the command
 )
 
 // remainder is what keeps a job running after its command has exited: nested runs of
@@ -69,4 +70,14 @@ func (j *job) pollRemainder() (over bool) {
 		j.terminate()
 	}
 	return true
+}
+
+// warnAboutLeftovers reports work that goes on after the run. Call it when the watchdog has exited.
+func (j *job) warnAboutLeftovers() {
+	for start := time.Now(); !j.unkillable && j.child.LeftProcesses(); time.Sleep(leftoverWait / 4) {
+		if time.Since(start) >= leftoverWait {
+			j.out.Warnf("the job left processes behind, which its lock and its outcome do not cover; keep the work in the foreground, without &")
+			return
+		}
+	}
 }

@@ -35,6 +35,7 @@ type runner struct {
 	signalCommand bool
 	script        string   // the value of -c
 	lockFlags     []string // the given flags that a nested run of the same lock ignores
+	output        jobOutput
 
 	argv []string
 	path string // the command's executable
@@ -45,6 +46,10 @@ type runner struct {
 // run does the subcommand's work and closes the store.
 func (r *runner) run() error {
 	r.sigs = proc.CatchSignals()
+	if err := r.startCapture(); err != nil {
+		return err
+	}
+	defer r.closeCapture()
 	r.Prepare()
 	err := r.lockAndRun(0)
 	for r.Flags.Elect && r.campaignsAgain(err) {
@@ -56,6 +61,9 @@ func (r *runner) run() error {
 		r.Store.Close()
 	}
 	r.awaitWatchdog()
+	if r.Flags.FromCron() && r.job != nil {
+		r.job.warnAboutLeftovers()
+	}
 	return err
 }
 
@@ -132,7 +140,11 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 		env = slices.DeleteFunc(env, func(kv string) bool { return strings.HasPrefix(kv, prefix) })
 		env = append(env, prefix+r.Flags.Tick.Time.Format(time.RFC3339))
 	}
-	return proc.Spec{Path: r.path, Args: r.argv, Env: env, NoGroupSignals: r.signalCommand}
+	spec := proc.Spec{Path: r.path, Args: r.argv, Env: env, NoGroupSignals: r.signalCommand}
+	if c := r.output.capture; c != nil {
+		spec.Stdout, spec.Stderr = c.Files()
+	}
+	return spec
 }
 
 // exec replaces this process with the command, which the outer run supervises.
@@ -182,7 +194,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 	r.job = j
 	outcome, details := r.judge(j)
 	if r.Flags.FromCron() {
-		r.Out.Emit(output.Event{Event: "finished", Outcome: outcome, Code: &j.code, Message: details})
+		r.emitFinished(j, spec, outcome, details)
 	}
 	expired := r.recordOutcome(outcome, details)
 	if j.unkillable {

@@ -35,6 +35,8 @@ type Command struct {
 	Deadline  time.Time  // see SetDeadline
 	WholeJob  bool       // see tree.WholeJobArg
 	Options
+
+	Stdout, Stderr *os.File // nil for those of the caller
 }
 
 // Options place a command among the process groups, and say how the watchdog treats it.
@@ -94,8 +96,12 @@ func (w *Watchdog) spawn(self string, c Command) (err error) {
 	if c.WholeJob {
 		args = append(args, tree.WholeJobArg)
 	}
+	streams := standardStreams()
+	if c.Stdout != nil && c.Stderr != nil {
+		streams[1], streams[2] = c.Stdout.Fd(), c.Stderr.Fd()
+	}
 	w.PID, err = syscall.ForkExec(self, args, &syscall.ProcAttr{
-		Env: os.Environ(), Files: standardStreams(),
+		Env: os.Environ(), Files: streams,
 		// A group from outside the PID namespace has no ID, so it can only be inherited.
 		Sys: &syscall.SysProcAttr{Setpgid: c.OwnGroup || syscall.Getpgrp() != 0},
 	})

@@ -1,0 +1,80 @@
+package joboutput
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+var (
+	testEnv = []string{
+		"DB_PASSWORD=correct horse", "API_KEY=horse battery", "TLS_KEY=first-row\nsecond-row", "DATABASE_URL=postgres://app:p%40ssage@db/x",
+		"PWD=/srv/app", "AUTH_ENABLED=true", "USE_TOKEN=1", "HOLDFAST_TOKEN=1234", "KEY_FILE=/etc/k", "GIT_AUTHOR_NAME=Alice",
+	}
+	testArgs = []string{"sh", "-c", "PGPASSWORD=inline1 psql; mysql -pinline2"}
+)
+
+// tailOf writes the texts to the two streams in turn.
+func tailOf(texts ...string) string {
+	var t tail
+	for i, text := range texts {
+		for ; text != ""; text = text[min(readBytes, len(text)):] {
+			t.add(i%2, []byte(text[:min(readBytes, len(text))]))
+		}
+	}
+	return t.text(newMasker(testEnv, testArgs))
+}
+
+func TestTailHidesSecrets(t *testing.T) {
+	for _, form := range []string{
+		"redis://:%@h", "https://%@h/repo", "app:%@tcp(db)/x", "password=%", "PGPASSWORD='a %'", `{"api_key": "a\" %"}`, "token: %",
+		"\x1b[1msecret\x1b[0m=%", "> Authorization: Bearer %", "Set-Cookie: a=b; id=%", "+ mysql -h db -p%", "+ redis-cli -a %",
+		"+ curl -u app:% h", "+ tool --access-token %", "GET /x?sig=%", "IDENTIFIED BY '%'", "hf1_0123456789abcdef%",
+		"-----BEGIN PRIVATE KEY-----\nAAAA\n%\n-----END",
+	} {
+		if got := tailOf(strings.ReplaceAll(form, "%", "hunter22") + "\nthe cause\n"); strings.Contains(got, "hunter") || !strings.HasSuffix(got, "\nthe cause") {
+			t.Errorf("%q is kept as %q", form, got)
+		}
+	}
+	for _, secret := range []string{"correct horse", "correct horse battery", "correct+horse", "second-row", "p@ssage", "inline1", "inline2"} {
+		if got := tailOf("<" + secret + ">"); got != "<xxxxx>" {
+			t.Errorf("%q is kept as %q", secret, got)
+		}
+	}
+	const harmless = "/srv/app/x:1234: Alice cannot read /etc/k, true\nERROR: relation \"orders\" does not exist (exit 1)"
+	if got := tailOf(harmless); got != harmless {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestTailMasksBeforeItCuts(t *testing.T) {
+	if got := tailOf("a correct", "other\n", " horse\n", "open"); got != "other\na xxxxx\nopen" {
+		t.Errorf("a secret in two writes is kept as %q", got)
+	}
+	for _, start := range []string{"", strings.Repeat("€", rawBytes)} {
+		for n := TailBytes - 12; n < TailBytes; n += 3 {
+			got := tailOf(start + "correct horse" + strings.Repeat("€", n/3))
+			if strings.ContainsAny(got, "horse") || len(got) > TailBytes || len(got) < TailBytes-20 || !utf8.ValidString(got) {
+				t.Errorf("got %d bytes: %.30q", len(got), got)
+			}
+		}
+	}
+	// Masking shrinks this line so much that its cut start would show.
+	for n := range 4 {
+		if got := tailOf(strings.Repeat("correct horse battery ", 100) + strings.Repeat(" password="+strings.Repeat("Z", 3000+n), 40) + "\nend"); strings.Contains(got, "Z") {
+			t.Errorf("got %.30q", got)
+		}
+	}
+}
+
+func TestTailOfEndlessOutputIsBounded(t *testing.T) {
+	for _, chunk := range []string{"y\n", strings.Repeat("y", 1000)} {
+		var tail tail
+		for range 10 * rawBytes / len(chunk) {
+			tail.add(0, []byte(chunk))
+		}
+		if size := tail.size + len(tail.open[0].text); size > 2*rawBytes {
+			t.Errorf("%d bytes are kept", size)
+		}
+	}
+}
