@@ -192,7 +192,8 @@ func (o *Once) wrap(ctx context.Context, err error) error {
 }
 
 // Reset forgets the last run, so that any tick or period is due at once. It does not stop a run.
-// The earlier runs are forgotten too unless another starts within an hour.
+// The earlier runs are forgotten too unless another starts within an hour. So is the [JobState],
+// which ends a pause.
 func (o *Once) Reset(ctx context.Context) error {
 	err := o.check(ctx)
 	if err == nil {
@@ -211,7 +212,10 @@ func (o *Once) reset(ctx context.Context) error {
 		res, err = records.Put(ctx, last.Successor(o.now()), last.Version, record.IdleTTL, patience)
 		last = res.Stored
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return o.lock.client.Job(o.lock.name).forget(ctx, patience)
 }
 
 func (o *Once) check(ctx context.Context) error {

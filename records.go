@@ -12,23 +12,36 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// A Record describes an [Election] that has a leader, a [Once] that has run, or a [Latch] that
-// is closed. The lock of a leader or of a run in progress also appears as a [Holder].
+// A Record describes an [Election] that has a leader, a [Once] that has run or is a known [Job], or
+// a [Latch] that is closed. The lock of a leader or of a run in progress also appears as a [Holder].
 type Record struct {
 	Name    string
 	Kind    string  // "election", "once" or "latch"
 	Leader  Leader  // for an election
-	LastRun RunInfo // for a Once
+	LastRun RunInfo // for a Once; zero if no tick of a known Job has run
 	Count   int     // for a latch
 
 	// LastSuccess is when the latest successful run of a Once ended, on the clock of its
 	// machine. It is zero if there is none on record.
 	LastSuccess time.Time
 
-	// Overdue means that no run has started for the tick after that of LastRun, although it is
-	// five minutes old, or as old as the time between the two. It is also set if the tick of
-	// LastRun is so far in the future that it stops the job. A run per period is never overdue.
+	// Failed means that the latest run that has ended failed or was interrupted, or that the job
+	// could not start since. It stays set while the next run is in progress.
+	Failed      bool
+	LastFailure RunInfo // zero if there is none on record
+
+	// Due is the first tick of Schedule that still needs a run. It is usually the one after that of
+	// LastRun. It is zero for a run per period and a paused job.
+	Due      time.Time
+	Schedule string
+
+	// Overdue means that no run has started for Due, although it is five minutes old, or as old as
+	// the time between two ticks. It is also set if the tick of LastRun is so far in the future
+	// that it stops the job.
 	Overdue bool
+
+	// State is nil unless the job has one, and the client may read it.
+	State *JobState
 
 	earlier *[]record.EarlierRun // a pointer keeps Record comparable
 }
@@ -40,7 +53,7 @@ const maxLateness = 5 * time.Minute
 // Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200
 // bytes, and their Started is on the clock of their own machine.
 func (r Record) Runs() []RunInfo {
-	if r.Kind != string(record.Once) {
+	if r.Kind != string(record.Once) || r.State != nil && r.LastRun.Token == 0 {
 		return nil
 	}
 	runs := []RunInfo{r.LastRun}
@@ -48,10 +61,10 @@ func (r Record) Runs() []RunInfo {
 		return runs
 	}
 	for _, e := range *r.earlier {
-		runs = append(runs, RunInfo{
+		runs = append(runs, r.State.resolve(RunInfo{
 			Token: e.Token, Host: e.Host, Started: e.Started, Outcome: Outcome(e.Outcome), Took: e.Ran, Details: e.Text,
 			Tick: e.Tick, Due: e.Next, Attempt: e.Retries + 1,
-		})
+		}))
 	}
 	return runs[:min(len(runs), record.MaxRuns)]
 }
@@ -71,10 +84,15 @@ func (c *Client) findRecord(ctx context.Context, name string) (Record, error) {
 		return Record{}, err
 	}
 	r, err := c.records.Find(ctx, name)
+	var state *record.JobState
+	if err == nil && (r.Kind == "" || r.Kind == record.Once) {
+		r.Name = name
+		state, err = c.Job(name).lookUp(ctx, 0)
+	}
 	if err != nil {
 		return Record{}, err
 	}
-	return c.describeRecord(ctx, r)
+	return c.describeRecord(ctx, r, state)
 }
 
 // Records returns all records, sorted by name. It may omit very recent ones. Options.Timeout
@@ -89,8 +107,9 @@ func (c *Client) listRecords(ctx context.Context) (all []Record, err error) {
 		return nil, err
 	}
 	stored, err := c.records.List(ctx)
+	stored, states := record.SplitStates(stored)
 	for _, r := range stored {
-		found, err := c.describeRecord(ctx, r)
+		found, err := c.describeRecord(ctx, r, states[r.Name])
 		if err != nil {
 			return nil, err
 		}
@@ -101,8 +120,11 @@ func (c *Client) listRecords(ctx context.Context) (all []Record, err error) {
 	return all, err
 }
 
-// describeRecord returns the zero Record if r has nothing to show.
-func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, error) {
+// describeRecord returns the zero Record if r has nothing to show. The state may be nil.
+func (c *Client) describeRecord(ctx context.Context, r record.Record, state *record.JobState) (Record, error) {
+	if r.Kind == "" && state != nil {
+		r.Kind = record.Once
+	}
 	found := Record{Name: r.Name, Kind: string(r.Kind), Count: int(r.Count)}
 	var err error
 	switch r.Kind {
@@ -111,14 +133,9 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record) (Record, e
 		found.Leader = c.newLeader(r)
 	case record.Once:
 		r, err = c.markInterrupted(ctx, r, 0)
-		now := time.Now()
-		found.LastRun, found.LastSuccess = newRunInfo(r), r.LastSuccess(now)
-		found.Overdue = !r.Next.IsZero() && now.Sub(r.Next) > min(r.Next.Sub(r.Tick), maxLateness) || r.Tick.Sub(now) > maxTickLead
-		if len(r.Earlier) > 0 {
-			found.earlier = &r.Earlier
-		}
+		found.describeJob(r, state, time.Now())
 	}
-	if err != nil || r.Token == 0 && r.Count == 0 {
+	if err != nil || r.Token == 0 && r.Count == 0 && found.State == nil {
 		return Record{}, err
 	}
 	return found, nil

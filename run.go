@@ -36,6 +36,7 @@ const (
 	RunFailed      Outcome = record.Failed
 	RunInProgress  Outcome = "running"          // it has reported nothing yet
 	RunInterrupted Outcome = record.Interrupted // it was told to stop, or lost its lock without a report
+	RunStarted     Outcome = "started"          // it was Overlapping, and nothing more is on record
 )
 
 // RunInfo describes a run of a [Once]. Anyone who can write to the store controls its strings.
@@ -54,6 +55,11 @@ type RunInfo struct {
 	Attempt  int           // 1 for the first run of its tick or period
 	Starting bool          // it is in progress, but may still be undone; see OnceOptions.Setup
 	Program  string        // see OnceOptions.Program
+
+	// These are for [Job.Report].
+	Manual      bool   // an operator started it, so it has no Tick
+	Overlapping bool   // it runs without the lock; see Run.Overlap
+	Output      string // the end of what it printed; kept only for the last failure
 }
 
 func newRunInfo(r record.Record) RunInfo {
@@ -188,6 +194,16 @@ func (r *Run) report(ctx context.Context, l *Lease, outcome Outcome, details str
 		ctx = l.Context()
 	}
 	return r.replace(ctx, l, next, r.started)
+}
+
+// Overlap records that the tick has started, and unlocks, so that later ticks can start beside
+// the work. No other attempt follows. Give the outcome to [Job.Report].
+func (r *Run) Overlap() error {
+	err := r.Report(RunSucceeded, record.OverlapText)
+	if r != nil {
+		_ = r.Unlock() // a failed release continues in the background
+	}
+	return err
 }
 
 // storedText masks before it cuts, because the rest of a URL is what shows its password.

@@ -1,6 +1,7 @@
 package record_test
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -27,10 +28,31 @@ func TestStoredFormat(t *testing.T) {
 			},
 		} {
 			e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "k", IfAtMost: 2, Version: 2, Data: []byte(data)})))
-			want.Name = "k"
+			if want.Name = "k"; want.Kind == "once" {
+				want.Failed, want.LastFailure = true, want.LastRun
+			}
 			if got, err := c.Record(e.Context(), "k"); got != want {
 				e.Errorf("%s was read as %+v, %v", data, got, err)
 			}
+		}
+	})
+}
+
+func TestStoredFormatOfJobState(t *testing.T) {
+	inBubble(t, func(e *env) {
+		const at = `"2000-01-01T00:00:00Z"`
+		const data = `{"kind":"job","job":{"schedule":"s","registered":` + at + `,"due":` + at + `,"pauses":[{"since":` + at + `,"host":"h"}],` +
+			`"runs":[{"token":4,"attempt":1,"manual":true,"started":` + at + `,"ran_ns":5,"outcome":"succeeded"}],` +
+			`"failure":{"tick":` + at + `,"overlapping":true,"started":` + at + `,"outcome":"failed","text":"t","output":"o"}}}`
+		c, now := e.open(), time.Now().UTC()
+		e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "holdfast:job:k", Version: 2, Data: []byte(data)})))
+		want := holdfast.JobState{
+			Schedule: "s", Registered: now, Due: now, Pauses: []holdfast.Pause{{Since: now, Host: "h"}},
+			Runs:        []holdfast.RunInfo{{Token: 4, Attempt: 1, Manual: true, Started: now, Took: 5, Outcome: holdfast.RunSucceeded}},
+			LastFailure: holdfast.RunInfo{Tick: now, Overlapping: true, Started: now, Outcome: holdfast.RunFailed, Details: "t", Output: "o"},
+		}
+		if got, err := c.Job("k").State(e.Context()); !reflect.DeepEqual(got, want) {
+			e.Errorf("the state was read as %+v, %v", got, err)
 		}
 	})
 }

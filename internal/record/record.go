@@ -20,6 +20,7 @@ const (
 	Once     Kind = "once"
 	Latch    Kind = "latch"
 	Waits    Kind = "waits" // see package deadlock
+	Job      Kind = "job"   // the state of a scheduled job; see JobPrefix
 )
 
 // Record is the decoded form of a driver.Value. It is stored as JSON, and readers ignore the
@@ -62,6 +63,9 @@ type Record struct {
 
 	// A record of waits only.
 	Waits json.RawMessage `json:"waits,omitempty"`
+
+	// The state of a job only.
+	Job *JobState `json:"job,omitempty"`
 }
 
 // IdleTTL is how long the record of an open latch or an election without a leader is kept. It

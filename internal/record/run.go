@@ -78,7 +78,7 @@ func (r Record) StartTime(now time.Time) time.Time {
 
 // LastSuccess returns when the latest successful run ended, or the zero time.
 func (r Record) LastSuccess(now time.Time) time.Time {
-	if r.Outcome == Succeeded {
+	if r.Outcome == Succeeded && r.Text != OverlapText {
 		return Stamp(r.StartTime(now).Add(r.Duration()))
 	}
 	return r.Success
@@ -129,6 +129,10 @@ func (r Record) encodeRuns() []byte {
 	for {
 		data := r.encode()
 		switch {
+		case len(data) > driver.MaxValueBytes && r.Job != nil && len(r.Job.Runs) > 0:
+			r.Job.Runs = r.Job.Runs[:len(r.Job.Runs)-1]
+		case len(data) > driver.MaxValueBytes && r.Job != nil && len(r.Job.Pauses) > 1:
+			r.Job.Pauses = r.Job.Pauses[:1]
 		case len(data) <= driver.MaxValueBytes || len(r.Earlier) == 0 && r.Text == "":
 			return data
 		case len(r.Earlier) > 0:

@@ -1,0 +1,182 @@
+package holdfast
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// JobReportInterval is how often [Job.Report] must be called for a run in progress. After four
+// intervals without a report, the run counts as interrupted.
+const JobReportInterval = 30 * time.Second
+
+// MaxOutputBytes is the limit of RunInfo.Output.
+const MaxOutputBytes = record.MaxOutput
+
+// A Job gives a scheduler and its operators access to what is known about a scheduled job beside
+// its ticks; see [JobState]. "holdfast cron" uses it. A [Once] ignores that state, so a pause holds
+// only where the scheduler checks it. A Job is safe for concurrent use.
+//
+// Its writes retry for 30 seconds while the store is unavailable.
+type Job struct {
+	client *Client
+	name   string
+}
+
+// Job returns the job with the name of a [Once]. It sends no request.
+func (c *Client) Job(name string) *Job { return &Job{client: c, name: name} }
+
+// State returns the job's state, which is zero if there is none.
+func (j *Job) State(ctx context.Context) (JobState, error) {
+	r, err := j.read(ctx, 0)
+	if err != nil {
+		return JobState{}, j.wrap(ctx, "look up", err)
+	}
+	return newJobState(r.Job, time.Now()), nil
+}
+
+// Ticks is like [Client.Record], but saves a request by ignoring the job's state. It returns the
+// zero Record if no tick has run.
+func (j *Job) Ticks(ctx context.Context) (Record, error) {
+	if err := j.check(); err != nil {
+		return Record{}, j.wrap(ctx, "look up", err)
+	}
+	r, err := j.client.records.Get(ctx, j.name, 0)
+	if err != nil {
+		return Record{}, j.wrap(ctx, "look up", err)
+	}
+	found, err := j.client.describeRecord(ctx, r, nil)
+	return found, j.wrap(ctx, "look up", err)
+}
+
+// Register makes the job known before its first run, so that it is listed, and is overdue if that
+// tick has no run. If the job already has the tick's Schedule, Register only makes the state last
+// for another 90 days.
+func (j *Job) Register(ctx context.Context, first Tick) error {
+	if err := first.check(first.Time); err != nil {
+		return j.wrap(ctx, "register", err)
+	}
+	return j.update(ctx, "register", func(s *record.JobState, now time.Time) {
+		if s.Registered = now; s.Schedule != first.Schedule {
+			s.Schedule, s.Since, s.Due, s.Next = first.Schedule, now, first.Time.UTC(), first.Next.UTC()
+		}
+	})
+}
+
+// Pause asks the schedulers to skip the job's ticks until [Job.Resume]. It does not stop a run.
+func (j *Job) Pause(ctx context.Context) error {
+	return j.update(ctx, "pause", func(s *record.JobState, now time.Time) {
+		host, _ := j.client.hostAndPID()
+		s.Pause(now, host)
+	})
+}
+
+// Resume ends a pause, if there is one. The job is overdue if the given tick has no run. With the
+// zero Tick, it cannot be overdue before its next run.
+func (j *Job) Resume(ctx context.Context, next Tick) error {
+	return j.update(ctx, "resume", func(s *record.JobState, now time.Time) {
+		if s.Paused() {
+			s.Pauses[0].Until, s.Since, s.Due, s.Next = now, now, record.Stamp(next.Time), record.Stamp(next.Next)
+		}
+	})
+}
+
+// Report records the progress or the end of a run that is Manual or Overlapping, or a failure to
+// start, whose Attempt is 0. Of any other run it keeps only a failure. Runs are told apart by their
+// Token and Tick. The caller must mask any secrets in Output.
+func (j *Job) Report(ctx context.Context, run RunInfo) error {
+	stored := record.JobRun{
+		Token: run.Token, Tick: record.Stamp(run.Tick), Attempt: run.Attempt, Manual: run.Manual, Overlapping: run.Overlapping,
+		Host: run.Host, Started: record.Stamp(run.Started), Ran: run.Took, Outcome: string(run.Outcome), Text: run.Details, Output: run.Output,
+	}
+	switch run.Outcome {
+	case RunInProgress:
+		stored.Outcome, stored.Expires = "", record.Stamp(time.Now().Add(4*JobReportInterval))
+	case RunSucceeded, RunFailed, RunInterrupted:
+	default:
+		return j.wrap(ctx, "record a run of", lockerr.Invalid("outcome %q cannot be reported", run.Outcome))
+	}
+	return j.update(ctx, "record a run of", func(s *record.JobState, now time.Time) { s.Add(stored, now) })
+}
+
+// ClaimAlert reports whether this is the first call with the key, among the job's last 32 keys.
+// It lets one of several schedulers report a failure that all of them have seen.
+func (j *Job) ClaimAlert(ctx context.Context, key string) (first bool, err error) {
+	alert := record.Alert{Key: fmt.Sprintf("%.8x", sha256.Sum256([]byte(key))), Claim: rand.Text()[:12]}
+	err = j.update(ctx, "claim an alert of", func(s *record.JobState, _ time.Time) { first = s.Claim(alert) })
+	return first && err == nil, err
+}
+
+func (j *Job) wrap(ctx context.Context, op string, err error) error {
+	if j == nil {
+		return wrapContext(ctx, op, "", err)
+	}
+	return wrapContext(ctx, op, j.name, err)
+}
+
+func (j *Job) check() error {
+	if j == nil {
+		return errNoClient
+	}
+	return j.client.checkRecordCall(j.name, record.Once)
+}
+
+// read returns the record of the state, whose Job is not nil.
+func (j *Job) read(ctx context.Context, patience time.Duration) (r record.Record, err error) {
+	if err := j.check(); err != nil {
+		return r, err
+	}
+	if err := j.client.checkName(record.JobPrefix + j.name); err != nil {
+		return r, err
+	}
+	r, err = j.client.records.Get(ctx, record.JobPrefix+j.name, patience)
+	r.Job = cmp.Or(r.Job, new(record.JobState))
+	return r, cmp.Or(err, r.Check(record.Job))
+}
+
+// update applies change by compare-and-set. It must be safe to repeat, because a write whose reply
+// was lost may have been followed by another.
+func (j *Job) update(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {
+	r, err := j.read(ctx, defaultTTL)
+	for err == nil {
+		state, now := cmp.Or(r.Job, new(record.JobState)), record.Stamp(time.Now())
+		before, _ := json.Marshal(state)
+		change(state, now)
+		if after, _ := json.Marshal(state); string(after) == string(before) {
+			return nil
+		}
+		var res record.Result
+		next := record.Record{Name: r.Name, Version: r.NextVersion(), Kind: record.Job, Job: state}
+		if res, err = j.client.records.Put(ctx, next, r.Version, state.TTL(now), defaultTTL); res.Written {
+			return nil
+		}
+		r, err = res.Stored, cmp.Or(err, res.Stored.Check(record.Job))
+	}
+	return j.wrap(ctx, op, err)
+}
+
+// lookUp returns the job's state, or nil. A client may lack the right to read it.
+func (j *Job) lookUp(ctx context.Context, patience time.Duration) (*record.JobState, error) {
+	switch r, err := j.read(ctx, patience); {
+	case err == nil && !r.Job.IsEmpty():
+		return r.Job, nil
+	case ctx.Err() != nil || isPassing(err):
+		return nil, err
+	}
+	return nil, nil
+}
+
+// forget removes the job's state.
+func (j *Job) forget(ctx context.Context, patience time.Duration) error {
+	if s, err := j.lookUp(ctx, patience); s == nil {
+		return err
+	}
+	return j.update(ctx, "reset", func(s *record.JobState, _ time.Time) { *s = record.JobState{} })
+}
