@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -82,6 +83,9 @@ func (j *Job) Pause(ctx context.Context) error {
 // zero Tick, it cannot be overdue before its next run.
 func (j *Job) Resume(ctx context.Context, next Tick) error {
 	return j.update(ctx, "resume", func(s *record.JobState, now time.Time) {
+		if next.Time.Before(now) { // The pause has skipped it after all.
+			next = Tick{Time: next.Next, Next: next.Next.Add(next.Next.Sub(next.Time))}
+		}
 		if s.Paused() {
 			s.Pauses[0].Until, s.Since, s.Due, s.Next = now, now, record.Stamp(next.Time), record.Stamp(next.Next)
 		}
@@ -93,7 +97,7 @@ func (j *Job) Resume(ctx context.Context, next Tick) error {
 // Token and Tick. The caller must mask any secrets in Output.
 func (j *Job) Report(ctx context.Context, run RunInfo) error {
 	stored := record.JobRun{
-		Token: run.Token, Tick: record.Stamp(run.Tick), Attempt: run.Attempt, Manual: run.Manual, Overlapping: run.Overlapping,
+		Token: epoch.Strip(run.Token), Tick: record.Stamp(run.Tick), Attempt: run.Attempt, Manual: run.Manual, Overlapping: run.Overlapping,
 		Host: run.Host, Started: record.Stamp(run.Started), Ran: run.Took, Outcome: string(run.Outcome), Text: run.Details, Output: run.Output,
 	}
 	switch run.Outcome {

@@ -223,3 +223,35 @@ func TestStateWithHostileTextsFitsAValue(t *testing.T) {
 		}
 	})
 }
+
+func TestTickThatPassesDuringResumeIsNotDue(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		e.runTick(c, nil)
+		e.must(c.Job("j").Pause(e.Context()))
+		next := nextTick(everyHour)
+		time.Sleep(time.Until(next.Time) + time.Second)
+		e.must(c.Job("j").Resume(e.Context(), next))
+		time.Sleep(30 * time.Minute)
+		e.wantJob(c, "")
+		time.Sleep(time.Hour)
+		e.wantJob(c, "overdue")
+	})
+}
+
+func TestReportAcceptsATokenWithAnEpoch(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, err := holdfast.New(e.server.Store(), &holdfast.Options{Epoch: 3})
+		e.must(err)
+		defer c.Close(e.Context())
+		run, err := c.OnceAt("j", everyHour.Tick(time.Now()), nil).TryStart(e.Context())
+		e.must(err)
+		e.must(run.Overlap())
+		e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{
+			Overlapping: true, Token: run.Token(), Tick: run.Tick(), Attempt: 1, Started: time.Now(), Outcome: holdfast.RunFailed,
+		}))
+		if r := e.wantJob(e.open(), "failed"); r.LastRun.Outcome != holdfast.RunFailed {
+			t.Errorf("the last run is %+v", r.LastRun)
+		}
+	})
+}
