@@ -22,6 +22,7 @@ type Mutex struct {
 	permits, limit int    // the permits to acquire and the limit, if this is a semaphore
 	neverReentrant bool   // set for elections and jobs, whose errors must not suggest Reentrant
 	waitSetting    string // names opts.Wait in errors if the caller has not chosen that limit
+	blocked        func() // see engine.WaitLimits
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends
@@ -54,7 +55,9 @@ func (m *Mutex) Name() string {
 // After an error the caller holds nothing. A late grant is released in the background.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
-		return m.client.engine.Lock(ctx, key, cfg, m.opts.waitLimits())
+		limits := m.opts.waitLimits()
+		limits.Blocked = m.blocked
+		return m.client.engine.Lock(ctx, key, cfg, limits)
 	})
 }
 

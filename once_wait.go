@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
@@ -13,20 +14,14 @@ import (
 
 // lockWhileDue acquires the lock, but stops waiting as soon as the record decides the call.
 func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
-	src := record.Source{Kind: record.Once, Name: s.Name(), Wait: s.records.WaitValue}
-	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
-		r, err := s.records.Get(ctx, src.Name, 0)
-		return r, 0, err
-	}
+	// Following the record can take further connections, so a call that finds the lock free does not.
+	blocked := make(chan struct{})
+	s.mutex.blocked = sync.OnceFunc(func() { close(blocked) })
 	s.lock.client.engine.Go(func() {
-		for r, err := range s.records.Follow(s.waiting, src, -1) {
-			if err != nil { // Lock reports a failing store
-				return
-			}
-			if err := s.decide(r); isDecision(err) {
-				s.endWait(err)
-				return
-			}
+		select {
+		case <-blocked:
+			s.followRecord()
+		case <-s.waiting.Done():
 		}
 	})
 	l, err := s.lockInTurn(ctx)
@@ -45,6 +40,24 @@ func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
 		}
 	}
 	return nil, err
+}
+
+// followRecord ends the wait once the record decides the call.
+func (s *starter) followRecord() {
+	src := record.Source{Kind: record.Once, Name: s.Name(), Wait: s.records.WaitValue}
+	src.Read = func(ctx context.Context) (record.Record, time.Duration, error) {
+		r, err := s.records.Get(ctx, src.Name, 0)
+		return r, 0, err
+	}
+	for r, err := range s.records.Follow(s.waiting, src, -1) {
+		if err != nil { // Lock reports a failing store
+			return
+		}
+		if err := s.decide(r); isDecision(err) {
+			s.endWait(err)
+			return
+		}
+	}
 }
 
 func isDecision(err error) bool {
@@ -81,6 +94,7 @@ func (s *starter) lockInTurn(ctx context.Context) (*Lease, error) {
 			return l, nil
 		}
 		_ = l.unlock() // a failed release continues in the background
+		s.mutex.blocked()
 		backoff.Sleep(s.waiting, pause)
 		if opts.Wait > 0 {
 			opts.Wait = max(opts.Wait-time.Since(begin), 1)

@@ -24,6 +24,10 @@ type WaitLimits struct {
 	FailIfFull bool          // a full store is retried only for fullPatience
 	MaxWaiters int           // 0 means no limit
 	Holding    []*Handle     // the caller's holds that its context does not carry
+
+	// Blocked, unless nil, is called once if the first attempt ends without a grant for the caller.
+	// It must not block or use the engine.
+	Blocked func()
 }
 
 // Expired reports whether the deadline has passed.

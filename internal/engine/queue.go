@@ -42,6 +42,7 @@ type queue struct {
 	acquiring  bool   // an acquisition is running
 	sending    bool   // counted in fairGroup.sending
 	overdue    bool   // some waiter may be overdue
+	awaited    bool   // some waiter may have a function blocked
 	blockLimit int16  // see nextBlockLimit
 }
 

@@ -69,11 +69,15 @@ func (s *queueSet) recordFailure(q *queue, err error) {
 // requests, and fails those that waited only for that.
 func (q *queue) recordOutcomeLocked() {
 	q.outcomes++
-	if !q.overdue {
+	if !q.overdue && !q.awaited {
 		return
 	}
-	q.overdue = false
+	q.overdue, q.awaited = false, false
 	q.forEachLocked(func(w *waiter) {
+		if w.blocked != nil {
+			w.blocked()
+			w.blocked = nil
+		}
 		if w.overdue {
 			w.failLocked(w.obstacleLocked(context.DeadlineExceeded))
 		}

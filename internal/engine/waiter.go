@@ -25,6 +25,7 @@ type waiter struct {
 	failIfFull   bool   // see WaitLimits
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
+	blocked      func() // see WaitLimits; nil unless it is still to be called
 }
 
 type result struct {
@@ -70,6 +71,11 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 	q.arrivals++
 	w.queue, w.number, w.firstOutcome = q, q.arrivals, q.firstOutcomeLocked()
 	q.waiters.push(w)
+	if limits.Blocked != nil && q.outcomes >= w.firstOutcome {
+		limits.Blocked()
+	} else if limits.Blocked != nil {
+		w.blocked, q.awaited = limits.Blocked, true
+	}
 	if inline && q.needsAcquisitionLocked() {
 		q.acquiring = true
 		return w, true, nil

@@ -42,3 +42,41 @@ func TestWaitLimitsAStartDuringAnOutage(t *testing.T) {
 		e.wantErr(start.wait(), holdfast.ErrUnavailable)
 	})
 }
+
+// Following the record would take further connections.
+func TestStartOnAFreeLockDoesNotFollowTheRecord(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open()
+		c.always(drivertest.Try, drivertest.Fault{Before: time.Second / 2})
+		e.must(errorOf(c.hourly().Do(e.Context(), noop)))
+		if reads, waits := len(c.net.Calls(drivertest.Get)), len(c.net.Calls(drivertest.WaitValue)); reads != 2 || waits != 0 {
+			e.Errorf("the start read the record %d times and waited for it %d times, want 2 and 0", reads, waits)
+		}
+	})
+}
+
+func TestStartSkipsARunThatTookTheLockFirst(t *testing.T) {
+	for name, sameClient := range map[string]bool{"another client": false, "the same client": true} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(e *env) {
+				first, second := e.open(), e.open()
+				if sameClient {
+					second = first
+				}
+				first.net.Next(drivertest.Put, drivertest.Fault{Before: time.Second})
+				run := e.start(func(ctx context.Context) error {
+					return errorOf(first.hourly().Do(ctx, func(context.Context, *holdfast.Lease) error {
+						time.Sleep(time.Minute)
+						return nil
+					}))
+				})
+				settle()
+				e.wantErr(errorOf(second.hourly().Start(e.Context())), holdfast.ErrNotDue)
+				if run.returned() {
+					e.Error("the second call waited for the end of the run")
+				}
+				e.must(run.wait())
+			})
+		})
+	}
+}
