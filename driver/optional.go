@@ -210,3 +210,16 @@ type Overlapper interface {
 	// connections for others. With 0, no calls overlap. The result never changes.
 	PatientRenewals() int
 }
+
+// Connections is the use of a server's limit for connections. It is zero if that is unknown.
+type Connections struct {
+	Used, Limit int // of the limit that has the fewest left, such as the server's or the account's
+	PerHolder   int // how many a client keeps while it holds a lock; it may open all but one later
+}
+
+// ConnectionCounter is a Store that can tell cheaply how many more clients its server accepts.
+type ConnectionCounter interface {
+	// Connections counts the connections of all the server's users. The caller is about to start
+	// other clients, so a store that finds few left should use as few as it can.
+	Connections(ctx context.Context) (Connections, error)
+}

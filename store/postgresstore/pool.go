@@ -45,6 +45,9 @@ type poolDatabase struct {
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
 }
 
+// idleTestTimeout is long, because the server may only be slow, and no request waits for the test.
+const idleTestTimeout = 10 * time.Second
+
 // connectedKey names the end of the handshake in the custom data of a connection.
 const connectedKey = "holdfast.connected"
 
@@ -162,6 +165,22 @@ func (d *poolDatabase) CloseIdle(keep int) {
 	}
 }
 
+// testIdle takes the idle connections out of the pool until they reply. No request then meets a
+// dead one, and a holder keeps a sound one, which a full server might not replace. Close ends
+// the goroutines and waits for their connections.
+func (d *poolDatabase) testIdle() {
+	for _, c := range d.pool.AcquireAllIdle(context.Background()) {
+		go func() {
+			defer c.Release()
+			ctx, cancel := context.WithTimeout(context.Background(), idleTestTimeout)
+			defer cancel()
+			if _, err := exchange(ctx, c.Conn().PgConn(), nil); err != nil {
+				c.Conn().Close(ctx)
+			}
+		}()
+	}
+}
+
 func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
 	open := func() int { return int(d.pool.Stat().TotalConns()) }
 	return skipClosed(ctx, open, func() ([]record, error) { return d.queryOnce(ctx, st, args) })
@@ -186,7 +205,8 @@ func (d *poolDatabase) queryOnce(ctx context.Context, st statement, args []strin
 		case errors.Is(err, errReadOnly):
 			d.pool.Reset()
 		case d.replies.Load() == replies: // A renewal keeps its connection, because the server may only be slow.
-			d.CloseIdle(0)
+			d.CloseIdle(1)
+			d.testIdle()
 		}
 	} else {
 		d.replies.Add(1)

@@ -43,6 +43,9 @@ type Store struct {
 	pins      pinSet
 	scarcity  scarcity
 
+	frugal     atomic.Bool   // Connections has found few left
+	frugalTurn chan struct{} // held, after a slot, by the one call that may run then
+
 	// These serve mutexes without Fair; see giveWay.
 	contended  contendedSet
 	noteReads  batcher
@@ -82,6 +85,8 @@ var (
 	_ driver.ValueStore     = (*Store)(nil)
 	_ driver.TimeSource     = (*Store)(nil)
 	_ driver.Transferer     = (*Store)(nil)
+
+	_ driver.ConnectionCounter = (*Store)(nil)
 )
 
 // New returns a Store that owns b. It sends no request.
@@ -90,7 +95,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, maxPoll
 	p.Batches = true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
-	s.tasks = task.NewGroup()
+	s.tasks, s.frugalTurn = task.NewGroup(), make(chan struct{}, 1)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
@@ -100,7 +105,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.poller.receiver.line.init(s)
 	s.signals = signalSender{holds: make(map[holdKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
 	s.signals.line.init(s)
-	s.sweeper.renewals = make(chan time.Duration)
+	s.sweeper.renewals, s.sweeper.closing = make(chan time.Duration), make(chan struct{}, 1)
 	s.sweeper.store, s.scarcity.store = s, s
 	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
 	s.pins = pinSet{store: s, pins: make(map[string]pinWrite)}
@@ -117,8 +122,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
 	s.admissions = batcher{store: s, statement: statement{run: s.admitBatch, repeat: undecidedPermits}}
 	s.permitReleases = batcher{store: s, statement: s.update(s.backend.ReleasePermits)}
-	s.gets = batcher{store: s, statement: statement{run: s.getBatch, sharedNames: true}}
-	s.puts = batcher{store: s, statement: statement{run: s.putBatch, size: b.MaxPuts()}}
+	s.gets = batcher{store: s, statement: statement{run: s.spared(s.getBatch), sharedNames: true}}
+	s.puts = batcher{store: s, statement: statement{run: s.spared(s.putBatch), size: b.MaxPuts()}}
 	return s
 }
 
@@ -149,7 +154,7 @@ func (s *Store) request(ctx context.Context, f func(context.Context) error) erro
 	if err := take(ctx, s.slots); err != nil {
 		return s.orClosed(err)
 	}
-	err = f(ctx)
+	err = s.sparingly(ctx, f)
 	s.freeSlot(err)
 	return s.orClosed(err)
 }

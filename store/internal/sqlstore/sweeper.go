@@ -25,6 +25,7 @@ const (
 type sweeper struct {
 	store    *Store
 	renewals chan time.Duration // see awaitRenewal
+	closing  chan struct{}      // signaled by finish
 
 	mu        sync.Mutex    // guards the fields below
 	passes    int           // that remain; 0 if the goroutine is not running
@@ -38,11 +39,13 @@ func (w *sweeper) recordUse() {
 		first := make(chan struct{})
 		w.firstPass = first
 		w.store.tasks.Go(func() {
-			w.pass()
+			if w.awaitRenewal(w.closing) {
+				w.pass()
+			}
 			close(first)
 			for w.more() {
 				backoff.Sleep(w.store.tasks.Context(), SweepInterval)
-				if w.awaitRenewal() {
+				if w.awaitRenewal(nil) {
 					w.pass()
 				}
 			}
@@ -75,14 +78,17 @@ func (w *sweeper) pass() {
 
 // awaitRenewal reports whether a pass may start. One that times out loses its connection, and a slow
 // server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
-func (w *sweeper) awaitRenewal() bool {
+// Its requests just after the grant would also need a second connection beside the pass.
+func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
 	if !w.store.holds.any() {
 		return true
 	}
 	select {
 	case took := <-w.renewals:
 		return took < backgroundTimeout/3
-	case <-time.After(SweepInterval):
+	case <-time.After(SweepInterval / 2): // A pool closes a connection that is idle for a minute.
+		return true
+	case <-hurry:
 		return true
 	case <-w.store.tasks.Context().Done():
 		return false
@@ -101,6 +107,7 @@ func (w *sweeper) finish(ctx context.Context) {
 	w.mu.Lock()
 	first := w.firstPass
 	w.mu.Unlock()
+	signal(w.closing)
 	task.AwaitBriefly(ctx, first, sweepGrace)
 }
 

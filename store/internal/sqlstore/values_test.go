@@ -9,8 +9,12 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-func (f *fake) GetValues(_ context.Context, names []string) ([]driver.Value, error) {
+func (f *fake) GetValues(ctx context.Context, names []string) ([]driver.Value, error) {
 	f.record("get", len(names))
+	if names[0] == "silent" {
+		<-ctx.Done()
+		return nil, driver.ErrUnknown
+	}
 	time.Sleep(latency)
 	return nil, nil
 }
