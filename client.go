@@ -171,6 +171,19 @@ func (c *Client) Ping(ctx context.Context) error {
 	return nil
 }
 
+// Connections asks the store how much of its server's limit for connections is in use. It is for
+// a program that starts other clients, such as a scheduler. The result is zero if the store cannot
+// tell. If few are left, a client of a SQL server reads through one connection until a later call
+// finds more.
+func (c *Client) Connections(ctx context.Context) (n driver.Connections, err error) {
+	if err = c.checkOpened(); err == nil {
+		if s, ok := c.store.(driver.ConnectionCounter); ok {
+			n, err = engine.Read(ctx, c.engine, 0, s.Connections)
+		}
+	}
+	return n, wrapContext(ctx, "count connections", "", err)
+}
+
 // Close shuts the client down. Waiting calls return [ErrClosed]. Leases end with that
 // cause, but their locks stay held so that the holders have time to stop. Close waits
 // until every lease is unlocked or past its deadline, finishes background releases and

@@ -23,8 +23,12 @@ var (
 // ErrOutpaced marks a failure after other clients' writes have come first.
 var ErrOutpaced = errors.New("other clients wrote first")
 
-// ErrNoConnection marks a refusal by a server, or an account, that has no connection left.
-var ErrNoConnection = errors.New("no connection is left")
+// ErrConnectionLimit marks a refusal by a server, or an account, that has no connection left.
+var ErrConnectionLimit = errors.New("no connection is left")
+
+// ErrNoConnection is the ErrConnectionLimit of a SQL server. Those have so few connections that
+// callers wait for one.
+var ErrNoConnection = fmt.Errorf("%w", ErrConnectionLimit)
 
 // ErrMayCount marks the failure of a periodic run whose record may be stored. Another attempt
 // would find that record, and report that no run is due.

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 const (
@@ -30,6 +31,7 @@ const (
 type Store interface {
 	Record(ctx context.Context, name string) (holdfast.Record, error)
 	Records(ctx context.Context) ([]holdfast.Record, error)
+	Connections(ctx context.Context) (driver.Connections, error)
 }
 
 // A Result is the end of an attempt.
@@ -60,6 +62,7 @@ type Daemon struct {
 	tasks    sync.WaitGroup
 	running  sync.Map  // the names that have an attempt on this replica
 	jobs     semaphore // nil without MaxJobs
+	room     *room
 	starting semaphore
 	spread   spread
 }
@@ -81,6 +84,7 @@ var (
 // New returns a Daemon.
 func New(c Config) *Daemon {
 	d := &Daemon{Config: c, reader: newReader(c.Store, c.Log), starting: make(semaphore, maxStarting)}
+	d.room = newRoom(c.Store, c.Log)
 	if c.MaxJobs > 0 {
 		d.jobs = make(semaphore, c.MaxJobs)
 	}

@@ -154,6 +154,12 @@ func (f *follower) attempt() verdict {
 		return pending
 	}
 	defer f.jobs.release()
+	seat := f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2)
+	if seat == nil {
+		f.obstacle = "the store had no connections to spare"
+		return pending
+	}
+	defer seat.leave()
 	if !f.starting.acquire(f.ctx) {
 		f.obstacle = "this replica was busy starting other jobs"
 		return pending
@@ -168,7 +174,7 @@ func (f *follower) attempt() verdict {
 	if f.ctx.Err() != nil {
 		return pending
 	}
-	r := f.Attempt(f.job(), f.tick.Time, func() { started(); f.reportCrash() })
+	r := f.Attempt(f.job(), f.tick.Time, func() { started(); seat.start(); f.reportCrash() })
 	f.spread.record(r.Attempt > 0)
 	switch {
 	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -29,7 +30,7 @@ var knownReplies = []knownReply{
 	{"CLUSTERDOWN ", storeutil.ErrRefusedForNow, remedy{text: "start the missing nodes"}},
 	{"TRYAGAIN ", storeutil.ErrRefusedForNow, remedy{text: "wait until the cluster has moved the key"}},
 	{"Script killed by user", storeutil.ErrRefusedForNow, remedy{}},
-	{"ERR max number of clients reached", storeutil.ErrRefusedForNow, remedy{text: "raise the server's maxclients"}},
+	{"ERR max number of clients reached", lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrConnectionLimit), remedy{text: "raise the server's maxclients"}},
 
 	{"NOAUTH ", driver.ErrRefused, remedy{"set HOLDFAST_REDIS_PASSWORD or password_file", "set the Redis client's Password"}},
 	{"WRONGPASS ", driver.ErrRefused, remedy{text: "check the user and the password"}},

@@ -107,6 +107,7 @@ var (
 	Status     = load("lib/time", "lib/probe", "status")
 	Role       = load("lib/probe", "role")
 	Clock      = load("lib/time", "clock")
+	Clients    = load("clients")
 	Standing   = load("lib/time", "lib/node", "standing")
 	Admit      = load("lib/node", "admit")
 	Withdraw   = load("withdraw")

@@ -23,6 +23,7 @@ func (cmd *command) openStore(ctx context.Context, fail func(error)) store {
 		opened, err := connect.Open(ctx, &cmd.storeFlags, cmd.out, holdfast.Options{Observer: func(context.Context, holdfast.Event) {}})
 		if err == nil {
 			opened.PrintWarnings(cmd.out)
+			_, _ = opened.Client.Connections(ctx) // On a small server, the client then keeps to one.
 		} else if !wait.IsOutage(err) {
 			fail(err)
 		}

@@ -1,0 +1,99 @@
+package cron
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// A limitedServer counts the connections of jobs.
+type limitedServer struct {
+	Store
+	mu   sync.Mutex
+	n    driver.Connections
+	err  error
+	peak int
+}
+
+func (s *limitedServer) Connections(context.Context) (driver.Connections, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.n, s.err
+}
+
+func (s *limitedServer) connect(n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.n.Used += n
+	s.peak = max(s.peak, s.n.Used)
+}
+
+func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
+	const replicas, jobs = 3, 40
+	for _, n := range []driver.Connections{
+		{Used: 3, Limit: 97, PerHolder: 1}, {Used: 80, Limit: 97, PerHolder: 1}, {Used: 3, Limit: 10, PerHolder: 1},
+		{Used: 3, Limit: 30, PerHolder: 2}, {Used: 3, Limit: 200, PerHolder: 2},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s, begin := &limitedServer{n: n}, time.Now()
+			var attempts sync.WaitGroup
+			for range replicas {
+				r := newRoom(s, func(output.Event) {})
+				for range jobs {
+					attempts.Go(func() {
+						seat := r.enter(t.Context(), 12*time.Hour)
+						defer seat.leave()
+						time.Sleep(50 * time.Millisecond)
+						s.connect(1)
+						seat.start()
+						time.Sleep(800 * time.Millisecond)
+						s.connect(n.PerHolder - 1)
+						time.Sleep(time.Minute)
+						s.connect(-n.PerHolder)
+					})
+				}
+			}
+			attempts.Wait()
+			if left := n.Limit - s.peak; left < 1 || left > 20 || time.Since(begin) > time.Hour {
+				t.Errorf("with %+v, the jobs left %d connections and took %v", n, left, time.Since(begin))
+			}
+		})
+	}
+}
+
+func TestWaitForRoom(t *testing.T) {
+	const limit = time.Hour
+	for name, c := range map[string]struct {
+		server *limitedServer
+		want   time.Duration // for the second job
+	}{
+		"plenty":    {&limitedServer{n: driver.Connections{Used: 1, Limit: 100, PerHolder: 1}}, 0},
+		"scarce":    {&limitedServer{n: driver.Connections{Used: 95, Limit: 100, PerHolder: 1}}, limit},
+		"refused":   {&limitedServer{err: lockerr.ErrNoConnection}, limit},
+		"unknown":   {&limitedServer{}, 0},
+		"no answer": {&limitedServer{err: errors.New("broken")}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			logged, begin := 0, time.Now()
+			r := newRoom(c.server, func(output.Event) { logged++ })
+			if r.enter(t.Context(), limit) == nil || time.Since(begin) > 0 {
+				t.Errorf("%s: the only job had to wait", name)
+			}
+			if r.enter(t.Context(), limit) == nil || time.Since(begin) != c.want || logged != int(c.want/limit) {
+				t.Errorf("%s: the second job waited %v with %d warnings, want %v", name, time.Since(begin), logged, c.want)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if seated := r.enter(ctx, limit) != nil; seated != (c.want == 0) {
+				t.Errorf("%s: a job that stops waiting got a seat: %v", name, seated)
+			}
+		})
+	}
+}
