@@ -6,6 +6,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
 )
 
@@ -20,10 +22,20 @@ func (cmd *command) serveHealth(running context.Context, s store) (stop func(), 
 	}
 	cmd.logf("listening", "serving the health check at %shealthz", server.URL())
 	ctx, stop := context.WithCancel(context.Background())
+	probes := s.JobProbes(running, func() error { return cmd.openLikeAJob(running) })
 	go func() {
-		if err := server.Serve(ctx, s.Probes(running), slog.New(slog.DiscardHandler)); err != nil {
+		if err := server.Serve(ctx, probes, slog.New(slog.DiscardHandler)); err != nil {
 			cmd.logf("warning", "the health check has stopped: %v", err)
 		}
 	}()
 	return stop, nil
+}
+
+// openLikeAJob opens the store with new connections, and closes it again.
+func (cmd *command) openLikeAJob(ctx context.Context) error {
+	s, err := connect.Open(ctx, &cmd.storeFlags, cmd.out, holdfast.Options{Observer: func(context.Context, holdfast.Event) {}})
+	if err == nil {
+		s.Close()
+	}
+	return err
 }
