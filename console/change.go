@@ -13,7 +13,9 @@ import (
 )
 
 // changes maps the paths that change the store to the log message of a success.
-var changes = map[string]string{"revoke": "hold revoked", "open": "latch opened", "reset": "job reset"}
+var changes = map[string]string{
+	"revoke": "hold revoked", "open": "latch opened", "reset": "job reset", "pause": "job paused", "resume": "job resumed",
+}
 
 // mayChange reports whether the console may change the store. Otherwise it replies.
 func (x *exchange) mayChange() bool {

@@ -45,8 +45,8 @@ type Options struct {
 	// authentication. Token must then be empty.
 	NoAuth bool
 
-	// AllowRevoke lets visitors revoke holds, open latches and reset jobs. By default the console
-	// is read-only.
+	// AllowRevoke lets visitors revoke holds, open latches, and pause, resume and reset jobs. By
+	// default the console is read-only.
 	AllowRevoke bool
 
 	// PublicURL is the address of the console in a browser, such as https://ops.example/locks/.

@@ -5,40 +5,60 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/view"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
+	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// A recordChange opens a latch or resets a job. Its template and its notice have the name of its path.
+// A recordChange opens a latch or changes a job. Its template and its notice have the name of its path.
 type recordChange struct {
 	verb  string
 	kind  string // of the record
-	apply func(ctx context.Context, locks *holdfast.Client, name string) error
+	apply func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error
 
-	// The form repeats the state that the visitor saw in the parameter param.
-	param string
-	state func(holdfast.Record) int64
+	// unchanged reports whether the state that the visitor saw, which the form repeats, is that of r.
+	unchanged func(form url.Values, r holdfast.Record) bool
 }
 
 var (
 	openLatch = recordChange{
-		verb: "Open", kind: "latch", param: "count",
-		state: func(r holdfast.Record) int64 { return int64(r.Count) },
-		apply: func(ctx context.Context, locks *holdfast.Client, name string) error {
-			return locks.Latch(name, nil).Clear(ctx)
+		verb: "Open", kind: "latch",
+		unchanged: func(form url.Values, r holdfast.Record) bool { return form.Get("count") == strconv.Itoa(r.Count) },
+		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+			return locks.Latch(r.Name, nil).Clear(ctx)
 		},
 	}
 	resetJob = recordChange{
-		verb: "Reset", kind: "once", param: "token",
-		state: func(r holdfast.Record) int64 { return r.LastRun.Token },
-		apply: func(ctx context.Context, locks *holdfast.Client, name string) error {
-			return locks.Once(name, holdfast.MinPeriod, nil).Reset(ctx)
+		verb: "Reset", kind: "once",
+		unchanged: func(form url.Values, r holdfast.Record) bool {
+			return form.Get("token") == strconv.FormatInt(r.LastRun.Token, 10) && samePause(form, r)
+		},
+		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+			return locks.Once(r.Name, holdfast.MinPeriod, nil).Reset(ctx)
+		},
+	}
+	pauseJob = recordChange{
+		verb: "Pause", kind: "once", unchanged: samePause,
+		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+			return locks.Job(r.Name).Pause(ctx)
+		},
+	}
+	resumeJob = recordChange{
+		verb: "Resume", kind: "once", unchanged: samePause,
+		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+			s, _ := schedule.ParseIn(r.Schedule, time.UTC) // a program may describe its ticks in any way
+			return locks.Job(r.Name).Resume(ctx, timeline.New(r, s, time.Now()).ResumeTick())
 		},
 	}
 )
+
+func samePause(form url.Values, r holdfast.Record) bool { return form.Get("paused") == view.PauseID(r) }
 
 // read returns the record from the store, because the snapshot may be behind. Otherwise it replies.
 func (c recordChange) read(x *exchange) (r holdfast.Record, ok bool) {
@@ -71,14 +91,14 @@ func (c recordChange) run(x *exchange) {
 		return
 	}
 	m := view.Message{Lock: r.Name}
-	if x.r.Form.Get(c.param) != strconv.FormatInt(c.state(r), 10) {
+	if !c.unchanged(x.r.Form, r) {
 		m.Err = fmt.Errorf("the %s has changed since you saw it; look at it again", listing.Kind(c.kind))
 		x.explain(http.StatusConflict, "Nothing was changed", m)
 		return
 	}
 	ctx, cancel := x.changeContext()
 	defer cancel()
-	switch m.Err = c.apply(ctx, x.locks, r.Name); {
+	switch m.Err = c.apply(ctx, x.locks, r); {
 	case m.Err == nil:
 		x.changed(r.Name, x.path)
 	case errors.Is(m.Err, holdfast.ErrRefused), errors.Is(m.Err, holdfast.ErrKind):

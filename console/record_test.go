@@ -77,10 +77,10 @@ func TestResetActsOnlyOnTheRunShown(t *testing.T) {
 	})
 }
 
-func TestOpenAndResetRefusals(t *testing.T) {
+func TestChangesOfRecordsHaveTheSameRefusals(t *testing.T) {
 	inBubble(t, func(e *env) {
 		e.holdEveryKind()
-		for path, name := range map[string]string{"/open": "migrations", "/reset": "report"} {
+		for path, name := range map[string]string{"/open": "migrations", "/reset": "report", "/pause": "report", "/resume": "report"} {
 			e.start(console.Options{AllowRevoke: true})
 			form := e.get(path + "?name=" + name).form()
 			e.do(request("POST", path, form)).status(401)

@@ -53,6 +53,10 @@ func findRoute(path string) route {
 		return route{get: openLatch.confirm, post: openLatch.run}
 	case "reset":
 		return route{get: resetJob.confirm, post: resetJob.run}
+	case "pause":
+		return route{get: pauseJob.confirm, post: pauseJob.run}
+	case "resume":
+		return route{get: resumeJob.confirm, post: resumeJob.run}
 	case "login":
 		return route{get: (*exchange).login, post: (*exchange).login}
 	case "logout":

@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: "The console on {{ $labels.instance }} shows a hold older than an hour that may keep others waiting; check whether its holder hangs."
 
-      # In the next three rules, last_over_time keeps an alert firing while a few scrapes or
+      # In the next four rules, last_over_time keeps an alert firing while a few scrapes or
       # reads of the store fail.
       - alert: HoldfastJobOverdue
         expr: last_over_time(holdfast_store_job_overdue[5m]) == 1
@@ -94,14 +94,23 @@ groups:
         annotations:
           summary: "The job {{ $labels.name }} has not started for a tick; check its scheduler, and whether its last run hangs."
 
-      # The gauge stays 1 during the next attempt or run, until one succeeds.
+      # The gauge stays 1 during the next attempt or run, until one succeeds. That may be a manual run.
       - alert: HoldfastJobFailed
         expr: last_over_time(holdfast_store_job_failed[5m]) == 1
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "The last run of the job {{ $labels.name }} failed or was interrupted; holdfast show has the details."
+          summary: "The job {{ $labels.name }} failed, was interrupted or could not start; holdfast jobs NAME has the details."
+
+      # A paused job is never overdue, so nothing else reports a forgotten pause.
+      - alert: HoldfastJobPaused
+        expr: last_over_time(holdfast_store_job_paused[5m]) == 1
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "The job {{ $labels.name }} has been paused for a day; holdfast jobs --resume NAME ends the pause."
 
       # Healthy jobs are omitted first, and get their series when they fail or become overdue.
       - alert: HoldfastJobsOmitted

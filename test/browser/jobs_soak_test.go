@@ -132,8 +132,20 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	servertest.Check(t, run.Report(holdfast.RunSucceeded, ""))
 	servertest.Check(t, run.Unlock())
 	visit("jobs", "jobs", "zones/refresh")
+	b.want(`[...document.querySelectorAll(".jobs dd time")].filter(t => t.getClientRects().length > 1).length`, "0") // no time wraps
 	visit("jobs-in-list", "", "zones/refresh")
 	visit("job", "lock?name=billing/invoices", "2 ticks had no run")
+
+	c := s.client("cron", "worker-1", 7)
+	r, err := c.Record(t.Context(), "billing/invoices")
+	servertest.Check(t, err)
+	r.LastRun.Output = strings.Repeat("invoice\tsent\n", 40) + markup + "\nERROR: relation orders does not exist\n"
+	servertest.Check(t, c.Job(r.Name).Report(t.Context(), r.LastRun))
+	servertest.Check(t, c.Job(r.Name).Pause(t.Context()))
+	visit("job-paused", "lock?name=billing/invoices", "may keep running")
+	b.want("document.images.length", "0")
+	visit("job-pause", "pause?name=cache/warm", "Pause this job?")
+	visit("job-reset", "reset?name=billing/invoices", "pause ends")
 	b.open(s.url + "jobs?q=mail")
 	openRuns("jobs-open")
 

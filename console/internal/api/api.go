@@ -100,7 +100,7 @@ type span struct {
 func NewLock(d *snapshot.Detail) Lock {
 	reply := Lock{
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
-		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks), storedWithRuns), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
+		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks), lockjson.NewStoredInFull), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
 	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil && !d.MayHaveWaiters() {
 		reply.Queue = lockjson.NewQueue(d.Queue)

@@ -10,7 +10,6 @@ import (
 
 type job struct {
 	lockjson.Unheld
-	Failed    bool        `json:"failed,omitempty"`
 	NextTick  time.Time   `json:"next_tick,omitzero"`
 	NextTicks []time.Time `json:"next_ticks,omitempty"`
 }
@@ -22,8 +21,9 @@ func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total in
 		Total int `json:"total"`
 	}{newFreshness(s.ReadAt, s.Err), total}
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
-		entry := job{lockjson.NewUnheld(*j.Record), j.Failed, lockjson.Time(j.NextTick()), j.NextTicks()}
-		entry.Runs = lockjson.NewRuns(*j.Record)
+		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(j.NextTick()), j.NextTicks()}
+		entry.Stored = lockjson.NewStoredInFull(*j.Record)
+		entry.Failed = j.Failed
 		return []any{entry}
 	})
 }

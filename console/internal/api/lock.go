@@ -10,26 +10,25 @@ import (
 // one for a record without a hold.
 func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, stored func(holdfast.Record) lockjson.Stored) []any {
 	entries := make([]any, 0, len(l.Holds))
+	var content lockjson.Stored
+	if l.Record != nil {
+		content = stored(*l.Record)
+		content.Failed = l.Job != nil && l.Job.Failed
+	}
 	for _, h := range l.Holds {
 		hold := lockjson.NewHold(h, l.ReadAt)
 		hold.Usage, hold.Deadlock = lockjson.Usage{InUse: l.InUse, Limit: l.Limit}, cycles[h.Fingerprint]
 		if l.HeldForRecord() {
-			hold.Stored = stored(*l.Record)
+			hold.Stored = content
 		}
 		entries = append(entries, hold)
 	}
 	if l.Record != nil && !l.HeldForRecord() {
 		unheld := lockjson.NewUnheld(*l.Record)
-		unheld.Stored = stored(*l.Record)
+		unheld.Stored = content
 		entries = append(entries, unheld)
 	}
 	return entries
-}
-
-func storedWithRuns(r holdfast.Record) lockjson.Stored {
-	s := lockjson.NewStored(r)
-	s.Runs = lockjson.NewRuns(r)
-	return s
 }
 
 type deadlock struct {

@@ -17,8 +17,7 @@ type Job struct {
 	*holdfast.Record
 	ReadAt time.Time
 
-	// Failed means that the latest run that has ended failed or was interrupted. It does not
-	// change when the next run starts, so that an alert lasts until a run succeeds.
+	// Failed is that of the Record, but also lasts while a client of v0.2.0 runs the job again.
 	Failed bool
 
 	parse func() (*schedule.Schedule, error) // shared by the jobs with the same schedule
@@ -31,11 +30,11 @@ func (s *Snapshot) indexJobs(before *Snapshot) {
 		if l.Record == nil || l.Record.Kind != "once" {
 			continue
 		}
-		text := l.Record.LastRun.Schedule
+		text := l.Record.Schedule
 		if parsers[text] == nil {
 			parsers[text] = sync.OnceValues(func() (*schedule.Schedule, error) { return schedule.ParseIn(text, time.UTC) })
 		}
-		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, Failed: lastRunFailed(l.Record, before), parse: parsers[text]}
+		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, Failed: hasFailed(l.Record, before), parse: parsers[text]}
 		if s.Jobs = append(s.Jobs, l.Job); l.Job.NeedsAttention() {
 			s.Totals.Attention++
 		}
@@ -45,17 +44,13 @@ func (s *Snapshot) indexJobs(before *Snapshot) {
 	})
 }
 
-func lastRunFailed(r *holdfast.Record, before *Snapshot) bool {
-	ended := r.LastRun
-	if ended.Outcome == holdfast.RunInProgress {
-		runs := r.Runs()
-		if len(runs) == 1 { // clients of v0.2.0 erase the earlier runs
-			l := before.Find(r.Name)
-			return l != nil && l.Job != nil && l.Job.Failed
-		}
-		ended = runs[1]
+func hasFailed(r *holdfast.Record, before *Snapshot) bool {
+	// Clients of v0.2.0 know no ticks, and erase the earlier runs.
+	if run := r.LastRun; !r.Failed && run.Outcome == holdfast.RunInProgress && run.Tick.IsZero() && len(r.Runs()) == 1 {
+		l := before.Find(r.Name)
+		return l != nil && l.Job != nil && l.Job.Failed
 	}
-	return ended.Outcome == holdfast.RunFailed || ended.Outcome == holdfast.RunInterrupted
+	return r.Failed
 }
 
 func (j *Job) timeline() timeline.Timeline {
@@ -72,14 +67,19 @@ func (j *Job) NextTicks() []time.Time { return j.timeline().NextTicks() }
 // Events is [timeline.Timeline.Events].
 func (j *Job) Events() []timeline.Event { return j.timeline().Events() }
 
+// Current is [timeline.Current].
+func (j *Job) Current() holdfast.RunInfo { return timeline.Current(*j.Record) }
+
 // NeedsAttention reports whether the job is overdue or has failed.
-func (j *Job) NeedsAttention() bool { return j.urgency() > 0 }
+func (j *Job) NeedsAttention() bool { return j.Overdue || j.Failed }
 
 func (j *Job) urgency() int {
 	switch {
 	case j.Overdue:
-		return 2
+		return 3
 	case j.Failed:
+		return 2
+	case j.State.Paused():
 		return 1
 	}
 	return 0

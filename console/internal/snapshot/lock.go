@@ -1,11 +1,11 @@
 package snapshot
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/epoch"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // A Lock is everything that the store has under one name.
@@ -47,8 +47,8 @@ func (l *Lock) HeldForRecord() bool {
 	if l.Record == nil || len(l.Holds) == 0 {
 		return false
 	}
-	token := cmp.Or(epoch.Strip(l.Record.Leader.Token), l.Record.LastRun.Token)
-	return token != 0 && token == l.Holds[0].Token
+	token := l.Holds[0].Token
+	return token != 0 && token == epoch.Strip(l.Record.Leader.Token) || timeline.HasToken(*l.Record, token)
 }
 
 // Kind returns the kind of the record or else of the holds, or "" if there is neither.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // A matcher is the text of a search.
@@ -41,8 +42,9 @@ func (m matcher) waiter(w holdfast.Waiter) bool {
 }
 
 func (m matcher) record(r *holdfast.Record) bool {
+	run := timeline.Current(*r)
 	return m.in(r.Leader.Value) || m.process(r.Leader.Host, r.Leader.PID) ||
-		m.process(r.LastRun.Host, r.LastRun.PID) || string(r.LastRun.Outcome) == m.lower
+		m.process(run.Host, run.PID) || r.Kind == "once" && string(run.Outcome) == m.lower
 }
 
 func (m matcher) process(host string, pid int) bool { return m.in(host) || pid != 0 && pid == m.pid }

@@ -24,6 +24,7 @@ var problems = []State{
 
 // States are all states, in the order of the menu.
 var States = slices.Concat([]State{{"problem", "any problem", (*Lock).HasProblem}}, problems, []State{
+	{"paused", "paused", func(l *Lock) bool { return l.Job != nil && l.Job.State.Paused() }},
 	{"waiters", "with waiters", (*Lock).MayHaveWaiters},
 	{"held", "held", anyHold(func(h holdfast.Holder) bool { return !h.Resting })},
 	{"resting", "resting", anyHold(func(h holdfast.Holder) bool { return h.Resting })},

@@ -34,20 +34,23 @@ func NewJobs(search string, found []*snapshot.Job, page int) Jobs {
 type mark struct{ Word, Symbol, Class string }
 
 var (
-	gapMark = mark{"no run", "–", "gap"}
-	legend  = []mark{
+	gapMark   = mark{"no run", "–", "gap"}
+	pauseMark = mark{"paused", "‖", "gap"}
+	legend    = []mark{
 		{string(holdfast.RunSucceeded), "✓", "good"},
 		{string(holdfast.RunFailed), "✕", "bad"},
 		{string(holdfast.RunInterrupted), "!", "warn"},
 		{string(holdfast.RunInProgress), "▸", "busy"},
 		gapMark,
+		pauseMark,
 	}
+	rareMarks = []mark{{string(holdfast.RunStarted), "·", "unknown"}, {string(timeline.NoRun), "", ""}}
 )
 
 func markOf(o holdfast.Outcome) mark {
-	for _, m := range legend {
-		if m.Word == string(o) {
-			return m
+	for _, marks := range [][]mark{legend, rareMarks} {
+		if i := slices.IndexFunc(marks, func(m mark) bool { return m.Word == string(o) }); i >= 0 {
+			return marks[i]
 		}
 	}
 	return mark{brief(string(o), 20), "?", "unknown"}
@@ -70,11 +73,13 @@ func newRunRows(j *snapshot.Job) (rows runRows) {
 	for _, e := range j.Events() {
 		row := runRow{Event: e, Mark: markOf(e.Outcome), Host: brief(e.Host, 64), Details: brief(e.Details, maxDetails)}
 		switch {
+		case e.Gap != nil && e.Gap.Paused:
+			row.Mark, row.Details = pauseMark, describeGap(*e.Gap)
 		case e.Gap != nil:
 			row.Mark, row.Details = gapMark, describeGap(*e.Gap)
 		case e.Outcome == holdfast.RunInProgress:
 			row.Took = age(e.Started, j.ReadAt) + " so far"
-		case e.Outcome != holdfast.RunInterrupted:
+		case e.Outcome != holdfast.RunInterrupted && e.Outcome != holdfast.RunStarted && e.Attempt != 0:
 			row.Took = duration.Brief(e.Took)
 		}
 		rows = append(rows, row)
@@ -92,11 +97,15 @@ func (rows runRows) Strip() runRows {
 // Summary counts the runs by their outcome, and the ticks that had no run.
 func (rows runRows) Summary() string {
 	var parts []string
-	var missed timeline.Gap
+	missed, paused := timeline.Gap{}, timeline.Gap{Paused: true}
 	counts := make(map[string]int)
 	for _, r := range rows {
 		if r.Gap != nil {
-			missed.Ticks, missed.More = missed.Ticks+r.Gap.Ticks, missed.More || r.Gap.More
+			sum := &missed
+			if r.Gap.Paused {
+				sum = &paused
+			}
+			sum.Ticks, sum.More = sum.Ticks+r.Gap.Ticks, sum.More || r.Gap.More
 		} else if counts[r.Mark.Word]++; counts[r.Mark.Word] == 1 {
 			parts = append(parts, r.Mark.Word)
 		}
@@ -104,17 +113,23 @@ func (rows runRows) Summary() string {
 	for i, word := range parts {
 		parts[i] = fmt.Sprint(counts[word], " ", word)
 	}
-	if missed.Ticks > 0 {
-		parts = append(parts, describeGap(missed))
+	for _, sum := range []timeline.Gap{missed, paused} {
+		if sum.Ticks > 0 {
+			parts = append(parts, describeGap(sum))
+		}
 	}
 	return strings.Join(parts, ", ")
 }
 
 func describeGap(g timeline.Gap) string {
+	ticks := count(g.Ticks, "tick")
 	if g.More {
-		return number(g.Ticks) + " or more ticks had no run"
+		ticks = number(g.Ticks) + " or more ticks"
 	}
-	return count(g.Ticks, "tick") + " had no run"
+	if g.Paused {
+		return ticks + " skipped in a pause"
+	}
+	return ticks + " had no run"
 }
 
 // Title describes the row in one line.
@@ -126,6 +141,37 @@ func (r runRow) Title() string {
 	if !r.Tick.IsZero() {
 		when = "tick " + utc(r.Tick)
 	}
-	parts := []string{r.Mark.Word, when, fmt.Sprint("attempt ", r.Attempt), r.Host, r.Took, r.Details}
+	attempt := timeline.Attempt(r.RunInfo)
+	if attempt == fmt.Sprint(r.Attempt) {
+		attempt = "attempt " + attempt
+	}
+	parts := []string{r.Mark.Word, when, attempt, r.Host, r.Took, r.Details}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " · ")
+}
+
+// outputText is like Text, but keeps the lines and tabs of a run's output.
+func outputText(output string) string {
+	lines := timeline.Lines(output)
+	for i, line := range lines {
+		fields := strings.Split(line, "\t")
+		for k, field := range fields {
+			fields[k] = Text(field)
+		}
+		lines[i] = strings.Join(fields, "\t")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// lastLine returns the line of a run's output that is the most likely to say why it failed.
+func lastLine(output string) string {
+	lines := timeline.Lines(strings.TrimSpace(output))
+	return lines[len(lines)-1]
+}
+
+// PauseID identifies the pause of a job in a form. It returns "" if the job is not paused.
+func PauseID(r holdfast.Record) string {
+	if !r.State.Paused() {
+		return ""
+	}
+	return fmt.Sprint(timeline.PausedSince(r).UnixMilli())
 }

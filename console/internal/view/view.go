@@ -7,6 +7,7 @@ import (
 	"embed"
 	"encoding/base64"
 	"html/template"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 //go:embed templates assets
@@ -36,7 +38,7 @@ type Page struct {
 // AboutJobs reports whether p is the list of jobs or the page of one.
 func (p Page) AboutJobs() bool {
 	l, isLock := p.Content.(Lock)
-	return p.Template == "jobs" || p.Template == "reset" || isLock && l.Job != nil
+	return slices.Contains([]string{"jobs", "reset", "pause", "resume"}, p.Template) || isLock && l.Job != nil
 }
 
 // Render returns the HTML of p.
@@ -83,10 +85,13 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"who": who, "kind": listing.Kind, "kindIn": kindIn, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 },
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
+		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
+		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
+		"output": outputText, "lastLine": lastLine, "pauseID": PauseID,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all

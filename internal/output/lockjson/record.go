@@ -1,10 +1,12 @@
 package lockjson
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/epoch"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // Unheld is a [holdfast.Record] without a hold. Its kind is never that of a [Hold].
@@ -26,7 +28,7 @@ func RecordState(r holdfast.Record) string {
 	case r.Kind == "election":
 		return "leading"
 	case r.Kind == "once":
-		return string(r.LastRun.Outcome)
+		return string(cmp.Or(r.LastRun.Outcome, timeline.NoRun))
 	case r.Count == 0:
 		return "open"
 	}
@@ -41,16 +43,44 @@ type Stored struct {
 	// A job only.
 	LastRun     *Run      `json:"last_run,omitempty"`
 	Schedule    string    `json:"schedule,omitempty"`
+	Registered  string    `json:"registered_schedule,omitempty"`
 	Overdue     bool      `json:"overdue,omitempty"`
+	Failed      bool      `json:"failed,omitempty"`
+	Paused      bool      `json:"paused,omitempty"`
+	PausedSince time.Time `json:"paused_since,omitzero"`
 	LastSuccess time.Time `json:"last_success,omitzero"`
-	Runs        []Run     `json:"runs,omitempty"` // the latest first; only where one job is shown
+	LastFailure *Run      `json:"last_failure,omitempty"`
+
+	// The latest first; only where one job is shown.
+	Runs      []Run `json:"runs,omitempty"`
+	OtherRuns []Run `json:"other_runs,omitempty"`
 }
 
-// NewStored converts r, which may be zero. It leaves out the runs, which would swell a list.
+// NewStored converts r, which may be zero. It leaves out the runs and the output, which would
+// swell a list.
 func NewStored(r holdfast.Record) Stored {
-	s := Stored{Leader: NewLeader(r.Leader), Count: r.Count}
-	if r.Kind == "once" {
-		s.LastRun, s.Schedule, s.Overdue, s.LastSuccess = new(NewRun(r.LastRun)), r.LastRun.Schedule, r.Overdue, Time(r.LastSuccess)
+	s := Stored{
+		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
+		Paused: r.State.Paused(), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
+	}
+	if timeline.HasRun(r) {
+		s.LastRun, s.Schedule = new(NewRun(r.LastRun)), r.LastRun.Schedule
+	}
+	if r.State != nil {
+		s.Registered = r.State.Schedule
+	}
+	if r.LastFailure.Outcome != "" {
+		s.LastFailure = new(NewRun(r.LastFailure))
+	}
+	return s
+}
+
+// NewStoredInFull is like NewStored, but leaves nothing out.
+func NewStoredInFull(r holdfast.Record) Stored {
+	s := NewStored(r)
+	s.Runs, s.OtherRuns = newRuns(r.Runs()), newRuns(timeline.OtherRuns(r))
+	if s.LastFailure != nil {
+		s.LastFailure.Output = r.LastFailure.Output
 	}
 	return s
 }
@@ -68,13 +98,17 @@ type Run struct {
 	Token   int64            `json:"token"`
 	Host    string           `json:"host,omitempty"`
 	PID     int              `json:"pid,omitempty"`
+
+	Manual      bool   `json:"manual,omitempty"`
+	Overlapping bool   `json:"overlapping,omitempty"`
+	Output      string `json:"output,omitempty"` // the last failure only
 }
 
 // NewRun converts r.
 func NewRun(r holdfast.RunInfo) Run {
 	run := Run{
 		Outcome: r.Outcome, Details: r.Details, Tick: Time(r.Tick), Attempt: r.Attempt, Started: Time(r.Started),
-		Due: Time(r.Due), Token: r.Token, Host: r.Host, PID: r.PID,
+		Due: Time(r.Due), Token: r.Token, Host: r.Host, PID: r.PID, Manual: r.Manual, Overlapping: r.Overlapping,
 	}
 	if r.Took > 0 {
 		run.Took = Seconds(r.Took)
@@ -85,9 +119,8 @@ func NewRun(r holdfast.RunInfo) Run {
 	return run
 }
 
-// NewRuns converts the runs of r.
-func NewRuns(r holdfast.Record) (runs []Run) {
-	for _, run := range r.Runs() {
+func newRuns(all []holdfast.RunInfo) (runs []Run) {
+	for _, run := range all {
 		runs = append(runs, NewRun(run))
 	}
 	return runs

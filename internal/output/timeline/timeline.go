@@ -1,4 +1,4 @@
-// Package timeline finds the missed ticks and the next tick of a job, for the command, the
+// Package timeline finds the history, the state and the next tick of a job, for the command, the
 // console and the schedulers' adapters.
 package timeline
 
@@ -9,12 +9,6 @@ import (
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// A gap's ticks are counted one by one, and the search for a rare tick is slow.
-const (
-	maxGapTicks = 100
-	maxGapTime  = 366 * 24 * time.Hour
-)
-
 // A Timeline is the record of a job at one moment.
 type Timeline struct {
 	Record   holdfast.Record
@@ -22,26 +16,35 @@ type Timeline struct {
 	Now      time.Time
 }
 
-// New returns the timeline of r, whose parsed schedule is s or nil. It ignores a schedule that
-// gives other ticks here than on the machine of the last run, as one in the zone Local may.
+// New returns the timeline of r, whose parsed Schedule is s or nil. It ignores a schedule that
+// gives other ticks here than on the machine that recorded it, as one in the zone Local may.
 func New(r holdfast.Record, s *schedule.Schedule, now time.Time) Timeline {
-	if !hasTickOf(s, r.LastRun) {
+	if awaitsFirstRun(r) && !hasTick(s, r.State.Due) || !awaitsFirstRun(r) && !hasTickOf(s, r.LastRun) {
 		s = nil
 	}
 	return Timeline{r, s, now}
 }
 
+// awaitsFirstRun reports whether the job has a registered schedule that its last run did not have.
+func awaitsFirstRun(r holdfast.Record) bool {
+	return r.State != nil && r.Schedule != r.LastRun.Schedule
+}
+
+func hasTick(s *schedule.Schedule, tick time.Time) bool {
+	return s != nil && !tick.IsZero() && s.Next(tick.Add(-1)).Equal(tick)
+}
+
 func hasTickOf(s *schedule.Schedule, run holdfast.RunInfo) bool {
-	return s != nil && !run.Tick.IsZero() && s.Next(run.Tick.Add(-1)).Equal(run.Tick) && s.Next(run.Tick).Equal(run.Due)
+	return hasTick(s, run.Tick) && s.Next(run.Tick).Equal(run.Due)
 }
 
 // NextTick returns the first tick that is still to come. It returns the zero time for a run per
-// period, and if the recorded next tick has passed and the schedule is unknown.
+// period, for a paused job, and if the recorded next tick has passed and the schedule is unknown.
 func (t Timeline) NextTick() time.Time {
-	switch run := t.Record.LastRun; {
-	case !run.Tick.IsZero() && run.Due.After(t.Now):
-		return run.Due
-	case t.Schedule != nil:
+	switch {
+	case t.Record.Due.After(t.Now):
+		return t.Record.Due
+	case t.Schedule != nil && !t.Record.State.Paused():
 		return t.Schedule.Next(t.Now)
 	}
 	return time.Time{}
@@ -57,48 +60,11 @@ func (t Timeline) NextTicks() (ticks []time.Time) {
 	return ticks
 }
 
-// An Event is a run or, if Gap is not nil, a gap.
-type Event struct {
-	holdfast.RunInfo
-	Gap *Gap
-}
-
-// A Gap is a series of ticks that had no run.
-type Gap struct {
-	First time.Time
-	Ticks int
-	More  bool // there may be more than Ticks
-}
-
-// Events returns the runs and the gaps between them, the latest first. A record has only the
-// schedule of its last run, so a run with other ticks is followed by no gap.
-func (t Timeline) Events() (events []Event) {
-	runs, end := t.Record.Runs(), t.Now
-	for i, run := range runs {
-		overdue := i == 0 && t.Record.Overdue
-		switch {
-		case !run.Due.Before(end) || !run.Due.After(run.Tick):
-		case hasTickOf(t.Schedule, run) && (overdue || i > 0 && !runs[i-1].Tick.IsZero()):
-			events = append(events, Event{Gap: t.gap(run.Due, end)})
-		case overdue:
-			events = append(events, Event{Gap: &Gap{First: run.Due, Ticks: 1, More: true}})
-		}
-		events = append(events, Event{RunInfo: run})
-		// After a reset the ticks need not be in order, so a gap ends at the earliest later run.
-		if !run.Tick.IsZero() && run.Tick.Before(end) {
-			end = run.Tick
-		}
+// ResumeTick returns the argument for [holdfast.Job.Resume]. It is zero if the schedule is unknown.
+func (t Timeline) ResumeTick() holdfast.Tick {
+	if t.Schedule == nil {
+		return holdfast.Tick{}
 	}
-	return events
-}
-
-func (t Timeline) gap(first, end time.Time) *Gap {
-	gap := &Gap{First: first}
-	for tick := first; !tick.IsZero() && tick.Before(end); tick = t.Schedule.Next(tick) {
-		if gap.More = gap.Ticks == maxGapTicks || tick.Sub(first) > maxGapTime; gap.More {
-			break
-		}
-		gap.Ticks++
-	}
-	return gap
+	next := t.Schedule.Next(t.Now)
+	return holdfast.Tick{Time: next, Next: t.Schedule.Next(next)}
 }

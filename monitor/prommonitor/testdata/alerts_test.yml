@@ -119,3 +119,12 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 3}]}
       - {expr: *firing, eval_time: 11m}
+
+  - name: only a long pause alerts
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_job_paused{name="forgotten"}', values: 1x1450}
+      - {series: 'holdfast_store_job_paused{name="resumed"}', values: 1x600 0x850}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9h}
+      - {expr: *firing, eval_time: 24h5m, exp_samples: [{labels: '{alertname="HoldfastJobPaused", name="forgotten"}', value: 1}]}

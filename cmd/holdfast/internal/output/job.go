@@ -2,6 +2,7 @@ package output
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,23 +28,43 @@ type job struct {
 }
 
 func newJob(r holdfast.Record) job {
-	s, _ := schedule.Parse(r.LastRun.Schedule) // a program may describe its ticks in any way
+	s, _ := schedule.Parse(r.Schedule) // a program may describe its ticks in any way
 	j := job{Record: r, timeline: timeline.New(r, s, time.Now()), zone: time.Local}
 	if j.timeline.Schedule != nil {
-		j.zone = s.Next(r.LastRun.Tick).Location()
+		j.zone = s.Next(j.timeline.Now).Location()
 	}
 	return j
 }
 
 // JobDetails is like [Details] for an entry with the record of a job, and adds the table of its
-// runs. A positive width limits the length of the lines.
+// runs and the output of its last failure. A positive width limits the length of the other lines.
 func JobDetails(e Entry, store string, sanitize func(string) string, width int) string {
-	return foldFields(Details(e, store, sanitize), width) + "\n" + table(newJob(e.Record).runRows(sanitize), width)
+	text := foldFields(Details(e, store, sanitize), width)
+	if rows := newJob(e.Record).runRows(sanitize); len(rows) > 1 {
+		text += "\n" + table(rows, width)
+	}
+	return text + quoteOutput(e.Record.LastFailure.Output, sanitize)
+}
+
+// quoteOutput marks each line, so that a job's output cannot pass for the command's own.
+func quoteOutput(output string, sanitize func(string) string) string {
+	if output == "" {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("\nOUTPUT OF THE LAST FAILURE\n")
+	for _, line := range timeline.Lines(output) {
+		b.WriteString(strings.TrimRight("| "+sanitize(line), " ") + "\n")
+	}
+	return b.String()
 }
 
 // processFields returns the fields that a hold would have.
 func (j job) processFields() [][2]string {
 	run := j.LastRun
+	if !timeline.HasRun(j.Record) {
+		return nil
+	}
 	return [][2]string{
 		{"run by", NewHolder(holdfast.Holder{Host: record.Cut(run.Host, maxCell), PID: run.PID}).Identity()},
 		{"started", j.describeTime(run.Started)},
@@ -53,22 +74,59 @@ func (j job) processFields() [][2]string {
 
 // fields returns the fields that a hold lacks.
 func (j job) fields() [][2]string {
-	run, success := j.LastRun, "none on record"
+	run, outcome, success := j.LastRun, "no tick has run yet", "none on record"
+	if timeline.HasRun(j.Record) {
+		outcome = describeOutcome(run)
+	}
 	if !j.LastSuccess.IsZero() {
 		success = j.describeTime(j.LastSuccess)
 	}
-	if run.Tick.IsZero() {
-		return [][2]string{{"outcome", describeOutcome(run)}, {"success", success}, {"every", duration.Format(run.Period)}, {"due", j.describeDue()}}
+	next, then := j.describeNextTicks()
+	timing := [][2]string{{"schedule", record.Cut(j.Schedule, maxField)}, {"next", next}, {"then", then}, {"overdue", j.describeOverdue()}}
+	if timeline.IsPeriodic(j.Record) {
+		timing = [][2]string{{"every", duration.Format(run.Period)}, {"due", j.describeDue()}}
 	}
-	return [][2]string{
+	return slices.Concat([][2]string{
 		{"tick", j.describeTime(run.Tick)},
-		{"outcome", describeOutcome(run)},
+		{"outcome", outcome},
+		{"manual run", j.describeManualRun()},
 		{"success", success},
-		{"schedule", record.Cut(run.Schedule, maxField)},
-		{"next", j.describeNextTick()},
-		{"then", j.describeLaterTicks()},
-		{"overdue", j.describeOverdue()},
+		{"failure", j.describeFailure()},
+		{"paused", j.describePause()},
+	}, timing)
+}
+
+// describeManualRun returns "" unless a manual run gives the job its state.
+func (j job) describeManualRun() string {
+	if run := timeline.Current(j.Record); run.Manual {
+		return j.describeRun(run)
 	}
+	return ""
+}
+
+// describeFailure returns "" if another field has the last failure.
+func (j job) describeFailure() string {
+	run := j.LastFailure
+	if run.Outcome == "" || timeline.IsLastRun(j.Record, run) || run.Manual && run == timeline.Current(j.Record) {
+		return ""
+	}
+	return j.describeRun(run)
+}
+
+func (j job) describeRun(run holdfast.RunInfo) string {
+	return fmt.Sprintf("%s on %s: %s", j.describeTime(run.Started), quoteCell(run.Host), describeOutcome(run))
+}
+
+func (j job) describePause() string {
+	if !j.State.Paused() {
+		return ""
+	}
+	p := j.State.Pauses[0]
+	text := fmt.Sprintf("since %s, from %s", j.describeTime(p.Since), quoteCell(p.Host))
+	if !timeline.IsRegistered(j.Record) {
+		text += "; it may still run, because no holdfast cron that obeys a pause has loaded it"
+	}
+	return text
 }
 
 func describeOutcome(run holdfast.RunInfo) string {
@@ -76,7 +134,9 @@ func describeOutcome(run holdfast.RunInfo) string {
 	if run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Details == "" {
 		return text + ": the run ended without recording an outcome"
 	}
-	if run.Took > 0 {
+	if run.Attempt == 0 {
+		text += " to start"
+	} else if run.Took > 0 {
 		text += " after " + duration.Brief(run.Took)
 	}
 	if run.Details != "" {
@@ -92,27 +152,17 @@ func (j job) describeDue() string {
 	return j.describeTime(j.LastRun.Due)
 }
 
-// describeNextTick returns "" if the job is overdue and its later ticks are unknown.
-func (j job) describeNextTick() string {
-	if !j.Overdue {
-		return j.describeTime(j.LastRun.Due)
-	}
-	if next := j.timeline.NextTick(); !next.IsZero() {
-		return j.describeTime(next)
-	}
-	return ""
-}
-
-// describeLaterTicks returns the two ticks after that of describeNextTick, if they are known.
-func (j job) describeLaterTicks() string {
+// describeNextTicks returns the tick that runs next and the two after it, or "" for those that
+// are unknown.
+func (j job) describeNextTicks() (next, then string) {
 	t := j.timeline
-	if !j.Overdue {
-		t.Now = j.LastRun.Tick
+	if !j.Overdue && !j.Due.IsZero() { // It may have passed, and still run.
+		t.Now = j.Due.Add(-1)
 	}
 	if ticks := t.NextTicks(); len(ticks) == 3 {
-		return j.formatTime(ticks[1]) + ", " + j.formatTime(ticks[2])
+		then = j.formatTime(ticks[1]) + ", " + j.formatTime(ticks[2])
 	}
-	return ""
+	return j.describeTime(t.NextTick()), then
 }
 
 func (j job) describeOverdue() string {
@@ -122,17 +172,20 @@ func (j job) describeOverdue() string {
 	case j.LastRun.Tick.After(j.timeline.Now):
 		return "yes: the last tick is in the future, which stops the job; check the clocks, and use unlock --reset"
 	}
-	return "yes: no run has started for " + j.describeTime(j.LastRun.Due)
+	return "yes: no run has started for " + j.describeTime(j.Due)
 }
 
 // DescribeOverdueRun returns a sentence about a job that is overdue while its last run holds the lock.
 func DescribeOverdueRun(r holdfast.Record) string {
 	return fmt.Sprintf("job %q is overdue: its last run started %s ago and still holds the lock",
-		r.Name, duration.Brief(time.Since(r.LastRun.Started)))
+		r.Name, duration.Brief(time.Since(timeline.Current(r).Started)))
 }
 
 // describeLastRun returns a sentence that identifies the last run.
 func (j job) describeLastRun() string {
+	if !timeline.HasRun(j.Record) {
+		return fmt.Sprintf("no tick of job %q has run yet", j.Name)
+	}
 	run, tick := j.LastRun, ""
 	if !run.Tick.IsZero() {
 		tick = "tick " + j.formatTime(run.Tick) + ", "
@@ -141,8 +194,11 @@ func (j job) describeLastRun() string {
 		j.Name, tick, quoteCell(string(run.Outcome)), run.Token, j.formatTime(run.Started), quoteCell(run.Host))
 }
 
-// describeTime returns t and its distance from now.
+// describeTime returns t and its distance from now, or "" for the zero time.
 func (j job) describeTime(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
 	if t.After(j.timeline.Now) {
 		return fmt.Sprintf("%s (in %s)", j.formatTime(t), duration.Brief(t.Sub(j.timeline.Now)))
 	}
@@ -153,27 +209,43 @@ func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.Da
 
 // jobState fills the column STATE of a job without a hold.
 func jobState(r holdfast.Record) string {
-	switch outcome := r.LastRun.Outcome; {
-	case !r.Overdue:
-		return quoteCell(string(outcome))
-	case outcome == holdfast.RunSucceeded:
-		return "overdue"
-	default:
-		return quoteCell(string(outcome) + ",overdue")
+	flags, outcome := jobFlags(r), timeline.Current(r).Outcome
+	if len(flags) == 0 || outcome != holdfast.RunSucceeded && outcome != timeline.NoRun {
+		flags = slices.Insert(flags, 0, string(outcome))
 	}
+	return quoteCell(strings.Join(flags, ","))
+}
+
+// jobFlags returns the words for why a job's ticks do not run.
+func jobFlags(r holdfast.Record) (flags []string) {
+	if r.Overdue {
+		flags = append(flags, "overdue")
+	}
+	if r.State.Paused() {
+		flags = append(flags, "paused")
+	}
+	return flags
+}
+
+// jobDue returns when the job's next tick or period is due, or the zero time if none is.
+func jobDue(r holdfast.Record) time.Time {
+	if timeline.IsPeriodic(r) {
+		return r.LastRun.Due
+	}
+	return r.Due
 }
 
 // jobTiming returns a job's period, or its schedule without the zone, as one field.
-func jobTiming(run holdfast.RunInfo) string {
-	switch zone, expression, _ := strings.Cut(run.Schedule, " "); {
-	case run.Tick.IsZero():
-		return "every:" + duration.Format(run.Period)
-	case run.Schedule == "":
+func jobTiming(r holdfast.Record) string {
+	switch zone, expression, _ := strings.Cut(r.Schedule, " "); {
+	case timeline.IsPeriodic(r):
+		return "every:" + duration.Format(r.LastRun.Period)
+	case r.Schedule == "":
 		return "scheduled"
 	case strings.HasPrefix(zone, "CRON_TZ="):
 		return quoteCell(expression)
 	}
-	return quoteCell(run.Schedule)
+	return quoteCell(r.Schedule)
 }
 
 // quoteCell is like quoteField, but cuts a text that would widen all rows of a table.

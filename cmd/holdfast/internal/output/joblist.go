@@ -1,23 +1,28 @@
 package output
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // JobList returns a table with a row for each job.
 func JobList(records []holdfast.Record, width int) string {
 	rows := [][]string{{"NAME", "STATE", "LAST", "NEXT", "SCHEDULE", "HOST"}}
 	for _, r := range records {
-		j := newJob(r)
-		next := r.LastRun.Due
-		if tick := j.timeline.NextTick(); !tick.IsZero() {
-			next = tick
+		t, run := newJob(r).timeline, timeline.Current(r)
+		brief := func(at time.Time) string {
+			if at.IsZero() {
+				return "-"
+			}
+			return formatTime("2006-01-02T15:04", at, t.Now)
 		}
-		brief := func(t time.Time) string { return formatTime("2006-01-02T15:04", t, j.timeline.Now) }
-		rows = append(rows, []string{quoteField(r.Name), jobState(r), brief(r.LastRun.Started), brief(next), jobTiming(r.LastRun), quoteCell(r.LastRun.Host)})
+		rows = append(rows, []string{
+			quoteField(r.Name), jobState(r), brief(run.Started), brief(cmp.Or(t.NextTick(), jobDue(r))), jobTiming(r), quoteCell(run.Host),
+		})
 	}
 	return align(rows, width)
 }
@@ -33,7 +38,7 @@ func JobsJSON(records []holdfast.Record, withRuns bool) (objects []JobObject) {
 	for _, r := range records {
 		o := JobObject{lockjson.NewUnheld(r), newJob(r).timeline.NextTicks()}
 		if withRuns {
-			o.Runs = lockjson.NewRuns(r)
+			o.Stored = lockjson.NewStoredInFull(r)
 		}
 		objects = append(objects, o)
 	}

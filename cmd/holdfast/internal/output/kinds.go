@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // The kinds of a [holdfast.Record].
@@ -21,14 +23,14 @@ const (
 	KindLatch    = "latch"
 )
 
-// recordToken returns the token of the leader or the last run, or 0.
+// recordToken returns the token of the leader or of the job's current run, or 0.
 func recordToken(r holdfast.Record) int64 {
-	return cmp.Or(epoch.Strip(r.Leader.Token), r.LastRun.Token)
+	return cmp.Or(epoch.Strip(r.Leader.Token), timeline.Current(r).Token)
 }
 
 // describes reports whether h is the hold of the leader or the run in r.
 func describes(r holdfast.Record, h holdfast.Holder) bool {
-	return r.Name == h.Name && h.Token != 0 && h.Token == recordToken(r)
+	return r.Name == h.Name && h.Token != 0 && (h.Token == epoch.Strip(r.Leader.Token) || timeline.HasToken(r, h.Token))
 }
 
 // shownKind returns the kind of a hold for people. A mutex with a record is a leader or a job.
@@ -36,18 +38,28 @@ func shownKind(h holdfast.Holder, r holdfast.Record) string {
 	return listing.Kind(cmp.Or(r.Kind, h.Kind))
 }
 
+// recordState is like [lockjson.RecordState], but a job's other runs count too.
+func recordState(r holdfast.Record) string {
+	if r.Kind == KindOnce {
+		return string(timeline.Current(r).Outcome)
+	}
+	return lockjson.RecordState(r)
+}
+
 // recordRow formats a record without a hold as a row of "holdfast ls".
 func recordRow(r holdfast.Record, now time.Time) []string {
 	var process holdfast.Holder
-	state, what, left, note := lockjson.RecordState(r), "-", "-", ""
-	switch run := r.LastRun; r.Kind {
+	state, what, left, note := recordState(r), "-", "-", ""
+	switch run := timeline.Current(r); r.Kind {
 	case KindElection:
 		process, note = holdfast.Holder{Host: r.Leader.Host, PID: r.Leader.PID}, recordNote(r)
 	case KindOnce:
 		process = holdfast.Holder{Host: run.Host, PID: run.PID, Since: run.Started}
-		state, what, left = jobState(r), jobTiming(run), "due"
-		if run.Due.After(now) {
-			left = duration.Brief(run.Due.Sub(now))
+		state, what, left = jobState(r), jobTiming(r), "due"
+		if due := jobDue(r); due.IsZero() {
+			left = "-"
+		} else if due.After(now) {
+			left = duration.Brief(due.Sub(now))
 		}
 		if run.Details != "" {
 			note = quoteCell(run.Details)
@@ -69,10 +81,10 @@ func recordNote(r holdfast.Record) string {
 		return "leader"
 	case r.Kind == KindElection:
 		return "leader:" + quoteField(r.Leader.Value)
-	case r.Overdue:
-		return "overdue"
+	case len(jobFlags(r)) > 0:
+		return strings.Join(jobFlags(r), ",")
 	case r.Kind == KindOnce:
-		return jobTiming(r.LastRun)
+		return jobTiming(r)
 	case r.Kind == KindLatch:
 		return "count:" + strconv.Itoa(r.Count)
 	}
@@ -81,7 +93,7 @@ func recordNote(r holdfast.Record) string {
 
 // recordDetails formats a record without a hold for "holdfast show".
 func recordDetails(r holdfast.Record, store string, sanitize func(string) string) string {
-	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteCell(lockjson.RecordState(r))}, {"kind", listing.Kind(r.Kind)}}
+	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteCell(recordState(r))}, {"kind", listing.Kind(r.Kind)}}
 	if r.Kind == KindOnce {
 		fields = append(fields, newJob(r).processFields()...)
 	}
@@ -105,6 +117,9 @@ func recordFields(r holdfast.Record) [][2]string {
 func DescribeRecord(r holdfast.Record) string {
 	if r.Kind == KindLatch {
 		return fmt.Sprintf("latch %q is closed with a count of %d", r.Name, r.Count)
+	}
+	if r.State.Paused() {
+		return newJob(r).describeLastRun() + ", and the job is paused"
 	}
 	return newJob(r).describeLastRun()
 }

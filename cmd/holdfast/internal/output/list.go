@@ -32,7 +32,7 @@ func (e Entry) Summary() string {
 	if len(e.Holds) > 0 {
 		return HeldBy(e.Holds...).String()
 	}
-	return lockjson.RecordState(e.Record) + ", " + recordNote(e.Record)
+	return recordState(e.Record) + ", " + recordNote(e.Record)
 }
 
 // NewEntries joins each hold with its record. The arguments and the result are sorted by name.

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // A Snapshot is what "holdfast ls" has found in one read of the store.
@@ -31,7 +29,7 @@ func (s *Snapshot) state() string {
 	fmt.Fprintln(&b, len(s.Notes), len(s.Failures))
 	for _, e := range s.Entries {
 		r := e.Record
-		fmt.Fprintln(&b, e.Name(), r.Kind, recordToken(r), lockjson.RecordState(r), r.Count, r.Overdue, len(e.Deadlocks.Of(e.Holds)))
+		fmt.Fprintln(&b, e.Name(), r.Kind, recordToken(r), recordState(r), r.Count, jobFlags(r), r.Failed, r.Schedule, len(e.Deadlocks.Of(e.Holds)))
 		for _, h := range e.Holds {
 			h.Since, h.Until = time.Time{}, time.Time{}
 			fmt.Fprintln(&b, h)

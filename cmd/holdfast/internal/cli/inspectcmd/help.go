@@ -3,7 +3,7 @@ package inspectcmd
 const lsHelp = `Ls lists the held locks in a store, sorted by name. In PATTERN, * matches any
 text and ? matches one character. A narrow terminal gets fewer columns;
 holdfast show NAME prints all fields and all holders. With --all, ls also lists
-the jobs that are not running, and marks those that are overdue or have failed.`
+the jobs that are not running, and marks the overdue, failed and paused ones.`
 
 const lsExamples = `  holdfast ls
   holdfast ls 'invoice:*'
@@ -63,18 +63,26 @@ Exit codes:
    69  the store is unreachable
    77  the store refused the request, or NAME has another kind`
 
-const jobsHelp = `Jobs lists the jobs of holdfast cron, --schedule and --every that have run, or
-those that match PATTERN. With NAME, it prints that job's next three ticks and
-its last 20 runs.`
+const jobsHelp = `Jobs lists the jobs of holdfast cron, --schedule and --every, or those that
+match PATTERN. With NAME, it prints that job's next three ticks, its last runs,
+and its last failure with any output that cron --keep-output has stored.`
 
 const jobsExamples = `  # List the jobs of one crontab.
   holdfast jobs 'shop/*'
 
   # Print a job's runs for a script.
-  holdfast jobs --json shop/report`
+  holdfast jobs --json shop/report
 
-const jobsNotes = `Jobs exits with 0 whatever the outcomes of the runs are, or with:
+  # Skip a job's ticks for a while, on all replicas.
+  holdfast jobs --pause shop/report
+  holdfast jobs --resume shop/report`
+
+const jobsNotes = `A pause stops no run, and its ticks are never made up. A paused job is not
+overdue. Only holdfast cron newer than v0.4.0 obeys a pause: run --schedule,
+run --every and the Go, Python and Node APIs ignore it.
+
+Jobs exits with 0 whatever the outcomes of the runs are, or with:
    64  invalid flag or pattern
-   66  NAME has no run on record
+   66  the job NAME is not on record
    69  the store is unreachable
    77  the store refused the request`

@@ -1,5 +1,5 @@
-// Package inspectcmd implements the subcommands ls, show, jobs and leader, which only
-// read the store.
+// Package inspectcmd implements the subcommands ls, show, jobs and leader. They only read
+// the store, except that jobs can pause and resume a job.
 package inspectcmd
 
 import (

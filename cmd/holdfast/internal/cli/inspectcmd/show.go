@@ -92,14 +92,8 @@ func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []hold
 		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), in.Store.Client.Place()
 		deadlocks.Annotate(&records[i])
 	}
-	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), storedWithRuns(r)
+	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), lockjson.NewStoredInFull(r)
 	return output.WriteRecords(records...)
-}
-
-func storedWithRuns(r holdfast.Record) lockjson.Stored {
-	s := lockjson.NewStored(r)
-	s.Runs = lockjson.NewRuns(r)
-	return s
 }
 
 // showNotHeld prints the record and the waiters of a lock without holders. In JSON they are
@@ -114,7 +108,7 @@ func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.W
 		return notHeld
 	case in.JSON:
 		in.Out.Emit(output.Event{
-			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: lockjson.NewQueue(ws), Stored: storedWithRuns(r),
+			Event: "error", Code: new(exit.NotHeld), Reserved: len(ws) > 0, Queue: lockjson.NewQueue(ws), Stored: lockjson.NewStoredInFull(r),
 			Message: notHeld.Error(),
 		})
 		return exit.Silent(exit.NotHeld)

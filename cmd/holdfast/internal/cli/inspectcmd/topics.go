@@ -25,7 +25,8 @@ period, and LEFT is the time until the next one is due.
 
 A scheduled job is overdue if no run has started for a tick that has passed.
 STATE then says "overdue", or for example "failed,overdue". If the last run
-still holds the lock, NOTE says "overdue", and a warning names the job.
+still holds the lock, NOTE says "overdue", and a warning names the job. Both
+say "paused" in the same way. A job that has never run is "new".
 
 NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
 for this one. A warning then names all processes in the cycle.
@@ -46,9 +47,11 @@ prints the limit and the permits of each holder and waiter.
 
 For a job, show prints the last run, the end of the last success, when the next
 run is due, and a table of the last 20 runs. A row "missed" gives the first tick
-and the length of a gap without runs, by the schedule of the last run. A time in
-parentheses is the start of a run that had no tick. Ticks are in the schedule's
-zone. A latch or a finished run is not a held lock, so the exit code is then 66.`
+and the length of a gap without runs, by the current schedule, and a row
+"paused" does so for a pause. ATTEMPT says "manual", "overlap" or "no start" for
+such runs of holdfast cron. A time in parentheses is the start of a run that had
+no tick. Ticks are in the schedule's zone. A latch or a finished run is not a
+held lock, so the exit code is then 66.`
 
 const jsonTopic = `With --json, ls prints each hold as one line on standard output: an object with
 name, kind, state, token, holder (see holdfast help events), fingerprint, until,
@@ -63,7 +66,8 @@ running job has the kind mutex.
 A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}. A job has last_run
 {outcome, details, tick, attempt, started, took, period, due, token, host, pid}
-and, where they apply, schedule, overdue and last_success.
+and, where they apply, schedule, registered_schedule, overdue, failed, paused,
+paused_since, last_success and last_failure. A new job has no last_run.
 A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
 holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,
@@ -76,5 +80,7 @@ Show --json prints the same objects as ls, with two more fields: store (the
 kind of store) and scope (its URL, or an embedded store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
 foreign, permits}, where client is like holder. A job has runs, a list of up to
-20 objects like last_run, the latest first. If the name is not held, the error
-event on standard error has the queue, a job's fields or a latch's count.`
+20 objects like last_run, the latest first. Its manual runs and failures to
+start are in other_runs, and last_failure may have output. If the name is not
+held, the error event on standard error has the queue, a job's fields or a
+latch's count.`

@@ -57,7 +57,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
 	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
-	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches and reset jobs")
+	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches, and pause and reset jobs")
 	f.Var(cmdline.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")

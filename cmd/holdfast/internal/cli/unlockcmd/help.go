@@ -11,7 +11,7 @@ const unlockExamples = `  holdfast unlock backup
   holdfast unlock --yes backup
   holdfast unlock --owner 9f86d081884c7d65 --token 1764543210 backup
   holdfast unlock --now backup      # the holder's machine is known to be down
-  holdfast unlock --reset report    # let the job run again for this tick`
+  holdfast unlock --reset report    # let run --schedule repeat this tick`
 
 const unlockNotes = `With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
@@ -19,7 +19,7 @@ the old holder is still running, so use --now only if that holder has stopped.
 Exit codes:
     0  the lock was revoked, the latch opened or the run forgotten
    64  invalid flag, value or lock name, or no terminal for confirmation
-   66  the lock is not held, or --reset found no run
+   66  the lock is not held, or --reset found no job
    69  the store is unreachable
    75  not revoked: the holder has changed, or you declined
    77  the store refused the request, or NAME may hold other data than a lock`
@@ -52,6 +52,10 @@ After --reset, the next start of run --schedule or run --every runs the job,
 even if its tick or period has had a run. Use it also when a machine with a
 wrong clock has recorded a tick in the future. The earlier runs are forgotten
 too, unless the job runs within an hour.
+
+A reset also ends a pause, and forgets the job's last failure and manual runs.
+It starts nothing: holdfast cron waits for the next tick. To repeat a failed run
+and keep the history, use holdfast cron --run NAME GROUP FILE instead.
 
 With --json, each revoked hold is printed to standard output as by ls. Its state
 is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field

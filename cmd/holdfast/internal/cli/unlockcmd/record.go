@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // unlockUnheld opens the latch of a name that nobody holds. It never forgets a last run,
@@ -24,7 +25,12 @@ func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
 		return u.openLatch(ctx, r)
 	}
 	err = u.NotHeldError(name, u.Waiters(ctx, name))
-	if r.Kind == output.KindOnce {
+	switch {
+	case r.State.Paused():
+		return fmt.Errorf("%w; use holdfast jobs --resume to end the job's pause", err)
+	case timeline.IsRegistered(r):
+		return fmt.Errorf("%w; use holdfast cron --run to run the job now", err)
+	case timeline.HasRun(r):
 		return fmt.Errorf("%w; use --reset to forget its last run", err)
 	}
 	return err
@@ -47,14 +53,13 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 	case err != nil:
 		return err
 	case r.Kind != output.KindOnce:
-		return exit.Errorf(exit.NotHeld, "%q has no last run%s", name, u.Store.LocationSuffix())
+		return exit.Errorf(exit.NotHeld, "%q has no last run%s%s", name, u.Store.LocationSuffix(), u.SuggestJob(ctx, name))
 	case u.token.given && !u.isToken(r.LastRun.Token):
 		return recordChangedError(r)
 	}
-	flags := fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)
-	question, effect := "forget it, so that the job may run again in this period?", "the next one is due"
-	if !r.LastRun.Tick.IsZero() {
-		question, effect = "forget it, so that its tick or an earlier one may run again?", "any tick may run"
+	flags, question, text := describeReset(r)
+	if !timeline.IsPeriodic(r) && !u.JSON {
+		u.Out.Infof("warning", "after a reset, holdfast cron waits for the next tick; to repeat a run now, use holdfast cron --run NAME GROUP FILE")
 	}
 	if err := u.confirmRecord(ctx, r, flags, question); err != nil {
 		return err
@@ -62,11 +67,30 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 	if err := u.Store.Client.Once(name, holdfast.MinPeriod, nil).Reset(ctx); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("the last run of %q was forgotten, so %s", name, effect)
-	if r.LastRun.Outcome == holdfast.RunInProgress {
-		text += " when that run has ended"
-	}
 	return u.reportRecord(r, "forgotten", text)
+}
+
+// describeReset returns the flags that confirm the reset of a job, the question, and the result.
+func describeReset(r holdfast.Record) (flags, question, result string) {
+	flags = fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)
+	switch {
+	case !timeline.HasRun(r):
+		flags, question = "--yes", "forget the job, with its manual runs and its failures?"
+		result = fmt.Sprintf("job %q was forgotten", r.Name)
+	case r.LastRun.Tick.IsZero():
+		question = "forget it, so that the job may run again in this period?"
+		result = fmt.Sprintf("the last run of %q was forgotten, so the next one is due", r.Name)
+	default:
+		question = "forget it, so that its tick or an earlier one may run again?"
+		result = fmt.Sprintf("the last run of %q was forgotten, so any tick may run", r.Name)
+	}
+	if r.LastRun.Outcome == holdfast.RunInProgress && !r.LastRun.Overlapping {
+		result += " when that run has ended"
+	}
+	if r.State.Paused() {
+		question, result = "end the pause, and "+question, result+"; the job's pause has ended"
+	}
+	return flags, question, result
 }
 
 // confirmRecord asks the question unless a flag has answered it. The record must be the same
@@ -87,7 +111,7 @@ func (u *unlocker) confirmRecord(ctx context.Context, r holdfast.Record, flags, 
 		return err
 	case now.Kind != r.Kind:
 		return exit.Errorf(exit.NotHeld, "%q no longer has a closed latch or a last run%s", r.Name, u.Store.LocationSuffix())
-	case now.Count != r.Count || now.LastRun.Token != r.LastRun.Token:
+	case now.Count != r.Count || now.LastRun.Token != r.LastRun.Token || !timeline.PausedSince(now).Equal(timeline.PausedSince(r)):
 		return recordChangedError(now)
 	}
 	return nil

@@ -50,3 +50,30 @@ func TestResetForgetsATickInTheFuture(t *testing.T) {
 		})
 	}
 }
+
+func TestResetForgetsAPausedJobWithoutARun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u, stderr := newTestUnlocker(t, memstore.NewServer().Store())
+		job, daily := u.Store.Client.Job("shop/k"), schedule.MustParse("CRON_TZ=UTC @daily")
+		want := func(err error, parts ...string) {
+			t.Helper()
+			for _, part := range parts {
+				if text := clitest.ErrorText(err) + stderr.String(); !strings.Contains(text, part) {
+					t.Errorf("got %q, want %q in it", text, part)
+				}
+			}
+			stderr.Reset()
+		}
+		want(job.Register(t.Context(), daily.Tick(daily.Next(time.Now()))))
+		want(u.unlock(t.Context(), "shop/k"), "use holdfast cron --run")
+		want(job.Pause(t.Context()))
+		want(u.unlock(t.Context(), "shop/k"), "use holdfast jobs --resume")
+
+		u.reset, u.yes = true, true
+		want(u.unlock(t.Context(), "k"), `did you mean "shop/k"?`)
+		want(u.unlock(t.Context(), "shop/k"), `job "shop/k" was forgotten; the job's pause has ended`, "waits for the next tick", "cron --run")
+		if _, err := u.Store.Client.Record(t.Context(), "shop/k"); !errors.Is(err, holdfast.ErrNotHeld) {
+			t.Errorf("after the reset, Record = %v, want ErrNotHeld", err)
+		}
+	})
+}

@@ -63,7 +63,7 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
 	f.BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
-	f.BoolVar(&u.reset, "reset", false, "forget a job's last run, so that its tick or period may run again")
+	f.BoolVar(&u.reset, "reset", false, "forget a job's last run and end its pause; it starts no run")
 	f.Var(cmdline.String(&u.owner, "FINGERPRINT"), "owner", "revoke only the hold with this fingerprint, from show (implies --yes)")
 	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
 	return c

@@ -1,0 +1,82 @@
+package timeline
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// NoRun stands in for the outcome of a job that has not run.
+const NoRun holdfast.Outcome = "new"
+
+// HasRun reports whether a tick or a period of the job has a run on record.
+func HasRun(r holdfast.Record) bool { return r.LastRun.Outcome != "" }
+
+// IsPeriodic reports whether the job runs per period, and so has no ticks.
+func IsPeriodic(r holdfast.Record) bool {
+	return HasRun(r) && r.LastRun.Tick.IsZero() && r.Schedule == ""
+}
+
+// IsRegistered reports whether a scheduler that obeys a pause has loaded the job.
+func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Schedule != "" }
+
+// PausedSince returns the start of the job's pause, or the zero time if it is not paused.
+func PausedSince(r holdfast.Record) time.Time {
+	if !r.State.Paused() {
+		return time.Time{}
+	}
+	return r.State.Pauses[0].Since
+}
+
+// IsFailure reports whether the run failed or was interrupted.
+func IsFailure(run holdfast.RunInfo) bool {
+	return run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted
+}
+
+// IsLastRun reports whether run describes r.LastRun.
+func IsLastRun(r holdfast.Record, run holdfast.RunInfo) bool {
+	return HasRun(r) && !run.Manual && run.Attempt > 0 && run.Token == r.LastRun.Token
+}
+
+// OtherRuns returns the runs and the failures to start that r.Runs lacks, the latest first.
+func OtherRuns(r holdfast.Record) []holdfast.RunInfo {
+	if r.State == nil || len(r.State.Runs) == 0 {
+		return nil
+	}
+	ticks := r.Runs()
+	return slices.DeleteFunc(slices.Clone(r.State.Runs), func(run holdfast.RunInfo) bool {
+		return run.Overlapping && slices.ContainsFunc(ticks, func(t holdfast.RunInfo) bool { return t.Overlapping && t.Token == run.Token })
+	})
+}
+
+// Current returns the run that gives the job its state: the one in progress, or else the failure
+// that no success has ended, or else the latest other one. Without any, the outcome is [NoRun].
+func Current(r holdfast.Record) holdfast.RunInfo {
+	last, others := r.LastRun, OtherRuns(r)
+	if last.Outcome = cmp.Or(last.Outcome, NoRun); last.Outcome == holdfast.RunInProgress {
+		return last
+	}
+	if i := slices.IndexFunc(others, func(run holdfast.RunInfo) bool { return run.Outcome == holdfast.RunInProgress }); i >= 0 {
+		return others[i]
+	}
+	if r.Failed {
+		if IsLastRun(r, r.LastFailure) { // which has more fields
+			return last
+		}
+		return r.LastFailure
+	}
+	for _, run := range others {
+		if !IsFailure(run) && (IsFailure(last) || run.Started.After(last.Started)) {
+			return run
+		}
+	}
+	return last
+}
+
+// HasToken reports whether a hold with that token belongs to the job's last run or to a manual one.
+func HasToken(r holdfast.Record, token int64) bool {
+	return token != 0 && (token == r.LastRun.Token ||
+		r.State != nil && slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Token == token }))
+}
