@@ -112,5 +112,4 @@ func TestCronLeavesJobThatCannotStartToOthers(t *testing.T) {
 	servertest.Check(t, os.WriteFile(e.path("job"), []byte("#!/usr/bin/env nosuch\n"), 0o755))
 	e.write("crontab", everySecond+"./job >log")
 	e.cron().start().awaitStderr("missed: the job did not start: the interpreter of ./job")
-	e.command("holdfast", "jobs", "g/job").start().wantExit(66)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-go/holdfast/driver"
 )
 
 const (
@@ -27,30 +26,44 @@ const (
 	maxStarting = 8
 )
 
-// Store is the part of [holdfast.Client] that a Daemon needs.
-type Store interface {
-	Record(ctx context.Context, name string) (holdfast.Record, error)
-	Records(ctx context.Context) ([]holdfast.Record, error)
-	Connections(ctx context.Context) (driver.Connections, error)
+// A Start describes an attempt.
+type Start struct {
+	Job    *crontab.Job
+	Tick   holdfast.Tick // for a manual run, the latest
+	Manual bool
+	Token  int64 // with --overlap, that of the tick's claim
 }
 
 // A Result is the end of an attempt.
 type Result struct {
-	Attempt int              // 0 if the job did not start
-	Outcome holdfast.Outcome // if it did
-	Reason  string           // if it did not
+	Attempt int // 0 if the job did not start
+	Code    int // the exit code of "holdfast run"
+
+	// If the job started.
+	Outcome         holdfast.Outcome
+	Took            time.Duration
+	Details, Output string
+
+	// If it did not.
+	Reason string
+	Broken bool // the reason will not pass by itself
 }
 
 // Config connects a Daemon to its surroundings.
 type Config struct {
 	Group   string
-	MaxJobs int // the limit of concurrent attempts; 0 for none
-	Store   Store
-	Now     func() time.Time // the wall clock
+	Host    string
+	MaxJobs int                              // the limit of concurrent attempts; 0 for none
+	Client  func() (*holdfast.Client, error) // its error matches holdfast.ErrUnavailable
+	Now     func() time.Time                 // the wall clock
 	Log     func(output.Event)
 
-	// Attempt tries to run a job for a tick. It calls started once the job runs.
-	Attempt func(job *crontab.Job, tick time.Time, started func()) Result
+	// Attempt tries to run a job. It calls started once the job runs.
+	Attempt func(s Start, started func(token int64)) Result
+
+	// OnFailure is told of a tick that has finally failed or could not start, if possible on only one
+	// replica. It must not block, and may be nil.
+	OnFailure func(name string, run holdfast.RunInfo)
 }
 
 // A Daemon is one replica.
@@ -64,14 +77,17 @@ type Daemon struct {
 	jobs     semaphore // nil without MaxJobs
 	room     *room
 	starting semaphore
+	writes   semaphore
+	warned   sync.Map // see warnAboutState
 	spread   spread
 }
 
 // An entry is a job's place in its schedule.
 type entry struct {
-	job  atomic.Pointer[crontab.Job]
-	next time.Time
-	end  context.CancelCauseFunc // ends the work on its latest tick
+	job   atomic.Pointer[crontab.Job]
+	state atomic.Pointer[holdfast.JobState] // as last read
+	next  time.Time
+	end   context.CancelCauseFunc // ends the work on its latest tick
 }
 
 // Why a replica stops following a tick.
@@ -83,8 +99,8 @@ var (
 
 // New returns a Daemon.
 func New(c Config) *Daemon {
-	d := &Daemon{Config: c, reader: newReader(c.Store, c.Log), starting: make(semaphore, maxStarting)}
-	d.room = newRoom(c.Store, c.Log)
+	d := &Daemon{Config: c, reader: newReader(c.Client, c.Log), starting: make(semaphore, maxStarting), writes: make(semaphore, maxWrites)}
+	d.room = newRoom(d.connections, c.Log)
 	if c.MaxJobs > 0 {
 		d.jobs = make(semaphore, c.MaxJobs)
 	}
@@ -116,7 +132,7 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	var added []*follower
 	for _, job := range jobs {
 		e := old[job.Name]
-		if e != nil && e.job.Load().Schedule.String() == job.Schedule.String() {
+		if e != nil && e.job.Load().Schedule.String() == job.Schedule.String() && e.job.Load().Each == job.Each {
 			e.job.Store(job)
 			delete(old, job.Name)
 		} else {
@@ -131,8 +147,16 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	}
 	now := d.latest
 	d.tasks.Go(func() {
+		var unknown []*follower
 		for _, f := range added { // one at a time, which needs only one connection
-			f.catchUp(now)
+			if f.catchUp(now) {
+				unknown = append(unknown, f)
+			}
+		}
+		for _, f := range unknown {
+			if s := f.job().Schedule; !errors.Is(context.Cause(f.ctx), errReloaded) && !f.register(s.Tick(s.Next(now))) {
+				break // The others are registered at their next tick.
+			}
 		}
 		d.reportRemoved(ctx, jobs)
 	})
@@ -165,7 +189,7 @@ func (d *Daemon) advance(ctx context.Context) time.Duration {
 // newFollower moves e past its latest tick. The caller gives that tick to the follower.
 func (d *Daemon) newFollower(ctx context.Context, e *entry) *follower {
 	job := e.job.Load()
-	f := &follower{Daemon: d, job: e.job.Load, name: job.Name, daemonCtx: ctx}
+	f := &follower{Daemon: d, entry: e, job: e.job.Load, name: job.Name, daemonCtx: ctx}
 	f.ctx, e.end = context.WithCancelCause(ctx)
 	e.next = job.Schedule.Next(d.latest)
 	return f

@@ -33,10 +33,13 @@ type fleet struct {
 	starts []time.Time
 	hosts  []*replica
 	log    []string
+	alerts []string
 	news   int
 }
 
 type replica struct {
+	*Daemon
+	broken  atomic.Bool // it cannot start any job
 	net     *drivertest.Faulty
 	reloads chan []*crontab.Job
 	stop    func()
@@ -75,7 +78,7 @@ func (f *fleet) start(text string) *replica {
 		f.Fatal(err)
 	}
 	d := New(Config{
-		Group: "g", MaxJobs: f.maxJobs, Store: c, Now: f.Now,
+		Group: "g", MaxJobs: f.maxJobs, Client: func() (*holdfast.Client, error) { return c, nil }, Now: f.Now,
 		Log: func(e output.Event) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -85,10 +88,14 @@ func (f *fleet) start(text string) *replica {
 			}
 			f.log = append(f.log, fmt.Sprint(e.Event, " ", e.Tick.Format("15:04"), " ", e.Message))
 		},
-		Attempt: func(job *crontab.Job, tick time.Time, started func()) Result {
-			return f.attempt(r, c, job, tick, started)
+		Attempt: func(s Start, started func(int64)) Result { return f.attempt(r, c, s, started) },
+		OnFailure: func(_ string, run holdfast.RunInfo) {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.alerts = append(f.alerts, strings.TrimSpace(fmt.Sprint(run.Tick.Format("15:04"), " ", run.Outcome, " ", run.Output)))
 		},
 	})
+	r.Daemon = d
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	jobs := f.parse(text)
@@ -103,27 +110,64 @@ func (f *fleet) start(text string) *replica {
 	return r
 }
 
-func (f *fleet) attempt(r *replica, c *holdfast.Client, job *crontab.Job, tick time.Time, started func()) Result {
-	run, err := c.OnceAt(job.Name, job.Schedule.Tick(tick), &holdfast.OnceOptions{Attempts: job.Run.Attempts, Clock: f, Program: locker.ProgramName(job.Argv())}).TryStart(context.Background())
-	if err != nil {
-		return Result{Reason: err.Error()}
+// attempt stands in for "holdfast run".
+func (f *fleet) attempt(r *replica, c *holdfast.Client, s Start, started func(int64)) Result {
+	if r.broken.Load() {
+		return Result{Reason: "no such program", Broken: true}
 	}
-	_, err = run.Do(context.Background(), func(context.Context, *holdfast.Lease) error {
-		started()
+	result := Result{Attempt: 1, Outcome: holdfast.RunSucceeded}
+	work := func(ctx context.Context, token int64) error {
+		started(token)
 		f.mu.Lock()
-		f.runs, f.starts, f.hosts = append(f.runs, tick.Format("15:04Z07")), append(f.starts, f.Now()), append(f.hosts, r)
+		f.runs, f.starts, f.hosts = append(f.runs, s.Tick.Time.Format("15:04Z07")), append(f.starts, f.Now()), append(f.hosts, r)
 		f.mu.Unlock()
-		program, takes, _ := strings.Cut(job.Command, " ")
-		d, _ := time.ParseDuration(takes)
-		if time.Sleep(d); program == "./fail" {
-			return errors.New("broken")
+		program, takes, _ := strings.Cut(s.Job.Command, " ")
+		result.Took, _ = time.ParseDuration(takes)
+		if time.Sleep(result.Took); program == "./fail" || ctx.Err() != nil {
+			result.Outcome, result.Details, result.Output = holdfast.RunFailed, "broken", "its output"
+			return errors.New(result.Details)
 		}
 		return nil
-	})
-	if err != nil {
-		return Result{Attempt: run.Attempt(), Outcome: holdfast.RunFailed}
 	}
-	return Result{Attempt: run.Attempt(), Outcome: holdfast.RunSucceeded}
+	locked := func(ctx context.Context, l *holdfast.Lease) error { return work(ctx, l.Token()) }
+	switch ctx := context.Background(); {
+	case s.Job.Unlocked():
+		_ = work(ctx, s.Token)
+	case s.Manual:
+		_ = c.Mutex(s.Job.Name, nil).Do(ctx, locked)
+	default:
+		run, err := c.OnceAt(s.Job.Name, s.Tick, &holdfast.OnceOptions{
+			Attempts: s.Job.Attempts(), TTL: s.Job.TTL(s.Tick), Clock: f, Program: locker.ProgramName(s.Job.Argv()),
+		}).TryStart(ctx)
+		if err != nil {
+			return Result{Reason: err.Error()}
+		}
+		result.Attempt = run.Attempt()
+		_, _ = run.Do(ctx, locked)
+	}
+	return result
+}
+
+// wantAlerts checks the calls of OnFailure on all replicas since its last call.
+func (f *fleet) wantAlerts(want ...string) {
+	f.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !slices.Equal(f.alerts, want) {
+		f.Errorf("by %v, the alerts are %q, want %q", f.Now().UTC(), f.alerts, want)
+	}
+	f.alerts = nil
+}
+
+// job returns the job "g/a" and its record, through a client without faults.
+func (f *fleet) job() (*holdfast.Job, holdfast.Record) {
+	c, err := holdfast.New(f.server.Store(), nil)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Cleanup(func() { c.Close(context.Background()) })
+	r, _ := c.Record(f.Context(), "g/a")
+	return c.Job("g/a"), r
 }
 
 // after checks the ticks that run during d, and the beginnings of the distinct lines that are logged.

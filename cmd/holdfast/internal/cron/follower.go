@@ -17,11 +17,14 @@ import (
 const (
 	minPoll, maxPoll = 100 * time.Millisecond, 2 * time.Second
 	maxBackoff       = time.Minute
+
+	unreachable = "the store was unreachable from this replica"
 )
 
 // A follower sees one tick of a job through.
 type follower struct {
 	*Daemon
+	entry  *entry
 	job    func() *crontab.Job // as last loaded
 	name   string
 	tick   holdfast.Tick
@@ -37,6 +40,13 @@ type follower struct {
 	notBefore time.Time
 	obstacle  string           // why the tick has not run
 	last      holdfast.RunInfo // at the latest look
+
+	stateFailed time.Time        // when the job's state was first unavailable
+	broken      time.Time        // when this replica first found that it cannot start the job
+	fault       string           // why it cannot
+	unstarted   bool             // that has been reported
+	ownRun      holdfast.RunInfo // the latest attempt on this replica, if it has failed
+	alerted     string           // the key of the latest alert
 }
 
 // A verdict says what a record means for a tick.
@@ -50,8 +60,8 @@ const (
 
 func (f *follower) follow() {
 	poll := min(max(f.gap()/10, minPoll), maxPoll)
-	for pause := f.spread.delay(f.gap()); ; pause = poll/2 + rand.N(poll/2) {
-		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil {
+	for pause := f.firstPause(); ; pause = poll/2 + rand.N(poll/2) {
+		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil || f.tooLate() {
 			f.giveUp()
 			return
 		}
@@ -62,24 +72,42 @@ func (f *follower) follow() {
 		if v == settled {
 			return
 		}
+		f.reportUnstarted()
 	}
+}
+
+// firstPause is short for the jobs whose replicas do not start processes to compete for a tick.
+func (f *follower) firstPause() time.Duration {
+	if f.job().Unlocked() {
+		return rand.N(minSpread)
+	}
+	return f.spread.delay(f.gap())
 }
 
 func (f *follower) gap() time.Duration { return f.tick.Next.Sub(f.tick.Time) }
 
-func (f *follower) attemptsLeft() bool { return f.used < max(f.job().Run.Attempts, 1) }
+func (f *follower) attemptsLeft() bool { return f.used < f.job().Attempts() }
+
+// isDone reports whether a run leaves nothing to do for its tick.
+func isDone(run holdfast.RunInfo) bool {
+	return run.Outcome == holdfast.RunSucceeded || run.Outcome == holdfast.RunStarted
+}
 
 // look reads the record and judges it.
 func (f *follower) look(ctx context.Context) verdict {
+	if f.job().Each {
+		return f.dueAfter(0)
+	}
 	r, err := f.reader.record(ctx, f.name)
 	switch {
 	case ctx.Err() != nil:
 		return pending
 	case errors.Is(err, holdfast.ErrUnavailable):
-		f.obstacle = "the store was unreachable from this replica"
+		f.obstacle = unreachable
 		return pending
 	case err != nil:
 		f.warnAbout(err.Error())
+		f.markBroken(err.Error())
 		return pending
 	}
 	f.reportPassed(r.LastRun)
@@ -96,7 +124,7 @@ func (f *follower) look(ctx context.Context) verdict {
 	case f.used > 0 && !f.attemptsLeft(): // The record was reset or lost.
 		return settled
 	}
-	return f.dueAfter(f.job().Run.EffectiveTTL()) // An attempt whose record has vanished may still run.
+	return f.dueAfter(f.job().TTL(f.tick)) // An attempt whose record has vanished may still run.
 }
 
 // judgeAttempt judges the latest attempt of the follower's own tick.
@@ -105,7 +133,7 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 		f.used = max(f.used, run.Attempt)
 	}
 	switch changed, _ := f.reader.state(); {
-	case run.Outcome == holdfast.RunSucceeded:
+	case isDone(run):
 		f.reportOtherJob(run)
 		return settled
 	case run.Outcome == holdfast.RunInProgress:
@@ -114,7 +142,7 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 		f.obstacle = describeAttempt(run)
 		return pending
 	case !f.attemptsLeft():
-		f.logf("exhausted", "has no attempt left: %s", describeAttempt(run))
+		f.reportExhausted(run, "has no attempt left: "+describeAttempt(run))
 		return settled
 	}
 	f.obstacle = describeAttempt(run)
@@ -143,23 +171,30 @@ func (f *follower) backoff(n int) time.Duration {
 
 // attempt makes an attempt once the replica has room for it.
 func (f *follower) attempt() verdict {
-	if _, busy := f.running.LoadOrStore(f.name, true); busy {
-		f.obstacle = "an earlier run was still going on this replica"
+	if !f.job().Overlap {
+		if _, busy := f.running.LoadOrStore(f.name, true); busy {
+			f.obstacle = "an earlier run was still going on this replica"
+			return pending
+		}
+		defer f.running.Delete(f.name)
+	}
+	looked := time.Now()
+	if f.ctx.Err() != nil { // The earlier obstacle stays.
 		return pending
 	}
-	defer f.running.Delete(f.name)
-	looked := time.Now()
 	if !f.jobs.acquire(f.ctx) {
 		f.obstacle = "this replica had no room within --max-jobs"
 		return pending
 	}
 	defer f.jobs.release()
-	seat := f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2)
-	if seat == nil {
-		f.obstacle = "the store had no connections to spare"
-		return pending
+	var seat *seat
+	if !f.job().Unlocked() { // Such a job has no connection of its own.
+		if seat = f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2); seat == nil {
+			f.obstacle = "the store had no connections to spare"
+			return pending
+		}
+		defer seat.leave()
 	}
-	defer seat.leave()
 	if !f.starting.acquire(f.ctx) {
 		f.obstacle = "this replica was busy starting other jobs"
 		return pending
@@ -171,20 +206,52 @@ func (f *follower) attempt() verdict {
 			return v
 		}
 	}
-	if f.ctx.Err() != nil {
+	if !f.job().Each {
+		if v := f.checkState(); v != due {
+			return v
+		}
+	}
+	if f.ctx.Err() != nil || f.tooLate() {
 		return pending
 	}
-	r := f.Attempt(f.job(), f.tick.Time, func() { started(); seat.start(); f.reportCrash() })
-	f.spread.record(r.Attempt > 0)
+	return f.start(func() { started(); seat.start() })
+}
+
+// start makes an attempt now.
+func (f *follower) start(started func()) verdict {
+	s := Start{Job: f.job(), Tick: f.tick}
+	var r Result
+	var run holdfast.RunInfo
+	switch {
+	case s.Job.Overlap && !s.Job.Each:
+		f.reportSilentRuns(f.entry.state.Load())
+		r, run = f.overlap(s, started)
+	default:
+		r = f.Attempt(s, func(token int64) {
+			started()
+			run = f.newRun(s, token)
+			f.reportCrash()
+		})
+		if !s.Job.Each {
+			f.spread.record(r.Attempt > 0)
+		}
+	}
 	switch {
 	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.
 		return settled
 	case r.Attempt > 0:
 		f.used = max(f.used+1, r.Attempt)
 		f.own = f.used
+		if f.ownFailure(r.complete(run)); s.Job.Unlocked() {
+			f.reportExhausted(f.ownRun, "has no attempt left: "+describeAttempt(f.ownRun))
+			return settled
+		}
 	default:
 		f.refusals++
 		f.obstacle, f.notBefore = r.Reason, time.Now().Add(f.backoff(f.refusals))
+		if r.Broken {
+			f.markBroken(r.Reason)
+		}
 	}
 	return pending
 }

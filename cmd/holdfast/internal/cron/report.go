@@ -53,22 +53,41 @@ func (f *follower) giveUp() {
 	if f.look(ctx) == settled || f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt {
 		return // A running attempt reports its own outcome.
 	}
+	if f.used == 0 && !f.job().Each {
+		if state, _ := f.readState(ctx); f.reportSkipped(state) {
+			return
+		}
+	}
 	f.obstacle = cmp.Or(f.obstacle, "no attempt had started")
 	switch {
-	case !errors.Is(cause, errNextTick):
+	case cause == nil && f.used == 0:
+		f.reportMissed("it is too late for a job with --overlap; " + f.obstacle)
+	case cause != nil && !errors.Is(cause, errNextTick):
 		f.logf("warning", "left to other replicas, because %v; %s", cause, f.obstacle)
 	case f.used > 0:
-		f.logf("exhausted", noSuccess+"%s", f.obstacle)
+		run := f.last
+		if !run.Tick.Equal(f.tick.Time) {
+			run = holdfast.RunInfo{Tick: f.tick.Time}
+		}
+		f.reportExhausted(run, noSuccess+f.obstacle)
 	default:
-		f.logf("missed", "missed: %s", f.obstacle)
+		f.reportMissed(f.obstacle)
 	}
 }
+
+// reportExhausted reports that run is the last attempt of its tick.
+func (f *follower) reportExhausted(run holdfast.RunInfo, text string) {
+	f.Log(output.Event{Event: "exhausted", Name: f.name, Tick: run.Tick.In(f.tick.Time.Location()), Message: text})
+	f.finalFailure(run)
+}
+
+func (f *follower) reportMissed(cause string) { f.reportGap(f.tick.Time, f.tick.Time, cause) }
 
 // reportCrash is called when an attempt has started. If the run before it has crashed, its lock may
 // have outlasted the followers of its tick, so that nobody has reported it.
 func (f *follower) reportCrash() {
 	if run := f.last; run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Tick.Before(f.tick.Time) {
-		f.Log(output.Event{Event: "exhausted", Name: f.name, Tick: run.Tick.In(f.tick.Time.Location()), Message: noSuccess + describeAttempt(run)})
+		f.reportExhausted(run, noSuccess+describeAttempt(run))
 	}
 }
 
@@ -77,14 +96,14 @@ func (f *follower) reportOvertaken(r holdfast.Record) {
 	runs := r.Runs()
 	i := slices.IndexFunc(runs, func(run holdfast.RunInfo) bool { return run.Tick.Equal(f.tick.Time) })
 	switch last := r.LastRun; {
-	case i >= 0 && runs[i].Outcome != holdfast.RunSucceeded:
-		f.logf("exhausted", noSuccess+"%s", describeAttempt(runs[i]))
+	case i >= 0 && !isDone(runs[i]):
+		f.reportExhausted(runs[i], noSuccess+describeAttempt(runs[i]))
 	case i >= 0:
 	case last.Tick.Sub(f.Now()) > time.Minute:
-		f.logf("missed", "missed: host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
-			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name))
+		f.reportMissed(fmt.Sprintf("host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
+			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name)))
 	default:
-		f.logf("missed", "missed: %s", cmp.Or(f.obstacle, "a later tick started first"))
+		f.reportMissed(cmp.Or(f.obstacle, "a later tick started first"))
 		f.reportOtherJob(last)
 	}
 }
@@ -99,10 +118,16 @@ func (f *follower) reportOtherJob(run holdfast.RunInfo) {
 // reportPassed reports, once, the ticks that this replica has passed over and that come after the
 // last run. That run has reported any before it.
 func (f *follower) reportPassed(last holdfast.RunInfo) {
-	if !f.passed.IsZero() {
-		f.reportGap(clock.Later(f.passed, last.Due), f.tick.Previous, "no replica was awake, or the clock was set forward")
-		f.passed = time.Time{}
+	first, passed := clock.Later(f.passed, last.Due), f.passed
+	if f.passed = (time.Time{}); passed.IsZero() || first.After(f.tick.Previous) {
+		return
 	}
+	if state, _ := f.readState(f.daemonCtx); state.Paused() {
+		return
+	} else if state.Skips(first) {
+		first = f.job().Schedule.Next(state.Pauses[0].Until)
+	}
+	f.reportGap(first, f.tick.Previous, "no replica was awake, or the clock was set forward")
 }
 
 func (f *follower) reportGap(first, last time.Time, cause string) {
@@ -112,6 +137,7 @@ func (f *follower) reportGap(first, last time.Time, cause string) {
 	}
 	if !first.After(last) {
 		f.Log(e)
+		f.alertMissed(e.Tick, Missed, cause)
 	}
 }
 
@@ -120,14 +146,18 @@ func (f *follower) reportGap(first, last time.Time, cause string) {
 func (d *Daemon) reportRemoved(ctx context.Context, jobs []*crontab.Job) {
 	known := make(map[string]bool, len(jobs))
 	for _, job := range jobs {
-		known[job.Name] = true
+		known[job.Name] = !job.Each
 	}
-	records, _ := d.Store.Records(ctx) // The jobs do not need the right to list.
+	c, err := d.Client()
+	if err != nil {
+		return
+	}
+	records, _ := c.Records(ctx) // The jobs do not need the right to list.
 	for _, r := range records {
-		if strings.HasPrefix(r.Name, d.Group+"/") && !r.LastRun.Tick.IsZero() && !known[r.Name] {
+		if strings.HasPrefix(r.Name, d.Group+"/") && !r.Due.IsZero() && !known[r.Name] {
 			d.Log(output.Event{
 				Event: "warning", Name: r.Name,
-				Message: "this job is not in the crontab, and so becomes overdue; once no replica has it, use " + resetCommand(r.Name),
+				Message: "this job is not in the crontab, or has --each, and so becomes overdue; once no replica has it, use " + resetCommand(r.Name),
 			})
 		}
 	}

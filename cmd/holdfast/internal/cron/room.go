@@ -47,8 +47,16 @@ type seat struct {
 	started time.Time // zero until its job runs
 }
 
-func newRoom(s Store, log func(output.Event)) *room {
-	return &room{count: s.Connections, log: log, freed: make(chan struct{}, 1), turn: make(semaphore, 1), seats: map[*seat]bool{}}
+func newRoom(count func(context.Context) (driver.Connections, error), log func(output.Event)) *room {
+	return &room{count: count, log: log, freed: make(chan struct{}, 1), turn: make(semaphore, 1), seats: map[*seat]bool{}}
+}
+
+func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
+	c, err := d.Client()
+	if err != nil {
+		return driver.Connections{}, err
+	}
+	return c.Connections(ctx)
 }
 
 // enter returns a seat once there is room, or else after limit. It returns nil if ctx is done.
@@ -125,8 +133,11 @@ func (r *room) change(f func()) {
 	f()
 }
 
-// start notes that the seat's job runs, so that counts include its connection.
+// start notes that the seat's job runs, so that counts include its connection. The seat may be nil.
 func (s *seat) start() {
+	if s == nil {
+		return
+	}
 	s.room.change(func() { s.started = time.Now() })
 	s.room.wake()
 }

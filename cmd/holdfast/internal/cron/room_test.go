@@ -15,7 +15,6 @@ import (
 
 // A limitedServer counts the connections of jobs.
 type limitedServer struct {
-	Store
 	mu   sync.Mutex
 	n    driver.Connections
 	err  error
@@ -45,7 +44,7 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 			s, begin := &limitedServer{n: n}, time.Now()
 			var attempts sync.WaitGroup
 			for range replicas {
-				r := newRoom(s, func(output.Event) {})
+				r := newRoom(s.Connections, func(output.Event) {})
 				for range jobs {
 					attempts.Go(func() {
 						seat := r.enter(t.Context(), 12*time.Hour)
@@ -82,7 +81,7 @@ func TestWaitForRoom(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			logged, begin := 0, time.Now()
-			r := newRoom(c.server, func(output.Event) { logged++ })
+			r := newRoom(c.server.Connections, func(output.Event) { logged++ })
 			if r.enter(t.Context(), limit) == nil || time.Since(begin) > 0 {
 				t.Errorf("%s: the only job had to wait", name)
 			}

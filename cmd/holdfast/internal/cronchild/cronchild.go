@@ -28,6 +28,10 @@ const (
 	LabelJSON = "json"
 )
 
+// TTLFlag is the name of a hidden flag that replaces the default of --ttl, but not that of
+// --kill-grace. A store may grant less without a warning.
+const TTLFlag = "cron-ttl"
+
 // eventsFD is the first of exec.Cmd.ExtraFiles.
 const eventsFD = 3
 

@@ -29,7 +29,7 @@ g/report|CRON_TZ=Europe/Berlin 0 0 3 * * FRI#3|./report.sh|b c|[--attempts=2 --m
 	} {
 		f, got := parse(text), ""
 		for _, j := range f.Jobs {
-			got += fmt.Sprintf("%s|%s|%s|%s|%s\n", j.Name, j.Schedule, j.Command, j.Getenv("A"), j.RunArgs())
+			got += fmt.Sprintf("%s|%s|%s|%s|%s\n", j.Name, j.Schedule, j.Command, j.Getenv("A"), j.Args(runFlags...))
 		}
 		if got != want || f.Problems != nil {
 			t.Errorf("%q has the problems %v and the jobs\n%s", text, f.Problems, got)

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
@@ -20,16 +22,30 @@ import (
 // runFlags are the flags of "holdfast run" that a job can have.
 var runFlags = []string{"attempts", "finishes-on-stop", "max-hold", "ttl", "kill-grace"}
 
+// jobFlags are all flags of a job but --name.
+var jobFlags = slices.Concat(runFlags, []string{"on-lost", "catch-up", "overlap", "each", "label-output", "keep-output"})
+
+const maxDefaultTTL = 5 * time.Minute
+
 // Options are the flags of a job. The command line gives their defaults.
 type Options struct {
 	Run     locker.Flags // only those in runFlags
 	CatchUp time.Duration
+	OnLost  locker.OnLost
+
+	Overlap, Each           bool
+	LabelOutput, KeepOutput bool
 }
 
 // Register defines the flags, and keeps the present values as their defaults.
 func (o *Options) Register(s *pflag.FlagSet) {
 	defaults := *o
 	o.Run.RegisterSome(s, runFlags...)
+	s.Var(&o.OnLost, "on-lost", "action when a job's lock is lost")
+	s.BoolVar(&o.Overlap, "overlap", false, "start each tick on time, beside earlier runs and with one attempt")
+	s.BoolVar(&o.Each, "each", false, "run on every replica, without the store and with one attempt")
+	s.BoolVar(&o.LabelOutput, "label-output", false, "put the job and the tick on each line of a job's output")
+	s.BoolVar(&o.KeepOutput, "keep-output", false, "store the last 2,000 bytes of a failed run's output")
 	*o = defaults
 	s.Var(cmdline.Wait(&o.CatchUp, true, "use 0 for none"), "catch-up", "at the start, run a known job's missed tick if it is at most this old")
 }
@@ -42,16 +58,54 @@ func (o *Options) Check() error {
 	return o.Run.CheckGrace()
 }
 
-// RunArgs returns the flags for "holdfast run".
-func (o Options) RunArgs() (args []string) {
+// Unlocked reports whether the job runs without its lock.
+func (o *Options) Unlocked() bool { return o.Overlap || o.Each }
+
+// Attempts returns how many attempts a tick may have.
+func (o *Options) Attempts() int {
+	if o.Unlocked() {
+		return 1
+	}
+	return max(o.Run.Attempts, 1)
+}
+
+// TTL returns the TTL of the tick's lock. With one attempt, the record already keeps all replicas out
+// until the next tick, so a short TTL would only let an outage kill the job.
+func (o *Options) TTL(tick holdfast.Tick) time.Duration {
+	if o.Run.TTL != 0 || o.Attempts() > 1 {
+		return o.Run.EffectiveTTL()
+	}
+	return min(max(tick.Next.Sub(tick.Time)/2, o.Run.EffectiveTTL()), maxDefaultTTL).Truncate(time.Second)
+}
+
+// Args returns those of the named flags that are set.
+func (o Options) Args(names ...string) (args []string) {
 	var s pflag.FlagSet
 	o.Register(&s)
-	for _, name := range runFlags {
-		if value := s.Lookup(name).Value.String(); value != "" && value != "0" && value != "false" {
+	for _, name := range names {
+		switch value := s.Lookup(name).Value.String(); value {
+		case "", "0", "false":
+		case "true":
+			args = append(args, "--"+name)
+		default:
 			args = append(args, "--"+name+"="+value)
 		}
 	}
 	return args
+}
+
+// Flags returns the flags that are in effect at the job's next tick.
+func (j *Job) Flags() []string {
+	o := j.Options
+	if o.Unlocked() {
+		o.Run.Attempts, o.Run.TTL, o.OnLost = 0, 0, ""
+	} else {
+		o.Run.TTL = o.TTL(j.Schedule.Tick(j.Schedule.Next(time.Now())))
+	}
+	if o.Each {
+		o.CatchUp = 0
+	}
+	return o.Args(jobFlags...)
 }
 
 // A directive is a comment with flags for the next job.
@@ -87,6 +141,7 @@ func (d *directive) parse(words []string) error {
 	s.StringVar(&d.name, "name", d.name, "")
 	var invalid error
 	err := s.ParseAll(words, func(f *pflag.Flag, value string) error {
+		f.Changed = true
 		if strings.HasPrefix(value, "--") {
 			invalid = fmt.Errorf("--%s needs a value", f.Name)
 		} else if err := f.Value.Set(usertext.Unquote(value)); err != nil {
@@ -100,7 +155,10 @@ func (d *directive) parse(words []string) error {
 		err = fmt.Errorf("%s is not a flag", argtext.Quote(s.Arg(0)))
 	}
 	if invalid == nil && err != nil {
-		return fmt.Errorf("%w; a job can have --name, --catch-up, --%s", err, strings.Join(runFlags, ", --"))
+		return fmt.Errorf("%w; a job can have --name, --%s", err, strings.Join(jobFlags, ", --"))
+	}
+	if invalid == nil && d.Unlocked() && d.Run.Attempts > 1 && s.Changed("attempts") {
+		return errors.New("a job with --overlap or --each has one attempt; remove --attempts")
 	}
 	return cmp.Or(invalid, d.Check())
 }

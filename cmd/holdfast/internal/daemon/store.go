@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -57,15 +56,6 @@ func (s *Store) Client() (*holdfast.Client, error) {
 		return nil, lockerr.Matching(err, holdfast.ErrUnavailable)
 	}
 	return open.Client, nil
-}
-
-// Connections is like [holdfast.Client.Connections].
-func (s *Store) Connections(ctx context.Context) (driver.Connections, error) {
-	c, err := s.Client()
-	if err != nil {
-		return driver.Connections{}, err
-	}
-	return c.Connections(ctx)
 }
 
 // ping shares one request among concurrent probes.

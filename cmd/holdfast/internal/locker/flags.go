@@ -36,6 +36,7 @@ type Flags struct {
 	Schedule       *schedule.Schedule
 	Tick           holdfast.Tick // of Schedule, for the start of this process
 	CronTick       int64         // see cronchild.TickFlag
+	CronTTL        time.Duration // see cronchild.TTLFlag
 	Every          time.Duration
 	Attempts       int
 	FinishesOnStop bool
@@ -97,8 +98,14 @@ func (e exclusiveValue) Set(s string) error {
 // Resolve applies the environment and validates the combination of flags.
 func (l *Locker) Resolve(c *cobra.Command) error {
 	f := &l.Flags
+	f.TTL = cmp.Or(f.TTL, f.CronTTL)
 	l.StoreFlags.SessionTimeout, l.StoreFlags.ForMachines = f.TTL, f.Elect || c.Flags().Changed("schedule")
-	return cmp.Or(l.Waiter.Resolve(c), f.checkLabel(), f.CheckGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
+	err := l.Waiter.Resolve(c)
+	// A session may be too short for a fixed grace, so it keeps its default, a tenth of the session.
+	if f.CronTTL > 0 && storeurl.Lookup(l.StoreFlags.URL()).SessionParam == "" {
+		f.KillGrace = cmp.Or(f.KillGrace, defaultTTL/10)
+	}
+	return cmp.Or(err, f.checkLabel(), f.CheckGrace(), f.resolveSchedule(c), f.checkOnce(c, l.StoreFlags.URL()),
 		f.checkAlso(), f.resolveKind(c.Flags().Changed("exclusive")), f.checkFair(l.StoreFlags.URL()))
 }
 

@@ -47,6 +47,7 @@ type Event struct {
 
 	// These fields are for cron.
 	Outcome  holdfast.Outcome `json:"outcome,omitempty"`
+	Manual   bool             `json:"manual,omitempty"`
 	LastTick time.Time        `json:"last_tick,omitzero"` // of several that were missed
 	Line     int              `json:"line,omitempty"`     // of the crontab
 	Output   string           `json:"output,omitempty"`   // the masked end of a failed run's output

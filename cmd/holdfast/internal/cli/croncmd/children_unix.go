@@ -4,29 +4,28 @@ package croncmd
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
-	"github.com/holdfast-go/holdfast/internal/duration"
-	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // children runs each attempt as a "holdfast run", because a process can supervise only one job.
 // If the daemon is killed, they finish under their own locks.
 type children struct {
 	*command
+	signaled atomic.Bool
 
 	mu      sync.Mutex
 	running map[*os.Process]bool
@@ -40,23 +39,45 @@ func self(args []string) *exec.Cmd {
 	}
 }
 
+func newChildren(cmd *command) *children {
+	return &children{command: cmd, running: map[*os.Process]bool{}}
+}
+
 // attempt implements cron.Config.Attempt.
-func (cs *children) attempt(job *crontab.Job, tick time.Time, started func()) cron.Result {
-	a := &attempt{log: func(e output.Event) {
-		e.Name, e.Tick = job.Name, tick
+func (cs *children) attempt(s cron.Start, started func(token int64)) cron.Result {
+	a := &attempt{start: s, started: started, stopped: cs.signaled.Load, log: func(e output.Event) {
+		if e.Name, e.Manual = s.Job.Name, s.Manual; !s.Manual {
+			e.Tick = s.Tick.Time
+		}
 		cs.log(e)
-	}, started: started}
-	switch err := cs.runChild(job, tick, a.handle); {
+	}}
+	err := cs.runChild(s, a.handle)
+	switch a.Code = exitCode(err); {
 	case a.Attempt > 0 && a.Outcome == "":
 		a.handle(output.Event{Event: "finished", Outcome: holdfast.RunInterrupted, Message: fmt.Sprintf("holdfast run ended with %v", err)})
-	case a.Attempt == 0 && a.Reason == "":
+	case a.Attempt == 0 && a.Reason == "" && err != nil:
 		a.handle(output.Event{Event: "error", Message: fmt.Sprintf("the job did not start: %v", err)})
 	}
 	return a.Result
 }
 
-func (cs *children) runChild(job *crontab.Job, tick time.Time, handle func(output.Event)) error {
-	if err := job.CheckProgram(); err != nil {
+// exitCode converts the result of runChild as a shell would.
+func exitCode(err error) int {
+	exited, ok := errors.AsType[*exec.ExitError](err)
+	switch {
+	case err == nil:
+		return 0
+	case !ok:
+		return exit.NotExecutable
+	}
+	if status := exited.Sys().(syscall.WaitStatus); status.Signaled() {
+		return exit.SignalBase + int(status.Signal())
+	}
+	return exited.ExitCode()
+}
+
+func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
+	if err := s.Job.CheckProgram(); err != nil {
 		return err
 	}
 	events, childEnd, err := os.Pipe()
@@ -64,10 +85,8 @@ func (cs *children) runChild(job *crontab.Job, tick time.Time, handle func(outpu
 		return err
 	}
 	defer events.Close()
-	child := self(slices.Concat(
-		[]string{"run", "--json", "--no-wait", fmt.Sprintf("--%s=%d", cronchild.TickFlag, tick.Unix()), "--schedule", job.Schedule.String()},
-		job.RunArgs(), []string{job.Name, "--"}, job.Argv()))
-	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(job.Env), []string{"HOLDFAST_STORE=" + cs.config.Store})
+	child := self(cs.childArgs(s))
+	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), []string{"HOLDFAST_STORE=" + cs.config.Store})
 	child.ExtraFiles = []*os.File{childEnd}
 	err = cs.start(child)
 	childEnd.Close()
@@ -87,6 +106,9 @@ func (cs *children) runChild(job *crontab.Job, tick time.Time, handle func(outpu
 func (cs *children) start(child *exec.Cmd) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+	if cs.signaled.Load() {
+		return errStopping
+	}
 	err := child.Start()
 	if err == nil {
 		cs.running[child.Process] = true
@@ -103,47 +125,8 @@ func (cs *children) forget(p *os.Process) {
 func (cs *children) signal(s os.Signal) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
+	cs.signaled.Store(true)
 	for p := range cs.running {
 		_ = p.Signal(s) // It may have exited.
-	}
-}
-
-// An attempt turns a child's events into the log and a result. The child's exit code could be the job's.
-type attempt struct {
-	cron.Result
-	log     func(output.Event)
-	started func()
-
-	number int
-	begin  time.Time
-}
-
-func (a *attempt) handle(e output.Event) {
-	switch e.Event {
-	case "acquired":
-		a.number = e.Attempt
-	case "started":
-		a.started()
-		a.Attempt, a.begin = a.number, time.Now()
-		e.Attempt, e.Message = a.number, fmt.Sprintf("attempt %d started (pid %d)", a.number, e.PID)
-		a.log(e)
-	case "finished":
-		took := time.Since(a.begin)
-		a.Outcome, e.Attempt, e.Held = e.Outcome, a.number, lockjson.Seconds(took)
-		e.Message = fmt.Sprintf("attempt %d %s after %s (%s)", a.number, e.Outcome, duration.Brief(took), e.Message)
-		a.log(e)
-	case "held":
-		a.Reason = "another process held the job's lock"
-		if !e.StaysOutUntil.IsZero() {
-			a.Reason = "the store lost its data, and the last holder may still have been working"
-		}
-	case "skipped":
-		a.Reason = e.Message
-	case "error":
-		if a.Reason = e.Message; e.Code == nil || *e.Code != exit.Exhausted { // The daemon reports that.
-			a.log(e)
-		}
-	case "warning", "lost", "staying_out":
-		a.log(e)
 	}
 }

@@ -29,6 +29,10 @@ type command struct {
 	check      bool
 	listen     string
 	maxJobs    int
+	watch      bool
+	onFailure  string
+	manual     string   // the value of --run
+	metrics    *metrics // nil without --listen
 }
 
 // NewCron returns the subcommand cron.
@@ -53,8 +57,11 @@ func NewCron(out *output.Printer) *cobra.Command {
 	cmd.config.Defaults.CatchUp = 5 * time.Minute
 	cmd.config.Defaults.Register(f)
 	f.BoolVar(&cmd.check, "check", false, "print each job's name and next ticks, and exit")
+	f.Var(cmdline.String(&cmd.manual, "NAME"), "run", "run this job here and now, and exit with its code")
+	f.BoolVar(&cmd.watch, "watch", false, "reload FILE when it changes")
+	f.Var(cmdline.String(&cmd.onFailure, "COMMAND"), "on-failure", "run COMMAND when a tick has finally failed or could not start")
 	f.Var(cmdline.Count(&cmd.maxJobs, 10000, "N"), "max-jobs", "run at most N jobs at once on this replica (default unlimited)")
-	f.Var(cmdline.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz and /readyz at this address")
+	f.Var(cmdline.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz, /readyz and /metrics at this address")
 	f.Bool("quiet", false, "log only problems")
 	f.Bool("json", false, "print one JSON object per line")
 	return c
@@ -68,7 +75,15 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check(), cmd.storeFlags.Resolve(c)); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
-	if cmd.check {
+	for _, name := range []string{"run", "on-failure"} {
+		if f := c.Flags().Lookup(name); f.Changed && argtext.IsBlank(f.Value.String()) {
+			return exit.Usagef("--%s is empty; is a variable unset?", name)
+		}
+	}
+	switch {
+	case cmd.check && cmd.manual != "":
+		return exit.Usagef("--check and --run cannot be used together")
+	case cmd.check:
 		return cmd.printJobs()
 	}
 	cmd.config.Store = cmd.storeFlags.URL()
@@ -79,6 +94,8 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 		return exit.Usagef("the memory: store is not shared with the processes of the jobs; use --store sqlite: instead")
 	case c.Flags().Changed("listen") && cmd.listen == "":
 		return exit.Usagef("--listen is empty; is a variable unset?")
+	case cmd.manual != "":
+		return cmd.runNow()
 	}
 	return cmd.serve()
 }

@@ -23,6 +23,7 @@ func (cmd *command) serveHealth(running context.Context, s store) (stop func(), 
 	cmd.logf("listening", "serving the health check at %shealthz", server.URL())
 	ctx, stop := context.WithCancel(context.Background())
 	probes := s.JobProbes(running, func() error { return cmd.openLikeAJob(running) })
+	probes.Handle("GET /metrics", cmd.metrics)
 	go func() {
 		if err := server.Serve(ctx, probes, slog.New(slog.DiscardHandler)); err != nil {
 			cmd.logf("warning", "the health check has stopped: %v", err)

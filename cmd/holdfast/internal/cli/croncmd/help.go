@@ -13,7 +13,7 @@ const cronExamples = `  # See the jobs' names and next ticks, and any mistakes.
   holdfast cron --store redis://redis.example --attempts 2 shop crontab`
 
 const cronFlagGroups = `Store: store system
-Defaults for the jobs: attempts finishes-on-stop max-hold ttl kill-grace catch-up`
+Defaults for the jobs: attempts finishes-on-stop max-hold ttl kill-grace catch-up on-lost overlap each label-output keep-output`
 
 const cronNotes = `SIGHUP and SIGUSR2 reload FILE. SIGTERM and SIGINT stop new starts and wait for
 the running jobs; a second signal is forwarded to them. An outage of the store

@@ -29,9 +29,14 @@ func (cmd *command) serve() error {
 		return runAsInit(catchSignals())
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE) // Neither may end the daemon.
+	file := &watcher{path: cmd.path}
+	file.reset()
 	jobs, err := cmd.load()
 	if err != nil {
 		return err
+	}
+	if cmd.listen != "" {
+		cmd.metrics = newMetrics()
 	}
 	sigs := catchSignals()
 	ctx, stop := context.WithCancelCause(context.Background())
@@ -45,16 +50,28 @@ func (cmd *command) serve() error {
 	}
 	defer stopHealth()
 
-	children := &children{command: cmd, running: map[*os.Process]bool{}}
-	daemon := cron.New(cron.Config{Group: cmd.config.Group, MaxJobs: cmd.maxJobs, Store: store, Now: time.Now, Log: cmd.log, Attempt: children.attempt})
+	children, hook := newChildren(cmd), cmd.startHook(hookTimeout)
+	config := cmd.daemonConfig(children)
+	if config.Client = store.Client; cmd.onFailure != "" {
+		config.OnFailure = hook.notify
+	}
 	reloads, done := make(chan []*crontab.Job), make(chan struct{})
 	cmd.logLoaded(jobs)
 	go func() {
 		defer close(done)
-		daemon.Run(ctx, jobs, reloads)
+		defer hook.close()
+		cron.New(config).Run(ctx, jobs, reloads)
 	}()
-	for {
+	for checks := time.Tick(watchInterval); ; {
 		select {
+		case <-checks:
+			switch {
+			case ctx.Err() != nil || !file.changed():
+			case cmd.watch:
+				cmd.reload(ctx, reloads)
+			default:
+				cmd.logf("changed", "%s has changed, but its previous jobs stay in use; send SIGHUP, or start holdfast cron with --watch", cmd.path)
+			}
 		case <-done:
 			if cause := context.Cause(ctx); cause != errStopping {
 				return cause
@@ -63,15 +80,23 @@ func (cmd *command) serve() error {
 		case s := <-sigs:
 			switch {
 			case s == syscall.SIGHUP || s == syscall.SIGUSR2:
+				file.reset()
 				cmd.reload(ctx, reloads)
 			case ctx.Err() == nil:
 				stop(errStopping)
 				cmd.logf("stopping", "%s: waiting for the running jobs; another signal is forwarded to them", proc.SignalName(s))
 			default:
 				children.signal(s)
+				time.AfterFunc(hookGrace, hook.abort)
 			}
 		}
 	}
+}
+
+// daemonConfig lacks only the store and the hook.
+func (cmd *command) daemonConfig(children *children) cron.Config {
+	host, _ := os.Hostname() // It only describes runs.
+	return cron.Config{Group: cmd.config.Group, Host: host, MaxJobs: cmd.maxJobs, Now: time.Now, Log: cmd.log, Attempt: children.attempt}
 }
 
 func catchSignals() <-chan os.Signal {
@@ -99,6 +124,7 @@ func (cmd *command) reload(ctx context.Context, reloads chan<- []*crontab.Job) {
 }
 
 func (cmd *command) logLoaded(jobs []*crontab.Job) {
+	cmd.metrics.load(jobs)
 	cmd.logf("loaded", "loaded %s from %s", output.Count(len(jobs), "job"), cmd.path)
 }
 
@@ -107,9 +133,10 @@ func (cmd *command) logf(event, format string, args ...any) {
 }
 
 // routineEvents are those that --quiet hides, apart from a success.
-var routineEvents = []string{"loaded", "new", "listening", "started", "stopping"}
+var routineEvents = []string{"loaded", "new", "paused", "listening", "started", "stopping"}
 
 func (cmd *command) log(e output.Event) {
+	cmd.metrics.observe(e)
 	switch {
 	case cmd.out.Quiet && (slices.Contains(routineEvents, e.Event) || e.Outcome == holdfast.RunSucceeded):
 	case cmd.out.JSON:

@@ -4,14 +4,11 @@ package croncmd
 
 import (
 	"context"
-	"errors"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/daemon"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
-	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A store reads the jobs' records with the daemon's one client.
@@ -29,24 +26,4 @@ func (cmd *command) openStore(ctx context.Context, fail func(error)) store {
 		}
 		return opened, err
 	})}
-}
-
-func (s store) Record(ctx context.Context, name string) (holdfast.Record, error) {
-	c, err := s.Client()
-	if err != nil {
-		return holdfast.Record{}, err
-	}
-	r, err := c.Record(ctx, name)
-	if errors.Is(err, driver.ErrTemporary) {
-		err = lockerr.Matching(err, holdfast.ErrUnavailable)
-	}
-	return r, err
-}
-
-func (s store) Records(ctx context.Context) ([]holdfast.Record, error) {
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	return c.Records(ctx)
 }

@@ -2,7 +2,6 @@ package runcmd
 
 import (
 	"cmp"
-	"errors"
 	"os"
 	"runtime"
 	"strings"
@@ -54,6 +53,8 @@ func NewRun(out *output.Printer) *cobra.Command {
 	r.Flags.Register(f)
 	f.Int64Var(&r.Flags.CronTick, cronchild.TickFlag, 0, "")
 	f.Lookup(cronchild.TickFlag).Hidden = true
+	f.DurationVar(&r.Flags.CronTTL, cronchild.TTLFlag, 0, "")
+	f.Lookup(cronchild.TTLFlag).Hidden = true
 	r.output.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)
@@ -136,19 +137,4 @@ func shellCommand(text string) ([]string, error) {
 		return nil, exit.Usagef("the command after -c is empty; is a variable unset?")
 	}
 	return []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh"), "-c", text}, nil
-}
-
-// onLostValue is the value of --on-lost.
-type onLostValue string
-
-func (o *onLostValue) Type() string { return "kill|warn" }
-
-func (o *onLostValue) String() string { return string(*o) }
-
-func (o *onLostValue) Set(s string) error {
-	if s != "kill" && s != "warn" {
-		return errors.New("expected kill or warn")
-	}
-	*o = onLostValue(s)
-	return nil
 }

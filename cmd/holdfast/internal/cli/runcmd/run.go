@@ -31,7 +31,7 @@ import (
 // runner implements "holdfast run" and "holdfast elect".
 type runner struct {
 	*locker.Locker
-	onLost        onLostValue
+	onLost        locker.OnLost
 	signalCommand bool
 	script        string   // the value of -c
 	lockFlags     []string // the given flags that a nested run of the same lock ignores
@@ -277,7 +277,7 @@ func (r *runner) finish(leases []*holdfast.Lease, code int, lossKnown bool) erro
 // warnAboutSession tells the user if the server or the URL overrode --ttl.
 func (r *runner) warnAboutSession(l *holdfast.Lease) {
 	session, ttl := l.SessionTimeout(), r.Flags.TTL
-	if session > 0 && ttl > 0 && (session-ttl).Abs() >= time.Millisecond {
+	if session > 0 && ttl > 0 && r.Flags.CronTTL == 0 && (session-ttl).Abs() >= time.Millisecond {
 		r.Out.Warnf("the ZooKeeper session timeout is %v, so a dead run's lock lasts that long instead of --ttl %v", duration.Format(session), duration.Format(ttl))
 	}
 }

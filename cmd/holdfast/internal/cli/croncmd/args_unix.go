@@ -1,0 +1,60 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
+)
+
+// childArgs returns the arguments of the "holdfast run" that makes an attempt.
+func (cmd *command) childArgs(s cron.Start) []string {
+	job := s.Job
+	args := []string{"run", "--json", "--no-wait", fmt.Sprintf("--%s=%d", cronchild.TickFlag, s.Tick.Time.Unix())}
+	args = append(args, job.Args("max-hold", "kill-grace")...)
+	if s.Manual {
+		args = append(args, "--label=manual run")
+	} else {
+		args = slices.Concat(args, []string{"--schedule", job.Schedule.String()}, job.Args("finishes-on-stop"))
+	}
+	switch ttl := job.TTL(s.Tick); {
+	case job.Unlocked(): // A private lock excludes nothing, and outlasts a suspend.
+		args = append(args, "--store=memory:", "--"+cronchild.TTLFlag+"=720h")
+	case ttl != job.Run.EffectiveTTL():
+		args = slices.Concat(args, job.Args("on-lost"), []string{"--" + cronchild.TTLFlag + "=" + ttl.String()})
+	case s.Manual:
+		args = append(args, job.Args("on-lost", "ttl")...)
+	default:
+		args = append(args, job.Args("on-lost", "ttl", "attempts")...)
+	}
+	if format := cronchild.LabelText; job.LabelOutput {
+		if cmd.out.JSON {
+			format = cronchild.LabelJSON
+		}
+		args = append(args, "--"+cronchild.LabelFlag+"="+format)
+	}
+	if job.KeepOutput {
+		args = append(args, "--"+cronchild.KeepOutputFlag)
+	}
+	return slices.Concat(args, []string{job.Name, "--"}, job.Argv())
+}
+
+// jobEnv returns the variables that replace those of the daemon and of the child.
+func jobEnv(s cron.Start) []string {
+	env := slices.Clone(s.Job.Env)
+	if s.Manual {
+		env = append(env, "HOLDFAST_TICK="+s.Tick.Time.Format(time.RFC3339))
+	}
+	if token := ""; s.Job.Unlocked() { // That of the private lock would mislead a fenced resource.
+		if s.Token != 0 {
+			token = strconv.FormatInt(s.Token, 10)
+		}
+		env = append(env, "HOLDFAST_TOKEN="+token, "HOLDFAST_TOKENS="+token)
+	}
+	return env
+}

@@ -1,0 +1,78 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+)
+
+// An attempt turns a child's events into the log and a result. The child's exit code could be the job's.
+type attempt struct {
+	cron.Result
+	start   cron.Start
+	log     func(output.Event)
+	started func(token int64)
+	stopped func() bool // whether a signal has been forwarded
+
+	number int
+	begin  time.Time
+}
+
+// passingCodes are the errors of a child that say nothing against the job or this machine.
+var passingCodes = []int{exit.Unavailable, exit.Unknown, exit.Exhausted, exit.Timeout, exit.Held, exit.Lost}
+
+func (a *attempt) handle(e output.Event) {
+	if a.start.Job.Unlocked() {
+		e.Token = a.start.Token
+	}
+	switch e.Event {
+	case "acquired":
+		a.number = max(e.Attempt, 1)
+	case "started":
+		a.Attempt, a.begin = a.number, time.Now()
+		a.started(e.Token)
+		e.Attempt, e.Message = a.number, fmt.Sprintf("%s started (pid %d)", a.subject(), e.PID)
+		a.log(e)
+	case "finished":
+		if a.start.Manual && e.Outcome == holdfast.RunSucceeded && a.stopped() && !a.start.Job.Run.FinishesOnStop {
+			e.Outcome, e.Message = holdfast.RunInterrupted, e.Message+" after a signal" // That must not end a failure.
+		}
+		a.Outcome, a.Took, a.Details, a.Output = e.Outcome, time.Since(a.begin), e.Message, e.Output
+		e.Attempt, e.Held = a.number, lockjson.Seconds(a.Took)
+		e.Message = fmt.Sprintf("%s %s after %s (%s)", a.subject(), e.Outcome, duration.Brief(a.Took), e.Message)
+		a.log(e)
+	case "held":
+		a.Reason = "another process held the job's lock"
+		if !e.StaysOutUntil.IsZero() {
+			a.Reason = "the store lost its data, and the last holder may still have been working"
+		}
+		if a.start.Manual {
+			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.Reason})
+		}
+	case "skipped":
+		a.Reason = e.Message
+	case "error":
+		a.Reason, a.Broken = e.Message, e.Code == nil || !slices.Contains(passingCodes, *e.Code)
+		if e.Code == nil || *e.Code != exit.Exhausted { // The daemon reports that.
+			a.log(e)
+		}
+	case "warning", "lost", "staying_out":
+		a.log(e)
+	}
+}
+
+func (a *attempt) subject() string {
+	if a.start.Manual {
+		return "the manual run"
+	}
+	return fmt.Sprintf("attempt %d", a.number)
+}

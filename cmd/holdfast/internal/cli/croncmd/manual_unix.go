@@ -1,0 +1,51 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+// runNow implements --run.
+func (cmd *command) runNow() error {
+	if os.Getpid() == 1 {
+		return runAsInit(catchSignals())
+	}
+	jobs, err := cmd.load()
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(jobs, func(job *crontab.Job) bool { return job.Name == cmd.config.Group+"/"+cmd.manual })
+	if i < 0 {
+		i = slices.IndexFunc(jobs, func(job *crontab.Job) bool { return job.Name == cmd.manual })
+	}
+	if i < 0 {
+		return exit.Usagef("%s has no job %s; --check prints the names", cmd.path, argtext.Quote(cmd.manual))
+	}
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	sigs, children := catchSignals(), newChildren(cmd)
+	ctx, stop := context.WithCancel(context.Background())
+	config := cmd.daemonConfig(children)
+	if !jobs[i].Each {
+		store := cmd.openStore(ctx, func(error) {}) // The child reports a failure.
+		defer store.Close()
+		config.Client = store.Client
+	}
+	defer stop()
+	go func() {
+		for s := range sigs {
+			children.signal(s)
+			stop() // That limits the wait for the store.
+		}
+	}()
+	return exit.Silent(cron.New(config).RunNow(ctx, jobs[i]).Code)
+}

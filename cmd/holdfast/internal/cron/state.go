@@ -1,0 +1,117 @@
+package cron
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+// The state of a job is for operators. No failure to read or write it stops the job for long.
+
+const (
+	maxWrites = 2
+
+	// statePatience is how long a tick waits for a state that is unavailable, and how long a write may take.
+	statePatience = 15 * time.Second
+
+	// stopGrace is what remains of that once the daemon is stopping.
+	stopGrace = 3 * time.Second
+
+	// registrationAge is when a registration is repeated, well before it expires.
+	registrationAge = 30 * 24 * time.Hour
+)
+
+// readState returns the job's state. After an error, it returns the last one that this replica has read.
+func (f *follower) readState(ctx context.Context) (*holdfast.JobState, error) {
+	state, err := f.reader.jobState(ctx, f.name)
+	switch {
+	case err == nil:
+		f.entry.state.Store(&state)
+	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
+		f.warnAboutState(f.name, "pauses are ignored", err)
+	}
+	return f.entry.state.Load(), err
+}
+
+// checkState returns due if an attempt may start.
+func (f *follower) checkState() verdict {
+	state, err := f.readState(f.daemonCtx)
+	if errors.Is(err, holdfast.ErrUnavailable) {
+		if f.stateFailed.IsZero() {
+			f.stateFailed = time.Now()
+		}
+		if time.Since(f.stateFailed) < min(statePatience, f.gap()/3) {
+			f.obstacle = unreachable
+			return pending
+		}
+	}
+	if f.reportSkipped(state) {
+		return settled
+	}
+	if err == nil && (state.Schedule == "" || time.Since(state.Registered) > registrationAge) {
+		f.tasks.Go(func() { f.register(f.tick) })
+	}
+	return due
+}
+
+// reportSkipped reports whether a pause covers the tick.
+func (f *follower) reportSkipped(state *holdfast.JobState) bool {
+	if !state.Skips(f.tick.Time) {
+		return false
+	}
+	f.logf("paused", "skipped, because the job was paused at %s", state.Pauses[0].Since.Format(time.RFC3339))
+	return true
+}
+
+// register reports whether the daemon may go on to register other jobs. It does not after an outage,
+// or once it has been stopping for a while.
+func (f *follower) register(first holdfast.Tick) bool {
+	err := f.write(f.daemonCtx, f.name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Register(ctx, first) })
+	return err == nil || isRefusal(err)
+}
+
+// record stores a run in the job's state. It outlasts an outage for as long as the run's last report does.
+func (d *Daemon) record(ctx context.Context, name string, run holdfast.RunInfo) error {
+	return d.write(ctx, name, 4*holdfast.JobReportInterval, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, run) })
+}
+
+// write repeats a change of a job's state while the store is unavailable, until the limit or shortly
+// after the end of running.
+func (d *Daemon) write(running context.Context, name string, limit time.Duration, change func(context.Context, *holdfast.Job) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(running), limit)
+	defer cancel()
+	defer context.AfterFunc(running, func() {
+		backoff.Sleep(ctx, stopGrace)
+		cancel()
+	})()
+	if !d.writes.acquire(ctx) {
+		return ctx.Err()
+	}
+	defer d.writes.release()
+	for {
+		c, err := d.Client()
+		if err == nil {
+			err = asOutage(change(ctx, c.Job(name)))
+		}
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return err
+		case !errors.Is(err, holdfast.ErrUnavailable):
+			d.warnAboutState(name, "registrations, manual runs and failures are not recorded", err)
+			return err
+		}
+		backoff.Sleep(ctx, maxPoll)
+	}
+}
+
+// warnAboutState warns only once of each effect, because a missing right affects every tick of every job.
+func (d *Daemon) warnAboutState(name, effect string, err error) {
+	if _, repeated := d.warned.LoadOrStore(effect, true); !repeated {
+		d.Log(output.Event{Event: "warning", Name: name, Message: fmt.Sprintf("jobs still run, but %s: %v", effect, err)})
+	}
+}

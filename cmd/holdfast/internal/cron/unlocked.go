@@ -1,0 +1,106 @@
+package cron
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+// This file has the runs whose outcome is not in the record of the ticks.
+
+type clockFunc func() time.Time
+
+func (c clockFunc) Now() time.Time { return c() }
+
+// tooLate reports whether a tick with --overlap is nearer to the next one than to its own time. A
+// dispatcher that looks at the clock might then do the next tick's work.
+func (f *follower) tooLate() bool {
+	return f.job().Overlap && f.Now().Sub(f.tick.Time) > max(f.gap()/2, 2*maxSpread)
+}
+
+// overlap claims the tick in its record, as any other attempt would, but unlocks once the job runs.
+func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
+	c, err := f.Client()
+	if err != nil {
+		return Result{Reason: unreachable}, holdfast.RunInfo{}
+	}
+	options := &holdfast.OnceOptions{Clock: clockFunc(f.Now), Setup: holdfast.MaxPeriod, Program: locker.ProgramName(s.Job.Argv())}
+	claim, err := c.OnceAt(f.name, f.tick, options).TryStart(context.WithoutCancel(f.daemonCtx))
+	if err != nil {
+		return Result{Reason: err.Error(), Broken: isRefusal(err)}, holdfast.RunInfo{}
+	}
+	s.Token = claim.Token()
+	r, run := f.track(f.daemonCtx, s, func() {
+		started()
+		f.tasks.Go(func() { _ = claim.Overlap() }) // Without that record, the tick is reported as interrupted.
+	})
+	if r.Attempt == 0 {
+		_ = claim.Undo() // likewise
+		_ = claim.Unlock()
+	}
+	return r, run
+}
+
+// RunNow makes a manual run, which uses up no tick, and returns once that is on record.
+func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
+	defer d.tasks.Wait()
+	s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true}
+	if job.Each {
+		return d.Attempt(s, func(int64) {})
+	}
+	r, _ := d.track(ctx, s, func() {})
+	return r
+}
+
+// track makes an attempt, and reports its progress and its end to the job's state.
+func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, holdfast.RunInfo) {
+	var run holdfast.RunInfo
+	var reports sync.WaitGroup
+	ended := make(chan struct{})
+	r := d.Attempt(s, func(token int64) {
+		started()
+		run = d.newRun(s, token)
+		progress := run
+		reports.Go(func() {
+			for tick := time.Tick(holdfast.JobReportInterval); ; {
+				_ = d.write(ctx, s.Job.Name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, progress) })
+				select {
+				case <-tick:
+				case <-ended:
+					return
+				}
+			}
+		})
+	})
+	close(ended)
+	if r.Attempt > 0 {
+		run = r.complete(run)
+		d.tasks.Go(func() {
+			reports.Wait()
+			if err := d.record(ctx, s.Job.Name, run); err != nil && s.Manual {
+				d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "the outcome of this run may not be on record: " + err.Error()})
+			}
+		})
+	}
+	return r, run
+}
+
+// newRun describes a run that has just started.
+func (d *Daemon) newRun(s Start, token int64) holdfast.RunInfo {
+	run := holdfast.RunInfo{Token: token, Attempt: 1, Host: d.Host, Started: time.Now(), Outcome: holdfast.RunInProgress, Manual: s.Manual}
+	if !s.Manual {
+		run.Tick, run.Overlapping = s.Tick.Time, s.Job.Overlap
+	}
+	return run
+}
+
+// complete returns the run with this result.
+func (r Result) complete(run holdfast.RunInfo) holdfast.RunInfo {
+	run.Attempt, run.Outcome, run.Details, run.Output, run.Took = r.Attempt, r.Outcome, r.Details, r.Output, r.Took
+	return run
+}
