@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
@@ -112,4 +114,8 @@ func TestCronLeavesJobThatCannotStartToOthers(t *testing.T) {
 	servertest.Check(t, os.WriteFile(e.path("job"), []byte("#!/usr/bin/env nosuch\n"), 0o755))
 	e.write("crontab", everySecond+"./job >log")
 	e.cron().start().awaitStderr("missed: the job did not start: the interpreter of ./job")
+	testutil.Eventually(t, "the failure is on record", func() bool {
+		jobs := e.command("holdfast", "jobs", "g/job").start()
+		return jobs.awaitExit() == 0 && strings.Contains(jobs.out.String(), "the interpreter of ./job")
+	})
 }

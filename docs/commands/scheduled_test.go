@@ -30,14 +30,22 @@ func TestJobsGuide(t *testing.T) {
 	}
 	p.file("crontab", crontabs[0])
 	p.instead("holdfast cron shop", func(text string) { runBoth(text, crontabs[0]) })
+	p.instead("--on-failure", func(text string) {
+		p.program("./notify.sh", `echo "$HOLDFAST_JOB $HOLDFAST_OUTPUT" >>alerts`)
+		p.program("./report.sh", "echo ran; [ -e repaired ] || { echo no such table; exit 3; }; touch report.sh.ran")
+		pid := p.sh(text + " >cron.log 2>&1 & printf $!")
+		p.await("grep -q 'no such table' alerts")
+		p.sh("kill " + pid + "; wait " + pid + "; touch repaired")
+	})
 	p.instead("--every", p.checkScheduledJob)
 	p.instead("--at-least", p.checkScheduledJob)
 	p.run()
 
 	runBoth(setting(unit, "ExecStart"), crontabs[1])
 	p.checkScheduledJob(strings.TrimSpace(times.Split(crontabs[2], 2)[1]))
-	for _, spec := range regexp.MustCompile("`(@\\w+|[\\d*][^` ]*(?: [^` ]+){4,})`").FindAllStringSubmatch(readPage(t, p.name), -1) {
-		if spec[1] != "@reboot" {
+	isSchedule := regexp.MustCompile(`^(@\w+|[\d*]\S*( \S+){4,})$`).MatchString
+	for _, spec := range regexp.MustCompile("`([^`\n]+)`").FindAllStringSubmatch(readPage(t, p.name), -1) {
+		if isSchedule(spec[1]) && spec[1] != "@reboot" {
 			p.sh("holdfast cron --check shop " + p.file("crontab", spec[1]+" true"))
 		}
 	}

@@ -10,14 +10,24 @@ const cronExamples = `  # See the jobs' names and next ticks, and any mistakes.
   holdfast cron --check shop crontab
 
   # Run on every replica, and repeat a failed job once.
-  holdfast cron --store redis://redis.example --attempts 2 shop crontab`
+  holdfast cron --store redis://redis.example --attempts 2 shop crontab
+
+  # Run one job here and now.
+  holdfast cron --store redis://redis.example --run report shop crontab`
 
 const cronFlagGroups = `Store: store system
 Defaults for the jobs: attempts finishes-on-stop max-hold ttl kill-grace catch-up on-lost overlap each label-output keep-output`
 
 const cronNotes = `SIGHUP and SIGUSR2 reload FILE. SIGTERM and SIGINT stop new starts and wait for
 the running jobs; a second signal is forwarded to them. An outage of the store
-does not end cron. It exits with 0 after a signal, or with:
+does not end cron. With one attempt, a job's default --ttl is half the gap to
+its next tick, from 30s to 5m, and its default --kill-grace is 3s.
+
+The COMMAND of --on-failure runs in /bin/sh for at most a minute. It gets
+HOLDFAST_JOB, HOLDFAST_TICK, HOLDFAST_OUTCOME, HOLDFAST_ATTEMPT, HOLDFAST_HOST,
+HOLDFAST_DETAILS and HOLDFAST_OUTPUT.
+
+--run exits as holdfast run does. The daemon exits with 0 after a signal, or:
    64  invalid flag, store URL or crontab
    69  the address of --listen cannot be used
    77  the store refused the first connection`
