@@ -28,7 +28,7 @@ func Example() {
 		return nil
 	}
 
-	group := shard.New(locks, "outbox", 64, nil)
+	group := shard.New(locks, "outbox", 64, &shard.Options{Retry: true})
 	err = group.Run(ctx, func(ctx context.Context, i int, lease *holdfast.Lease) error {
 		return drain(ctx, i, lease.Token()) // ctx ends when the shard moves or is lost
 	})

@@ -3,6 +3,7 @@
 //
 // A worker holds one permit of the semaphore GROUP, and the mutex GROUP/i for each of its shards.
 // It computes its share from the semaphore's holders, so there is no leader and no stored plan.
+// Rare states, such as a slow departure, are announced by holds on the semaphore GROUP/notices.
 // A wrong view of the group can spoil the balance, but not the exclusion, which is that of any
 // [holdfast.Mutex].
 package shard
@@ -41,6 +42,12 @@ type Options struct {
 	// Interval is how often the worker reads the group's members and adjusts its share. It is
 	// at least 10 ms. The default is 2 s.
 	Interval time.Duration
+
+	// Retry keeps the worker in the group when a [Func] fails. The worker logs the error and
+	// unlocks the shard. It tries that shard again after a backoff, which doubles from one
+	// interval to eight, and after three failures in a row, it also lets the other workers try.
+	// Without Retry, the error ends Run, and then that of each worker that takes the shard.
+	Retry bool
 
 	// Logger gets warnings about the failures that Run outlasts, and each move of a shard at the
 	// level Debug. The default is slog.Default().
@@ -89,13 +96,16 @@ func (g *Group) Held(i int) (*holdfast.Lease, bool) {
 // Run joins the group, and calls fn in a new goroutine for each shard that this worker gets. A
 // shard moves to another worker only after its fn has returned. If fn returns nil before its
 // context ends, it is called again after an interval. While the group has as many workers as
-// shards, further ones stand by.
+// shards, further ones stand by. Until they have shown that they stay alive, which takes up to 15 s,
+// new workers get one share together, so that a crash loop costs only that share. ZooKeeper does
+// not show that, so each gets its own share there.
 //
-// Run outlasts outages of the store and the loss of its locks. It stops all calls of fn, waits for
-// them, leaves the group and returns:
+// Run outlasts outages of the store and the loss of its locks. If it finds that the store has lost
+// its permit, it stops its shards, and waits two intervals for the other workers to do the same.
+// In the end, Run stops all calls of fn, waits for them, leaves the group and returns:
 //
 //   - ctx.Err() when ctx ends;
-//   - the error of a fn whose context had not ended;
+//   - the error of a fn whose context had not ended, unless Options.Retry is set;
 //   - a [*holdfast.LimitError] if the group is running with another number of shards;
 //   - [holdfast.ErrRevoked] if an operator has revoked the worker's permit;
 //   - [holdfast.ErrInvalid] for an invalid argument or a store without semaphores;
@@ -122,20 +132,22 @@ func (g *Group) run(ctx context.Context, fn Func) error {
 	defer g.running.Store(false)
 	w := &worker{Group: g, fn: fn}
 	for {
-		if err := w.join(ctx); err != nil {
+		if err := cmp.Or(w.join(ctx), ctx.Err()); err != nil {
 			return err
-		}
-		if !g.pause(ctx) {
-			return ctx.Err()
 		}
 	}
 }
 
 // pause waits for about an interval, and reports whether ctx is still alive.
 func (g *Group) pause(ctx context.Context) bool {
+	return sleep(ctx, g.opts.Interval-rand.N(g.opts.Interval/5))
+}
+
+// sleep waits for d, and reports whether ctx is still alive.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
-	case <-time.After(g.opts.Interval - rand.N(g.opts.Interval/5)):
+	case <-time.After(d):
 	}
 	return ctx.Err() == nil
 }

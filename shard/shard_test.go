@@ -23,6 +23,7 @@ const settling = 8 * time.Second
 // A worker runs in the group "g" until the test ends.
 type worker struct {
 	*shard.Group
+	server   *memstore.Server
 	locks    *holdfast.Client
 	net      *drivertest.Faulty
 	stop     context.CancelFunc
@@ -45,17 +46,21 @@ func (w *worker) count() (n int) {
 }
 
 // A starter starts a worker, and returns when the group has had time to settle.
-type starter func(shards int, fn shard.Func) *worker
+type starter func(shards int, fn shard.Func, changes ...func(*shard.Options)) *worker
 
 func inBubble(t *testing.T, test func(*testing.T, starter)) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer()
-		test(t, func(shards int, fn shard.Func) *worker {
+		test(t, func(shards int, fn shard.Func, changes ...func(*shard.Options)) *worker {
 			ctx, stop := context.WithCancel(t.Context())
-			w := &worker{net: drivertest.NewFaulty(server.Store()), stop: stop, result: make(chan error, 1)}
+			w := &worker{server: server, net: drivertest.NewFaulty(server.Store()), stop: stop, result: make(chan error, 1)}
 			w.locks, _ = holdfast.New(w.net, nil)
 			t.Cleanup(func() { _ = w.locks.Close(context.Background()) })
-			w.Group = shard.New(w.locks, "g", shards, &shard.Options{Logger: slog.New(slog.NewTextHandler(w, nil))})
+			options := &shard.Options{Logger: slog.New(slog.NewTextHandler(w, nil))}
+			for _, change := range changes {
+				change(options)
+			}
+			w.Group = shard.New(w.locks, "g", shards, options)
 			go func() { w.result <- w.Run(ctx, fn) }()
 			time.Sleep(settling)
 			return w
@@ -146,11 +151,11 @@ func TestExtraWorkerStandsByWithoutWaiting(t *testing.T) {
 	})
 }
 
-func TestWorkerAtRestReadsOncePerInterval(t *testing.T) {
+func TestWorkerAtRestReadsTwicePerInterval(t *testing.T) {
 	inBubble(t, func(t *testing.T, start starter) {
 		w := start(24, idle)
 		time.Sleep(200*time.Second - settling)
-		if reads, tries := len(w.net.Calls(drivertest.Inspect)), len(w.net.Calls(drivertest.Try)); reads > 125 || tries != 1+24 {
+		if reads, tries := len(w.net.Calls(drivertest.Inspect)), len(w.net.Calls(drivertest.Try)); reads > 2*125 || tries != 1+24 {
 			t.Errorf("%d reads and %d tries in 100 intervals", reads, tries)
 		}
 	})

@@ -55,13 +55,14 @@ func (s *taskSet) len() int {
 	return len(s.byAge)
 }
 
-// stopBeyond stops the newest tasks, so that at most n continue.
+// stopBeyond stops the oldest tasks, so that at most n continue. The newest may be a shard that
+// has failed on another worker, to which it must not return.
 func (s *taskSet) stopBeyond(n int) {
 	s.mu.Lock()
 	tasks := slices.Clone(s.byAge)
 	s.mu.Unlock()
 	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return t.ctx.Err() != nil })
-	for _, t := range tasks[min(n, len(tasks)):] {
+	for _, t := range tasks[:max(len(tasks)-n, 0)] {
 		t.stop()
 	}
 }

@@ -74,7 +74,8 @@ func run(ctx context.Context, out *log.Logger) error {
 }
 
 func newGroup(locks *holdfast.Client) *shard.Group {
-	return shard.New(locks, "outbox", shards, &shard.Options{Interval: 100 * time.Millisecond})
+	// With Retry, a message that cannot be delivered holds up only its own shard.
+	return shard.New(locks, "outbox", shards, &shard.Options{Retry: true, Interval: 100 * time.Millisecond})
 }
 
 // work is one worker.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
@@ -26,10 +27,11 @@ func TestMixedShards(t *testing.T) {
 }
 
 func testMixedShards(t *testing.T, v version, url string) {
-	const shards = 5 // The versions must agree on who gets the remainder.
+	const shards = 11 // The versions must agree on who gets the remainder.
+	const ttl = 30 * time.Second
 	dir := t.TempDir()
 	join := func(v version, id string) *process {
-		return cli{v.program(t, "./test/compat/sharder"), url}.start(t, "", dir, id, fmt.Sprint(shards))
+		return cli{v.program(t, "./test/compat/sharder"), url}.start(t, "", dir, id, fmt.Sprint(shards), ttl.String())
 	}
 	awaitBalance := func(ids ...string) {
 		t.Helper()
@@ -43,13 +45,28 @@ func testMixedShards(t *testing.T, v version, url string) {
 			return len(held) == len(ids) && !slices.ContainsFunc(ids, func(id string) bool { return held[id] < least || held[id] > least+1 })
 		})
 	}
+	// Within half of the TTL, a current worker changes the way in which it counts newcomers.
+	checkRest := func() {
+		t.Helper()
+		time.Sleep(ttl / 6)
+		before, err := os.Stat(dir)
+		must(t, err)
+		time.Sleep(ttl / 2)
+		if after, err := os.Stat(dir); err != nil || !after.ModTime().Equal(before.ModTime()) {
+			t.Errorf("a shard has moved in a settled group (%v)", err)
+		}
+	}
 	a := join(v, "a")
 	awaitBalance("a")
 	b := join(current, "b")
 	awaitBalance("a", "b")
-	c := join(v, "c")
-	awaitBalance("a", "b", "c")
+	checkRest()
+	c, d, e := join(v, "c"), join(current, "d"), join(v, "e")
+	awaitBalance("a", "b", "c", "d", "e")
+	checkRest()
 	a.release(t)
+	d.release(t)
+	e.release(t)
 	awaitBalance("b", "c")
 	b.release(t)
 	awaitBalance("c")

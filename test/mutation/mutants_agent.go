@@ -32,9 +32,21 @@ var agentAndShardMutants = []mutant{
 		{shard + "tasks.go", "t.stop()", "_ = t.lease.Unlock()"},
 	}},
 	{"a revoked worker joins again", test{shard, "TestRunEndsAndFreesItsShards"}, []edit{
-		{shard + "worker.go", "!errors.Is(err, holdfast.ErrLost)", "err == nil"},
+		{shard + "worker.go", "m.permit.Check(); errors.Is(err, holdfast.ErrLost)", "m.permit.Check(); err != nil"},
 	}},
 	{"the newest workers get the larger shares", test{"test/shards/", "TestGroupInVirtualTime"}, []edit{
-		{shard + "worker.go", "a.Token, b.Token", "b.Token, a.Token"},
+		{shard + "members.go", "a.Token, b.Token", "b.Token, a.Token"},
+	}},
+	{"each newcomer gets a share", test{"test/shards/", "TestBadWorkersInVirtualTime"}, []edit{
+		{shard + "members.go", "places < 0", "false"},
+	}},
+	{"a worker that has never had a shard counts as proven", test{"test/shards/", "TestBadWorkersInVirtualTime"}, []edit{
+		{shard + "worker.go", "m.post(trial, untried)", "_ = trial"},
+	}},
+	{"a departing worker keeps its share", test{"test/shards/", "TestBadWorkersInVirtualTime"}, []edit{
+		{shard + "worker.go", "m.post(present, aside)", "_ = present"},
+	}},
+	{"a worker ignores that its permit has vanished", test{shard, "TestLossOfDataStopsAllShardsBeforeAnyStarts"}, []edit{
+		{shard + "worker.go", "return errVanished", "return nil"},
 	}},
 }

@@ -21,20 +21,38 @@ type claim struct {
 	From, Until   time.Time
 }
 
+// A behavior says how a worker's function differs from one that waits for the end of its context.
+type behavior struct {
+	start    func(shard int) error // is called first; an error is the function's
+	stopping func() time.Duration  // returns how long the function takes to stop
+}
+
 // work runs a worker, which reports each claim again whenever its end changes.
-func work(ctx context.Context, locks *holdfast.Client, id, shards int, report func(claim)) error {
-	group := shard.New(locks, "group", shards, &shard.Options{Logger: slog.New(slog.DiscardHandler)})
+func work(ctx context.Context, locks *holdfast.Client, id, shards int, b behavior, report func(claim)) error {
+	group := shard.New(locks, "group", shards, &shard.Options{Retry: true, Logger: slog.New(slog.DiscardHandler)})
 	return group.Run(ctx, func(ctx context.Context, i int, lease *holdfast.Lease) error {
+		if b.start != nil {
+			if err := b.start(i); err != nil {
+				return err
+			}
+		}
 		c := claim{Worker: id, Shard: i, Token: lease.Token(), From: time.Now()}
-		for ctx.Err() == nil {
-			if deadline := lease.Deadline(); !deadline.Equal(c.Until) {
-				c.Until = deadline
-				report(c)
+		claimUntil := func(ctx context.Context) {
+			for ctx.Err() == nil {
+				if deadline := lease.Deadline(); !deadline.Equal(c.Until) {
+					c.Until = deadline
+					report(c)
+				}
+				select {
+				case <-ctx.Done():
+				case <-time.After(time.Second):
+				}
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(time.Second):
-			}
+		}
+		if claimUntil(ctx); b.stopping != nil {
+			stopping, cancel := context.WithTimeout(lease.Context(), b.stopping())
+			defer cancel()
+			claimUntil(stopping)
 		}
 		c.Until = earlier(time.Now(), lease.Deadline())
 		report(c)
@@ -53,6 +71,9 @@ type history struct {
 func (h *history) record(c claim) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.claims == nil {
+		h.claims = make(map[[3]int64]claim)
+	}
 	h.claims[[3]int64{int64(c.Worker), int64(c.Shard), c.Token}] = c
 }
 
@@ -73,11 +94,18 @@ func (h *history) bury(worker int, at time.Time) {
 	}
 }
 
-func (h *history) share(worker int) (n int) {
+func (h *history) share(worker int) int {
+	return h.count(func(c claim) bool { return c.Worker == worker })
+}
+
+// served returns the number of shards that anyone serves.
+func (h *history) served() int { return h.count(func(claim) bool { return true }) }
+
+func (h *history) count(match func(claim) bool) (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, c := range h.claims {
-		if c.Worker == worker && time.Now().Before(c.Until) {
+		if match(c) && time.Now().Before(c.Until) {
 			n++
 		}
 	}

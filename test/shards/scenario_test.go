@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,7 +17,10 @@ import (
 const ttl, interval = 30 * time.Second, 2 * time.Second
 
 // controls are what can happen to a worker.
-type controls struct{ leave, kill, freeze, thaw func() }
+type controls struct {
+	leave, kill, freeze, thaw func()
+	ended                     <-chan struct{}
+}
 
 // A fleet is a group of workers on one store.
 type fleet struct {
@@ -25,11 +29,12 @@ type fleet struct {
 	shards int
 	slack  time.Duration // how much longer than its target a change may take
 
-	spawn  func(id int) controls
+	spawn  func(id int, q quirk) controls
 	outage func(time.Duration)
 	locks  *holdfast.Client
 
-	live map[int]controls
+	live    map[int]controls
+	started int
 }
 
 func (f *fleet) balanced() bool {
@@ -62,27 +67,37 @@ func (f *fleet) step(name string, target time.Duration, moves int, change func()
 	}
 }
 
+// start starts the first workers together.
+func (f *fleet) start(workers int, q quirk) {
+	f.Helper()
+	f.step("start", 4*interval, anyNumber, func() { f.add(workers, q) })
+}
+
+// add starts n more workers.
+func (f *fleet) add(n int, q quirk) {
+	for range n {
+		f.live[f.started] = f.spawn(f.started, q)
+		f.started++
+	}
+}
+
+func (f *fleet) remove(id int) controls {
+	defer delete(f.live, id)
+	return f.live[id]
+}
+
 // run takes a group of at least four workers through every kind of change.
 func (f *fleet) run(workers int) {
-	f.claims, f.live = make(map[[3]int64]claim), make(map[int]controls)
 	defer f.checkExclusion(f.T)
-	remove := func(id int) controls {
-		defer delete(f.live, id)
-		return f.live[id]
-	}
-	f.step("start", 4*interval, anyNumber, func() {
-		for id := range workers {
-			f.live[id] = f.spawn(id)
-		}
-	})
-	f.step("join", 4*interval, f.shards/(workers+1), func() { f.live[workers] = f.spawn(workers) })
+	f.start(workers, healthy)
+	f.step("join", 4*interval, f.shards/(workers+1), func() { f.add(1, healthy) })
 	f.step("rest", 0, 0, func() {
 		f.checkOtherNumberIsRefused()
 		time.Sleep(ttl / 3)
 	})
-	f.step("departure", 4*interval, f.share(0), func() { remove(0).leave() })
-	f.step("crash", ttl+4*interval, f.share(1), func() { remove(1).kill() })
-	frozen := remove(2)
+	f.step("departure", 4*interval, f.share(0), func() { f.remove(0).leave() })
+	f.step("crash", ttl+4*interval, f.share(1), func() { f.remove(1).kill() })
+	frozen := f.remove(2)
 	f.step("freeze", ttl+4*interval, f.share(2), frozen.freeze)
 	f.live[2] = frozen
 	f.step("thaw", 6*interval, f.shards/len(f.live), frozen.thaw)
@@ -92,32 +107,63 @@ func (f *fleet) run(workers int) {
 func (f *fleet) checkOtherNumberIsRefused() {
 	ctx, cancel := context.WithTimeout(f.Context(), ttl)
 	defer cancel()
-	err := work(ctx, f.locks, -1, 7, f.record)
+	err := work(ctx, f.locks, -1, 7, behavior{}, f.record)
 	want := fmt.Sprintf("running with %d shards, and this worker has 7", f.shards)
 	if _, ok := errors.AsType[*holdfast.LimitError](err); !ok || !strings.Contains(err.Error(), want) {
 		f.Errorf("a worker with another number of shards got %v", err)
 	}
 }
 
+// A simulation is a fleet in virtual time.
+type simulation struct {
+	*fleet
+	lab *holdfasttest.Lab
+}
+
+func simulate(t *testing.T, shards int, test func(simulation)) {
+	synctest.Test(t, func(t *testing.T) {
+		lab := holdfasttest.New()
+		t.Cleanup(lab.Close)
+		s := simulation{&fleet{T: t, shards: shards, locks: lab.Client(nil).Client, live: make(map[int]controls)}, lab}
+		s.outage = func(d time.Duration) { lab.Freeze(); time.Sleep(d); lab.Thaw() }
+		s.spawn = func(id int, q quirk) controls { return s.spawnWith(id, q.behavior) }
+		test(s)
+	})
+}
+
+// spawnWith starts a worker. Its behavior can kill it.
+func (s simulation) spawnWith(id int, behave func(kill func()) behavior) controls {
+	ctx, leave := context.WithCancel(s.Context())
+	c, ended := s.lab.Client(nil), make(chan struct{})
+	end := sync.OnceFunc(func() { close(ended) })
+	kill := func() { c.Partition(); leave(); end() }
+	var running sync.WaitGroup
+	s.Cleanup(running.Wait)
+	running.Go(func() {
+		defer end()
+		if err := work(ctx, c.Client, id, s.shards, behave(kill), s.record); err != context.Canceled {
+			s.Errorf("worker %d: %v", id, err)
+		}
+	})
+	return controls{leave: leave, kill: kill, freeze: c.Partition, thaw: c.Heal, ended: ended}
+}
+
 func TestGroupInVirtualTime(t *testing.T) {
 	for shards, workers := range map[int]int{24: 4, 8: 7, 101: 9} {
-		synctest.Test(t, func(t *testing.T) {
-			lab := holdfasttest.New()
-			t.Cleanup(lab.Close)
-			f := &fleet{T: t, shards: shards, locks: lab.Client(nil).Client}
-			f.outage = func(d time.Duration) { lab.Freeze(); time.Sleep(d); lab.Thaw() }
-			f.spawn = func(id int) controls {
-				ctx, leave := context.WithCancel(t.Context())
-				c, done := lab.Client(nil), make(chan error)
-				go func() { done <- work(ctx, c.Client, id, shards, f.record) }()
-				t.Cleanup(func() {
-					if err := <-done; err != context.Canceled {
-						t.Errorf("worker %d: %v", id, err)
-					}
-				})
-				return controls{leave: leave, kill: c.Partition, freeze: c.Partition, thaw: c.Heal}
-			}
-			f.run(workers)
-		})
+		simulate(t, shards, func(s simulation) { s.run(workers) })
 	}
+}
+
+// The oldest workers treat newcomers differently than the first ones treat each other.
+func TestOldGroupMovesOnlyTheNecessaryShards(t *testing.T) {
+	simulate(t, 26, func(s simulation) {
+		defer s.checkExclusion(s.T)
+		s.step("start", interval+100*time.Millisecond, 26, func() { s.add(3, healthy) })
+		s.step("rest", 0, 0, func() { time.Sleep(ttl) })
+		s.step("join", 3*interval, 26/4, func() { s.add(1, healthy) })
+		s.step("rest", 0, 0, func() { time.Sleep(ttl) })
+		s.step("departure", 2*interval, s.share(0), func() { s.remove(0).leave() })
+		s.step("many joins", ttl/2+3*interval, 10*2, func() { s.add(10, healthy) })
+		s.step("rest", 0, 0, func() { time.Sleep(ttl) })
+	})
 }

@@ -11,7 +11,6 @@ import (
 	"log"
 	"os"
 	"os/exec"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -28,8 +27,9 @@ const workerEnv = "HOLDFAST_SHARD_WORKER"
 
 func TestMain(m *testing.M) {
 	var id, shards int
+	var q quirk
 	var store string
-	if _, err := fmt.Sscan(os.Getenv(workerEnv), &id, &shards, &store); err != nil {
+	if _, err := fmt.Sscan(os.Getenv(workerEnv), &id, &shards, &q, &store); err != nil {
 		os.Exit(m.Run())
 	}
 	ctx, leave := context.WithCancel(context.Background())
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	locks, err := holdfast.Open(ctx, store, nil)
 	if err == nil {
 		defer locks.Close(context.Background())
-		err = work(ctx, locks, id, shards, func(c claim) { _ = json.NewEncoder(os.Stdout).Encode(c) })
+		err = work(ctx, locks, id, shards, q.behavior(func() { os.Exit(1) }), func(c claim) { _ = json.NewEncoder(os.Stdout).Encode(c) })
 	}
 	if err != context.Canceled {
 		log.Fatal(err)
@@ -61,41 +61,59 @@ func TestGroupOnEveryStore(t *testing.T) {
 	}
 }
 
+// The log has the figures of docs/reference/performance.md.
+func TestBadWorkersOnServers(t *testing.T) {
+	var group stores.Group
+	defer group.Wait()
+	for _, store := range []string{"redis", "postgres"} {
+		for name, run := range badWorkers {
+			group.Run(t, store+"/"+name, func(t *testing.T, started func()) {
+				f := newFleet(t, stores.Named(store).Start(t), 24)
+				started()
+				defer f.checkExclusion(t)
+				run(f)
+			})
+		}
+	}
+}
+
 func TestQuorumIsRefused(t *testing.T) {
 	f := newFleet(t, stores.Named("redlock").Start(t), 24)
-	if err := work(t.Context(), f.locks, 0, 24, f.record); !errors.Is(err, holdfast.ErrInvalid) {
+	if err := work(t.Context(), f.locks, 0, 24, behavior{}, f.record); !errors.Is(err, holdfast.ErrInvalid) {
 		t.Errorf("got %v, want ErrInvalid", err)
 	}
 }
 
 func newFleet(t *testing.T, d stores.Deployment, shards int) *fleet {
-	f := &fleet{T: t, shards: shards, slack: time.Minute, locks: d.Client(t, nil)}
-	f.spawn = func(id int) controls { return f.startProcess(id, d) }
+	f := &fleet{T: t, shards: shards, slack: time.Minute, locks: d.Client(t, nil), live: make(map[int]controls)}
+	f.spawn = func(id int, q quirk) controls { return f.startProcess(id, q, d) }
 	f.outage = func(length time.Duration) { d.Pause(t, length) }
 	return f
 }
 
-func (f *fleet) startProcess(id int, d stores.Deployment) controls {
+func (f *fleet) startProcess(id int, q quirk, d stores.Deployment) controls {
 	cmd := exec.CommandContext(f.Context(), os.Args[0])
-	cmd.Env, cmd.Stderr = append(os.Environ(), fmt.Sprintf("%s=%d %d %s", workerEnv, id, f.shards, d.URL)), os.Stderr
+	cmd.Env, cmd.Stderr = append(os.Environ(), fmt.Sprintf("%s=%d %d %d %s", workerEnv, id, f.shards, q, d.URL)), os.Stderr
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	servertest.Check(f, cmd.Start())
-	var reading sync.WaitGroup
-	f.Cleanup(reading.Wait)
-	reading.Go(func() {
+	ended := make(chan struct{})
+	f.Cleanup(func() { <-ended })
+	go func() {
+		defer close(ended)
 		for claims, c := json.NewDecoder(out), (claim{}); claims.Decode(&c) == nil; {
 			f.record(c)
 		}
 		_ = cmd.Wait()
-	})
+	}()
 	signal := func(s os.Signal) { servertest.Check(f, cmd.Process.Signal(s)) }
 	return controls{
+		ended: ended,
 		leave: func() { _ = in.Close() },
 		kill: func() {
 			at := time.Now()
 			signal(os.Kill)
-			reading.Wait()
+			<-ended
 			f.bury(id, at)
 		},
 		freeze: func() {

@@ -1,7 +1,7 @@
 // Sharder is a worker of the shard group "group" until its standard input ends. It is built
 // against each release since v0.4.0 and the current code.
 //
-//	sharder DIRECTORY ID SHARDS
+//	sharder DIRECTORY ID SHARDS TTL
 //
 // While it has shard i, the file DIRECTORY/i is a link to ID. It fails if that file exists.
 package main
@@ -40,12 +40,16 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	ttl, err := time.ParseDuration(os.Args[4])
+	if err != nil {
+		return err
+	}
 	locks, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), nil)
 	if err != nil {
 		return err
 	}
 	defer locks.Close(context.Background())
-	return shard.New(locks, "group", shards, &shard.Options{TTL: time.Hour, Interval: 200 * time.Millisecond}).Run(ctx, work)
+	return shard.New(locks, "group", shards, &shard.Options{TTL: ttl, Interval: 200 * time.Millisecond}).Run(ctx, work)
 }
 
 func work(ctx context.Context, i int, _ *holdfast.Lease) error {
