@@ -39,6 +39,7 @@ require (
 	google.golang.org/grpc v1.83.2
 	modernc.org/libc v1.80.1
 	modernc.org/sqlite v1.62.0
+	mvdan.cc/sh/v3 v3.14.1
 	pgregory.net/rapid v1.3.0
 )
 

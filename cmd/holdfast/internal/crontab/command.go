@@ -1,16 +1,16 @@
 package crontab
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/user"
-	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
@@ -21,36 +21,74 @@ var (
 	shellWords    = strings.Fields("case cd command echo eval exec exit export for if printf set source test time trap ulimit umask until while")
 )
 
-func (p *parser) checkCommand(j *Job) error {
-	word, rest := cutWord(j.Command)
-	switch {
+// setCommand takes the text after a job's schedule.
+func (p *parser) setCommand(j *Job, text string) error {
+	if word, rest := cutWord(text); p.isUserColumn(j, text) && p.userID(word) == strconv.Itoa(os.Geteuid()) {
+		text = rest
+	}
+	j.Command = strings.ReplaceAll(text, `\%`, "%")
+	switch word, _ := cutWord(text); {
 	case word == "" || word[0] == '#':
 		return errors.New("the line has no command")
-	case strings.HasSuffix(j.Command, ` \`):
+	case strings.HasSuffix(text, ` \`):
 		return errors.New("a job cannot continue on the next line; join the lines")
-	case trailingFlags().MatchString(j.Command):
+	case trailingFlags().MatchString(text):
 		return errors.New(`"# holdfast:" needs a line of its own, before the job`)
 	case strings.ContainsAny(word[:1], ",-"):
 		return errors.New("the command starts like a part of the schedule; remove the spaces within a field")
-	case rest == "" || !userName().MatchString(word) || slices.Contains(shellWords, word) || j.hasProgram(word):
-		return nil
-	}
-	next, _ := cutWord(rest)
-	beforeCommand := strings.Contains(next, "/") || slices.Contains(shellWords, next) || j.hasProgram(next)
-	if _, err := user.Lookup(word); err == nil && beforeCommand || slices.Contains(commonUsers, word) {
+	case p.isUserColumn(j, text):
 		return fmt.Errorf("%q is a user, as in /etc/crontab; remove that column, because jobs run as the user of holdfast cron", word)
 	}
-	p.warnf("the command %q was not found on this machine; if it is a user, remove that column", word)
+	if !p.tooManyWarnings() {
+		p.checkCommand(j, text)
+	}
 	return nil
 }
 
-func (j *Job) hasProgram(name string) bool {
-	return slices.ContainsFunc(filepath.SplitList(cmp.Or(j.Getenv("PATH"), os.Getenv("PATH"))), func(dir string) bool {
-		return isExecutable(cmp.Or(dir, ".") + "/" + name)
-	})
+// isUserColumn reports whether text starts with a user. Its result must never change, because it
+// decides what a released crontab runs: for the user node, "node app.js" is a command.
+func (p *parser) isUserColumn(j *Job, text string) bool {
+	word, rest := cutWord(text)
+	common := slices.Contains(commonUsers, word)
+	if rest == "" || !userName().MatchString(word) || slices.Contains(shellWords, word) || !common && p.userID(word) == "" || j.hasProgram(word) {
+		return false
+	}
+	next, _ := cutWord(rest)
+	return common || strings.Contains(next, "/") || slices.Contains(shellWords, next) || j.hasProgram(next)
 }
 
-func isExecutable(program string) bool {
-	_, err := exec.LookPath(program)
-	return err == nil
+// userID returns "" for an unknown user.
+func (p *parser) userID(name string) string {
+	id, known := p.users[name]
+	if !known {
+		if u, err := user.Lookup(name); err == nil {
+			id = u.Uid
+		} else if name == "root" { // An image may lack /etc/passwd.
+			id = "0"
+		}
+		p.users[name] = id
+	}
+	return id
+}
+
+// moreSchedule matches a time, a day, a zone or another schedule in place of a command.
+var moreSchedule = lazyregexp.New(`(?i)^(?:(?:(?:at|on|every)\s+)?(?:\d\d?(?:[:.h]\d\d){0,2}\s*(?:[ap]m)?|(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?)|` +
+	`[*?][\d*?,/-]*|@\w+|UTC|GMT|(?:Africa|America|Asia|Australia|Europe|Pacific|Etc)/\w+)\s`)
+
+// checkCommand warns about a command, whose text still has the backslash before each %.
+func (p *parser) checkCommand(j *Job, text string) {
+	shell := shellOf(p.values["SHELL"])
+	if shell == defaultShell && !p.checkedShell && runtime.GOOS != "windows" {
+		if p.checkedShell = true; lint.Shell(shell) != nil {
+			p.warnf("%s was not found on this machine, so no job can start; install a shell, or set SHELL", shell)
+		}
+	}
+	if word, _ := cutWord(text); moreSchedule().MatchString(text) && (word == "at" || !j.hasProgram(word)) {
+		p.warnf(`the command starts like a part of a schedule; put the time into five fields, as in "0 3 * * MON", and the zone into CRON_TZ`)
+		return
+	}
+	percent := strings.IndexByte(strings.ReplaceAll(text, `\%`, "_"), '%')
+	for _, finding := range p.lint.Command(shell, j.Command, percent) {
+		p.warnf("%s", finding)
+	}
 }

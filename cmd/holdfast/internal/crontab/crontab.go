@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -19,6 +19,7 @@ const (
 	maxJobs      = 10000
 	maxVariables = 1000
 	maxLineBytes = 32 << 10
+	maxProblems  = 40 // that are reported
 )
 
 // A Job is one line of a crontab.
@@ -33,15 +34,22 @@ type Job struct {
 
 // Getenv returns the value that the file gives a variable for this job, or "".
 func (j *Job) Getenv(name string) string {
-	for _, variable := range slices.Backward(j.Env) {
-		if value, ok := strings.CutPrefix(variable, name+"="); ok {
-			return value
-		}
-	}
-	return ""
+	value, _ := j.ownVariable(name)
+	return value
 }
 
-// A Problem is an error or a warning about a line. Its text never repeats a command or a value.
+func (j *Job) ownVariable(name string) (value string, ok bool) {
+	prefix := name + "="
+	for _, variable := range slices.Backward(j.Env) {
+		if value, ok := strings.CutPrefix(variable, prefix); ok {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// A Problem is an error or a warning about a line. Its text repeats no value, and of a command
+// only the name of a program.
 type Problem struct {
 	Line    int
 	Text    string
@@ -51,7 +59,7 @@ type Problem struct {
 // A File is a parsed crontab.
 type File struct {
 	Jobs     []*Job
-	Problems []Problem // in the order of their lines
+	Problems []Problem // in the order of their lines; the last says if there are more than a few dozen
 }
 
 // Valid reports whether all problems are warnings.
@@ -86,25 +94,36 @@ func Read(path string, c Config) (*File, error) {
 type parser struct {
 	File
 	Config
-	line      int
+	lines     []string
+	line      int // from 1
+	skipTo    int // the last line of a value that spans lines
 	env       []string
-	zone      string     // the value of CRON_TZ
-	directive *directive // for the next job; may be nil
+	values    map[string]string // of env
+	zone      string            // the value of CRON_TZ
+	directive *directive        // for the next job; may be nil
+
+	errors, warnings []Problem
+	lint             *lint.Checker
+	checkedShell     bool // the default one
 
 	names     map[string]int // the line of each job
+	users     map[string]string
 	schedules map[string]*schedule.Schedule
 	zones     map[string]*time.Location
 }
 
-// Parse parses the undecoded content of a file.
+// Parse parses the undecoded content of a file, and checks whether this machine can start its jobs.
 func Parse(content string, c Config) *File {
-	p := &parser{Config: c, names: map[string]int{}, schedules: map[string]*schedule.Schedule{}, zones: map[string]*time.Location{}}
-	for i, line := range usertext.Lines(content) {
-		p.line = i + 1
-		if err := p.parseLine(usertext.Clean(line)); err != nil {
+	p := &parser{
+		Config: c, lines: usertext.Lines(content), values: map[string]string{}, names: map[string]int{}, users: map[string]string{},
+		schedules: map[string]*schedule.Schedule{}, zones: map[string]*time.Location{},
+	}
+	p.lint = lint.New(p.lookupEnv)
+	for p.line = 1; p.line <= len(p.lines) && len(p.errors) <= maxProblems; p.line = max(p.line, p.skipTo) + 1 {
+		if err := p.parseLine(usertext.Clean(p.lines[p.line-1])); err != nil {
 			p.fail(p.line, err)
 		}
-		if len(p.Jobs) > maxJobs || len(p.env) > maxVariables || len(p.Problems) > 3*maxJobs {
+		if len(p.Jobs) > maxJobs || len(p.env) > maxVariables {
 			p.fail(p.line, fmt.Errorf("the file is too long; use at most %d jobs and %d variables", maxJobs, maxVariables))
 			break
 		}
@@ -112,19 +131,26 @@ func Parse(content string, c Config) *File {
 	if p.directive != nil {
 		p.fail(p.directive.line, errors.New("no job follows these flags; put them on the line before their job"))
 	}
+	all := slices.Concat(p.errors, p.warnings) // Warnings must not displace an error.
+	p.Problems = all[:min(len(all), maxProblems)]
 	slices.SortStableFunc(p.Problems, func(a, b Problem) int { return a.Line - b.Line })
+	if len(all) > maxProblems {
+		p.Problems = append(p.Problems, Problem{all[maxProblems].Line, "this line and maybe others have further problems, which are not shown", true})
+	}
 	return &p.File
 }
 
 func (p *parser) fail(line int, err error) {
-	p.Problems = append(p.Problems, Problem{Line: line, Text: err.Error()})
+	p.errors = append(p.errors, Problem{Line: line, Text: err.Error()})
 }
 
 func (p *parser) warnf(format string, args ...any) {
-	p.Problems = append(p.Problems, Problem{p.line, fmt.Sprintf(format, args...), true})
+	if !p.tooManyWarnings() {
+		p.warnings = append(p.warnings, Problem{p.line, fmt.Sprintf(format, args...), true})
+	}
 }
 
-var variableForm = lazyregexp.New(`^(?:export\s+)?["']?([A-Za-z_][\w.]*)["']?[\s\pZ]*=(.*)$`)
+func (p *parser) tooManyWarnings() bool { return len(p.warnings) > maxProblems }
 
 func (p *parser) parseLine(line string) error {
 	switch {
@@ -133,52 +159,16 @@ func (p *parser) parseLine(line string) error {
 	case len(line) > maxLineBytes:
 		return fmt.Errorf("the line has %d bytes; use at most %d", len(line), maxLineBytes)
 	case line[0] == '#':
-		return p.parseComment(usertext.Clean(strings.TrimLeft(line, "#")))
+		text := usertext.Clean(strings.TrimLeft(line, "#"))
+		if !directiveForm().MatchString(text) && resemblesDirective(text) {
+			p.warnf(`this line is only a comment; to give the next job flags, write them as in "# holdfast: --attempts 2"`)
+		}
+		return p.parseComment(text)
 	}
 	if m := variableForm().FindStringSubmatch(line); m != nil {
 		return p.setVariable(m[1], usertext.Clean(m[2]))
 	}
 	return p.parseJob(line)
-}
-
-var reference = lazyregexp.New(`(^|[\s":/])\$[{(A-Z]`)
-
-func (p *parser) setVariable(name, text string) error {
-	value := usertext.Unquote(text)
-	_, rest := cutWord(text)
-	times, _ := splitTimes(rest)
-	switch {
-	case value == text && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'")):
-		return fmt.Errorf("the value of %s starts with a quote, so it must end with one; a comment needs a line of its own", name)
-	case value == text && isSchedule(times):
-		return fmt.Errorf("a job follows the value of %s; give each a line of its own, or quote the value", name)
-	case name == "CRON_TZ":
-		if _, err := p.loadZone(value); err != nil {
-			return err
-		}
-		p.zone = value
-	case name == "HOLDFAST_STORE" && p.Store == "":
-		p.warnf("HOLDFAST_STORE does not select the store here; give holdfast cron the same URL")
-	case name == "HOLDFAST_STORE" && value != p.Store:
-		return errors.New("HOLDFAST_STORE differs from the store of holdfast cron; set it in that command's environment instead")
-	case name == "SHELL" && strings.Contains(value, " -"):
-		return errors.New("SHELL cannot have arguments; give only its path")
-	case name == "SHELL" && value != "" && !isExecutable(value):
-		p.warnf("SHELL was not found on this machine")
-	case name == "MAILTO" && value != "":
-		p.warnf("MAILTO has no effect, because the jobs' output goes to that of holdfast cron")
-	case name == "TZ" && p.zone == "":
-		p.warnf("TZ applies only to the commands; set CRON_TZ before it for the zone of the schedules")
-	case reference().MatchString(text) && text[0] != '\'':
-		p.warnf("variables are not expanded in the value of %s; write it in full", name)
-	case value == text && strings.Contains(text, " #"):
-		p.warnf("the # is part of the value of %s; a comment needs a line of its own", name)
-	}
-	if len(p.Jobs) > 0 {
-		p.warnf("%s applies only to the jobs after this line", name)
-	}
-	p.env = append(p.env, name+"="+value)
-	return nil
 }
 
 func (p *parser) parseJob(line string) (err error) {
@@ -190,8 +180,7 @@ func (p *parser) parseJob(line string) (err error) {
 	if job.Schedule, err = p.parseTimes(times, command); err != nil {
 		return err
 	}
-	job.Command = strings.ReplaceAll(command, `\%`, "%")
-	if err := p.checkCommand(job); err != nil {
+	if err := p.setCommand(job, command); err != nil {
 		return err
 	}
 	if name == "" {

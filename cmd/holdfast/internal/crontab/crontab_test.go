@@ -1,7 +1,10 @@
 package crontab
 
 import (
+	"cmp"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +13,23 @@ import (
 
 func parse(text string) *File { return Parse(text, Config{Group: "g", Store: "sqlite:"}) }
 
+// inDirectoryWith changes to a new directory with the given scripts.
+func inDirectoryWith(t *testing.T, scripts ...string) {
+	t.Chdir(t.TempDir())
+	for _, name := range scripts {
+		writeFile(t, name, "#!/bin/sh\n", 0o755)
+	}
+}
+
+func writeFile(t *testing.T, name, text string, mode os.FileMode) {
+	t.Helper()
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), mode)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestSavedFormsMeanTheSame(t *testing.T) {
+	inDirectoryWith(t, "sync.sh", "report.sh")
 	const plain = `CRON_TZ=Europe/Berlin
 A=b c
 */5 * * * * ./sync.sh +\%F%T
@@ -38,6 +57,7 @@ g/report|CRON_TZ=Europe/Berlin 0 0 3 * * FRI#3|./report.sh|b c|[--attempts=2 --m
 }
 
 func TestEveryProblemHasItsLine(t *testing.T) {
+	inDirectoryWith(t, "a")
 	lines := []Problem{}
 	var text string
 	for i, c := range [][3]string{
@@ -58,7 +78,7 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"@reboot ./a", "error", "no tick"},
 		{"@every 5m ./a", "error", "*/5"},
 		{"@daily", "error", "no command"},
-		{"@daily root ./a", "error", "is a user"},
+		{"@daily www-data ./a", "error", "is a user"},
 		{"@daily ./a # holdfast: --attempts 2", "error", "a line of its own"},
 		{"@daily " + strings.Repeat("a", maxLineBytes), "error", "bytes"},
 		{"# holdfast: --attempts 0", "error", "--attempts"},

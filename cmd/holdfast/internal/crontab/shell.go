@@ -2,15 +2,23 @@ package crontab
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"io"
 	"os"
-	"path"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
+
+// defaultShell is a variable for tests.
+var defaultShell = "/bin/sh"
+
+// shellOf returns the shell for a value of SHELL.
+func shellOf(value string) string { return cmp.Or(value, defaultShell) }
 
 // simpleCommand matches one program with its arguments and redirections.
 var simpleCommand = lazyregexp.New(`^([\w./+-]+)(?:\s(?:>&|[^;&|])*)?$`)
@@ -27,9 +35,9 @@ func (j *Job) program() string {
 // Argv returns the command line of the job's shell. A shell that waits for its program would die of
 // a forwarded signal, and its exit code would replace the program's.
 func (j *Job) Argv() []string {
-	shell, script := cmp.Or(j.Getenv("SHELL"), "/bin/sh"), j.Command
+	shell, script := shellOf(j.Getenv("SHELL")), j.Command
 	switch {
-	case !slices.Contains([]string{"sh", "ash", "bash", "dash", "ksh", "zsh"}, path.Base(shell)):
+	case !lint.Knows(shell):
 	case j.program() != "":
 		script = "exec " + script
 	case j.Run.FinishesOnStop:
@@ -38,38 +46,36 @@ func (j *Job) Argv() []string {
 	return []string{shell, "-c", script}
 }
 
-// CheckProgram returns an error if the job is a file that this machine cannot start. The shell would
+// CheckProgram returns an error if this machine certainly cannot start the job. The shell would
 // start all the same, and use up an attempt that another machine could make.
 func (j *Job) CheckProgram() error {
+	shell := shellOf(j.Getenv("SHELL"))
+	if err := lint.Shell(shell); err != nil {
+		return fmt.Errorf("its shell %w", err)
+	}
 	program := j.program()
-	if !strings.Contains(program, "/") {
+	if !strings.Contains(program, "/") || strings.Contains(j.Command, "$(") || strings.Contains(j.Command, "`") { // A substitution runs first.
 		return nil
 	}
-	if !isExecutable(program) {
-		return fmt.Errorf("%s is missing or not executable", program)
-	}
-	words := interpreterOf(program)
-	if len(words) == 0 {
-		return nil
-	}
-	viaEnv := len(words) == 2 && path.Base(words[0]) == "env" && !strings.ContainsAny(words[1], "-/=")
-	if !isExecutable(words[0]) || viaEnv && !j.hasProgram(words[1]) {
-		return fmt.Errorf("the interpreter of %s, %q, was not found", program, strings.Join(words, " "))
+	err := lint.New(j.lookupEnv).Program(shell, program)
+	if missing, ok := errors.AsType[lint.MissingInterpreter](err); ok {
+		return fmt.Errorf("the interpreter of %s, %q, was not found", program, string(missing))
+	} else if err != nil {
+		return fmt.Errorf("%s %w", program, err)
 	}
 	return nil
 }
 
-// interpreterOf returns the words of a script's #! line.
-func interpreterOf(script string) []string {
-	f, err := os.Open(script)
-	if err != nil {
-		return nil // It may be executable all the same.
+func (j *Job) lookupEnv(name string) (string, bool) {
+	if value, ok := j.ownVariable(name); ok {
+		return value, true
 	}
-	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 256))
-	line, _, _ := strings.Cut(string(head), "\n")
-	if line, ok := strings.CutPrefix(line, "#!"); ok {
-		return strings.Fields(line)
-	}
-	return nil
+	return os.LookupEnv(name)
+}
+
+func (j *Job) hasProgram(name string) bool {
+	return slices.ContainsFunc(filepath.SplitList(cmp.Or(j.Getenv("PATH"), os.Getenv("PATH"))), func(dir string) bool {
+		_, err := exec.LookPath(cmp.Or(dir, ".") + "/" + name)
+		return err == nil
+	})
 }

@@ -53,6 +53,8 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 	case strings.EqualFold(spec, "@reboot"):
 		return nil, errors.New("@reboot has no tick that replicas could share; run the command before holdfast cron")
 	case strings.HasPrefix(spec, "@"):
+	case n == 0: // The line may be the rest of a secret.
+		return nil, errors.New("the line is neither a comment, a variable nor a job; start a job with five time fields or a name such as @daily")
 	case n < 5 && command != "":
 		word, _ := cutWord(command)
 		return nil, fmt.Errorf("expected five time fields and a command, but field %d is %s; use numbers, * or names such as MON", n+1, argtext.Quote(word))
@@ -66,11 +68,10 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 		return nil, fmt.Errorf("six time fields are ambiguous; write %q if the last is the year, or %q if the first is the second",
 			strings.Join(times[:5], " "), spec+" *")
 	case n == 5:
-		if step, _ := strconv.Atoi(strings.TrimPrefix(times[0], "*/")); step > 60 && times[0][0] == '*' {
-			p.warnf("%s means every hour, because a step starts again in each; list the times instead", times[0])
-		}
+		p.checkSteps(times, cycles[1:])
 		p.checkDays(times[2], times[4])
 	case n == 7:
+		p.checkSteps(times[:6], cycles)
 		p.checkDays(times[3], times[5])
 	}
 	zone, err := p.loadZone(p.zone)
@@ -79,6 +80,36 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 		p.schedules[key], err = schedule.ParseIn(spec, zone)
 	}
 	return p.schedules[key], err
+}
+
+// A cycle is the range of a time field.
+type cycle struct {
+	name   string
+	values int
+}
+
+var cycles = []cycle{{"minute", 60}, {"hour", 60}, {"day", 24}, {"month", 31}, {"year", 12}, {"week", 7}}
+
+// checkSteps warns about a step that was taken for an interval.
+func (p *parser) checkSteps(fields []string, cycles []cycle) {
+	for i, c := range cycles {
+		for item := range strings.SplitSeq(fields[i], ",") {
+			span, stepText, _ := strings.Cut(item, "/")
+			step, _ := strconv.Atoi(stepText)
+			fromText, toText, _ := strings.Cut(span, "-")
+			from, _ := strconv.Atoi(fromText)
+			to, _ := strconv.Atoi(toText)
+			switch {
+			case step <= 1 || step == c.values:
+			case step > c.values:
+				p.warnf("%s means once every %s, because a step starts again in each; list the times instead", item, c.name)
+			case from < to && to < from+step:
+				p.warnf("%s means only %d, because the step is larger than the range", item, from)
+			case toText == "" && step > (c.values+1)/2:
+				p.warnf("%s has uneven gaps, because a step starts again in each %s; list the times instead", item, c.name)
+			}
+		}
+	}
 }
 
 func (p *parser) checkDays(day, weekday string) {

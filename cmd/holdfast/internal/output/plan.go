@@ -2,6 +2,7 @@ package output
 
 import (
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -11,15 +12,17 @@ type Plan struct {
 	Line      int         `json:"line"`
 	Schedule  string      `json:"schedule"`
 	NextTicks []time.Time `json:"next_ticks"`
+	Flags     []string    `json:"flags"` // those in effect
 }
 
 // WritePlans writes plans to standard output, as a table or as JSON in UTC.
 func WritePlans(plans []Plan, asJSON bool) error {
-	rows := [][]string{{"LINE", "NAME", "NEXT TICKS"}}
+	rows := [][]string{{"LINE", "NAME", "NEXT TICKS", "FLAGS"}}
 	for _, p := range plans {
-		row := []string{strconv.Itoa(p.Line), quoteField(p.Name)}
+		row := []string{strconv.Itoa(p.Line), quoteField(p.Name), "", strings.Join(p.Flags, " ")}
 		for i, tick := range p.NextTicks {
-			rows, row = append(rows, append(row, tick.Format("Mon "+time.DateTime+" MST"))), []string{"", ""}
+			row[2] = tick.Format("Mon " + time.DateTime + " MST")
+			rows, row = append(rows, row), make([]string, len(row))
 			p.NextTicks[i] = tick.UTC()
 		}
 	}

@@ -56,7 +56,7 @@ func NewCron(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	cmd.config.Defaults.CatchUp = 5 * time.Minute
 	cmd.config.Defaults.Register(f)
-	f.BoolVar(&cmd.check, "check", false, "print each job's name and next ticks, and exit")
+	f.BoolVar(&cmd.check, "check", false, "print each job's name, next ticks and flags, and exit")
 	f.Var(cmdline.String(&cmd.manual, "NAME"), "run", "run this job here and now, and exit with its code")
 	f.BoolVar(&cmd.watch, "watch", false, "reload FILE when it changes")
 	f.Var(cmdline.String(&cmd.onFailure, "COMMAND"), "on-failure", "run COMMAND when a tick has finally failed or could not start")
@@ -134,7 +134,10 @@ func (cmd *command) printJobs() error {
 	for i, job := range jobs {
 		first := job.Schedule.Next(now)
 		second := job.Schedule.Next(first)
-		plans[i] = output.Plan{Name: job.Name, Line: job.Line, Schedule: job.Schedule.String(), NextTicks: []time.Time{first, second, job.Schedule.Next(second)}}
+		plans[i] = output.Plan{
+			Name: job.Name, Line: job.Line, Schedule: job.Schedule.String(),
+			NextTicks: []time.Time{first, second, job.Schedule.Next(second)}, Flags: append([]string{}, job.Flags()...),
+		}
 	}
 	return cmp.Or(output.WritePlans(plans, cmd.out.JSON), err)
 }

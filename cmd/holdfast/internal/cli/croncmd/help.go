@@ -45,13 +45,19 @@ const crontabTopic = `Each line is a comment, a variable or a job:
 A job has five time fields (minute, hour, day, month, weekday), seven with the
 second first and * last, or a name such as @daily. L is the last day of a month,
 FRI#3 its third Friday and FRIL its last. The rest of the line runs with the
-file's SHELL or /bin/sh. A % needs no backslash. There is no user column.
+file's SHELL or /bin/sh. A % needs no backslash. A user column may name only the
+daemon's own user, and is a command if a program has that name.
 
 A variable applies to the jobs after it. CRON_TZ sets their schedules' zone.
+HOME does not change their directory.
 
 "# holdfast:" gives the next job a --name, and any of --attempts, --catch-up,
 --finishes-on-stop, --kill-grace, --max-hold and --ttl. The job's full name is
 GROUP/NAME. The default NAME is the program and a hash of the line, so an edited
 line is a new job.
+
+--check, the start and a reload warn about a job that this machine cannot start,
+a command that its shell would misread, and a misspelled flag or variable. They
+run nothing for that, and show at most 40 problems. Only errors refuse the file.
 
 A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.`
