@@ -41,6 +41,7 @@ func TestOneMemberFails(t *testing.T) {
 			e, ctx := etcdtest.StartEnsemble(t, etcdtest.Options{}), t.Context()
 			leader := e.Leader()
 			holder, waiter := openClient(t, startingAt(e, leader)), openClient(t, startingAt(e, leader))
+			check(t, waiter.Ping(ctx)) // Its first reply may be lost, and a client that has had none does not retry.
 			raw := leader.Client(t)
 			raw.SetEndpoints(e.Servers[0].Addr(), e.Servers[1].Addr(), e.Servers[2].Addr())
 			borrowed := must(newClient(t, must(NewStore(raw, nil))(t)).Mutex("b", sixSeconds).Lock(ctx))(t)
