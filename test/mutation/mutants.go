@@ -44,5 +44,5 @@ const (
 
 var mutants = slices.Concat(
 	engineMutants, onceMutants, kvstoreMutants, sqliteMutants, redisMutants,
-	redisSharedMutants, sqlMutants, zookeeperMutants, etcdMutants, promiseMutants, agentAndShardMutants,
+	redisSharedMutants, sqlMutants, zookeeperMutants, etcdMutants, promiseMutants, agentAndShardMutants, cronMutants,
 )
