@@ -31,7 +31,7 @@ func (x *exchange) listPage() {
 	}
 	s := x.reader.Visit(x.r.Context())
 	found, err := x.reader.Search(x.r.Context(), s, q)
-	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, found, err, page)})
+	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, snapshot.Fold(found), err, page)})
 }
 
 func (x *exchange) jobsPage() {

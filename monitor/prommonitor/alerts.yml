@@ -37,6 +37,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has waited for 10 minutes without getting a lock; find the holder with holdfast ls."
 
+      # The median ignores the moves of shards, and the moments in which a failing one is retried.
+      - alert: HoldfastShardsUnserved
+        expr: quantile_over_time(0.5, holdfast_store_shards_unserved[5m]) >= 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Shards of the group {{ $labels.name }} stay unserved; holdfast show names them, and the workers' logs have the cause."
+
       # In the next two rules, "for" exceeds the range, so a single failure does not fire.
       - alert: HoldfastRenewalsFailing
         expr: increase(holdfast_renewal_failures_total[5m]) > 0 or increase(holdfast_late_renewals_total[5m]) > 0

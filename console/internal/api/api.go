@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 )
 
 // An Error is the body of a reply that has no data.
@@ -82,6 +83,7 @@ type Lock struct {
 	Failures  []string          `json:"failures"`
 	Locks     []any             `json:"locks"`
 	Queue     []lockjson.Waiter `json:"queue,omitzero"` // absent if it is unknown
+	Group     *shardgroup.Group `json:"group,omitempty"`
 	Timeline  []span            `json:"timeline"`
 	Deadlocks []deadlock        `json:"deadlocks"`
 }
@@ -104,6 +106,9 @@ func NewLock(d *snapshot.Detail) Lock {
 	}
 	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil && !d.MayHaveWaiters() {
 		reply.Queue = lockjson.NewQueue(d.Queue)
+	}
+	if d.Group != nil && !d.Group.Partial {
+		reply.Group = d.Group.Group
 	}
 	for _, s := range d.Timeline.Spans {
 		reply.Timeline = append(reply.Timeline, span{

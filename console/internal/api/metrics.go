@@ -41,6 +41,7 @@ func Metrics(s *snapshot.Snapshot) []byte {
 	if s.DeadlocksErr == nil {
 		m.gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
 	}
+	m.groups(s)
 	m.gauge("jobs_up", "1 if the last read of the store returned its jobs.", oneIf(s.RecordsErr == nil))
 	if s.RecordsErr == nil {
 		m.jobs(s)

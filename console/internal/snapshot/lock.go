@@ -14,6 +14,7 @@ type Lock struct {
 	Holds      []holdfast.Holder
 	Record     *holdfast.Record // nil unless the name has a leader, a last run or a closed latch
 	Job        *Job             // nil unless Record is that of a job
+	Group      *Group           // nil unless the holds are those of a group's workers
 	ReadAt     time.Time
 	Deadlocked bool
 

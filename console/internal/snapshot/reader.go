@@ -168,6 +168,7 @@ func (r *Reader) read(ctx context.Context) *Snapshot {
 	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
 	s.index(list.Holders, records)
 	s.indexJobs(r.latest.Load())
+	s.indexGroups(r.latest.Load())
 	r.readQueues(ctx, s)
 	s.sum()
 	r.history.update(list.Holders, s.ReadAt)

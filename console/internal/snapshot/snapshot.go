@@ -16,10 +16,11 @@ type Snapshot struct {
 	ReadAt time.Time // zero if no read has succeeded
 	Err    error     // if not nil, the other fields are those of the last successful read
 
-	Locks     []*Lock // sorted by name
-	Jobs      []*Job  // the overdue ones, then the failed ones, then the others, each by name
-	Omitted   int     // as in holdfast.Listing
-	Failures  []error // as in holdfast.Listing
+	Locks     []*Lock  // sorted by name
+	Jobs      []*Job   // the overdue ones, then the failed ones, then the others, each by name
+	Groups    []*Group // sorted by name
+	Omitted   int      // as in holdfast.Listing
+	Failures  []error  // as in holdfast.Listing
 	Deadlocks []holdfast.Deadlock
 	Totals    Totals
 

@@ -19,6 +19,7 @@ var problems = []State{
 	{"deadlock", "deadlock", func(l *Lock) bool { return l.Deadlocked }},
 	{"overdue", "overdue", func(l *Lock) bool { return l.Job != nil && l.Job.Overdue }},
 	{"failed", "failed", func(l *Lock) bool { return l.Job != nil && l.Job.Failed }},
+	{"unserved", "unserved shards", (*Lock).LongUnserved},
 	{"long-wait", "long wait", func(l *Lock) bool { return !l.LongWaitSince.IsZero() }},
 }
 

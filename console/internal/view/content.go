@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 )
 
 // A List is the content of the template "list".
@@ -73,6 +74,11 @@ type Lock struct {
 
 // ShownHolds returns the holds that fit on the page.
 func (l Lock) ShownHolds() []holdfast.Holder { return l.Holds[:min(len(l.Holds), maxRows)] }
+
+// ShownWorkers returns the workers of a group that fit on the page.
+func (l Lock) ShownWorkers() []shardgroup.Worker {
+	return l.Group.Workers[:min(len(l.Group.Workers), maxRows)]
+}
 
 // ShownQueue returns the waiters that fit on the page.
 func (l Lock) ShownQueue() []holdfast.Waiter { return l.Queue[:min(len(l.Queue), maxRows)] }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -83,12 +84,12 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"text": Text, "brief": brief, "number": number, "count": count, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
 		"who": who, "kind": listing.Kind, "kindIn": kindIn, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
-		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 },
+		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 }, "ranges": shardgroup.Ranges,
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID,
-	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html"))
+	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html"))
 
 	all := make(map[string]*template.Template)
 	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "deadlocks", "doctor", "login", "message"} {

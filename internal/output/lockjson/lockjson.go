@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -60,7 +61,8 @@ type Hold struct {
 	Usage                 // of the whole semaphore
 	Stored                // of a leader or a run per period
 
-	Deadlock []DeadlockMember `json:"deadlock,omitempty"`
+	Deadlock []DeadlockMember  `json:"deadlock,omitempty"`
+	Group    *shardgroup.Group `json:"group,omitempty"` // show only, in the first hold
 
 	Unrecognized   bool `json:"unrecognized,omitempty"`    // it may be other data than a lock
 	WaitersUnknown bool `json:"waiters_unknown,omitempty"` // the store cannot count them

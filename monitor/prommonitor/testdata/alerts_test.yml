@@ -88,6 +88,16 @@ tests:
           - {labels: '{alertname="HoldfastStoreDeadlock", instance="deadlocked"}', value: 1}
           - {labels: '{alertname="HoldfastLongHold", instance="hung"}', value: 1}
 
+  - name: shards alert if they are mostly unserved
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_shards_unserved{name="retried"}', values: 1 1 1 0 1 1 1 0 1 1 1 0x9}
+      - {series: 'holdfast_store_shards_unserved{name="crashed"}', values: 500 0x3 500 0x15}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="HoldfastShardsUnserved", name="retried"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
   - name: jobs alert until they recover
     interval: 1m
     input_series:

@@ -23,9 +23,9 @@ Exit codes:
    77  the store refused the request`
 
 const showHelp = `Show prints the state of the lock NAME, its holders, and then the first 1,000
-waiters in order. It also prints a leader's value and the count of a closed
-latch. For a job of run --schedule or run --every, it prints when the job is
-next due, its last success and its last 20 runs.`
+waiters in order. It also prints a leader's value, the count of a closed latch,
+and who serves a group's shards. For a job of run --schedule or run --every, it
+prints when the job is next due, its last success and its last 20 runs.`
 
 const showExamples = `  holdfast show backup
   holdfast show --system disk

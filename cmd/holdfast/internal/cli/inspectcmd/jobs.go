@@ -74,7 +74,7 @@ func (in *inspector) printJobs(ctx context.Context, args []string) error {
 	case in.JSON:
 		return output.WriteRecords(output.JobsJSON(jobs, one)...)
 	case one:
-		return in.showText(nil, jobs[0], nil)
+		return in.showText(nil, jobs[0], nil, nil)
 	case len(jobs) == 0:
 		in.Out.Warnf("no job was found%s", in.Store.LocationSuffix())
 		return nil

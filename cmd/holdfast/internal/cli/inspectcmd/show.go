@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 )
 
 // NewShow returns the subcommand show.
@@ -63,13 +64,13 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 	case len(hs) == 0:
 		return in.showNotHeld(name, r, ws)
 	case in.JSON:
-		return in.showJSON(hs, r, ws, deadlocks)
+		return in.showJSON(hs, r, ws, deadlocks, in.shardGroup(ctx, hs))
 	}
 	defer explainDeadlocks(deadlocks, hs, in.Out.Warnf)
-	return in.showText(hs, r, ws)
+	return in.showText(hs, r, ws, in.shardGroup(ctx, hs))
 }
 
-func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter) error {
+func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, group *shardgroup.Group) error {
 	store := in.Store.Client.Store() + ": " + in.Store.Location()
 	var parts []string
 	for _, e := range output.NewEntries(hs, recordList(r)) {
@@ -79,6 +80,9 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 			parts = append(parts, output.Details(e, store, in.Out.Sanitize))
 		}
 	}
+	if group != nil {
+		parts = append(parts, output.GroupDetails(group, in.Out.Sanitize))
+	}
 	if len(ws) > 0 {
 		parts = append(parts, output.QueueTable(ws))
 	}
@@ -86,13 +90,14 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 }
 
 // showJSON prints the queue only once, because both lists can be long.
-func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks) error {
+func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks, group *shardgroup.Group) error {
 	records := output.NewHolds(hs)
 	for i := range records {
 		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), in.Store.Client.Place()
 		deadlocks.Annotate(&records[i])
 	}
 	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), lockjson.NewStoredInFull(r)
+	records[0].Group = group
 	return output.WriteRecords(records...)
 }
 
@@ -113,5 +118,5 @@ func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.W
 		})
 		return exit.Silent(exit.NotHeld)
 	}
-	return cmp.Or(in.showText(nil, r, ws), notHeld)
+	return cmp.Or(in.showText(nil, r, ws, nil), notHeld)
 }
