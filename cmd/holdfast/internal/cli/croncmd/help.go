@@ -52,9 +52,10 @@ A variable applies to the jobs after it. CRON_TZ sets their schedules' zone.
 HOME does not change their directory.
 
 "# holdfast:" gives the next job a --name, and any of --attempts, --catch-up,
---finishes-on-stop, --kill-grace, --max-hold and --ttl. The job's full name is
-GROUP/NAME. The default NAME is the program and a hash of the line, so an edited
-line is a new job.
+--each, --finishes-on-stop, --keep-output, --kill-grace, --label-output,
+--max-hold, --on-lost, --overlap and --ttl. A replica that does not know a flag
+refuses the file. The job's full name is GROUP/NAME. The default NAME is the
+program and a hash of the line, so an edited line is a new job.
 
 --check, the start and a reload warn about a job that this machine cannot start,
 a command that its shell would misread, and a misspelled flag or variable. They
