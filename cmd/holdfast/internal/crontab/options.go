@@ -100,7 +100,8 @@ func (j *Job) Flags() []string {
 	if o.Unlocked() {
 		o.Run.Attempts, o.Run.TTL, o.OnLost = 0, 0, ""
 	} else {
-		o.Run.TTL = o.TTL(j.Schedule.Tick(j.Schedule.Next(time.Now())))
+		next := j.Schedule.Next(time.Now()) // Schedule.Tick would also search for the previous one, which is slow.
+		o.Run.TTL = o.TTL(holdfast.Tick{Time: next, Next: j.Schedule.Next(next)})
 	}
 	if o.Each {
 		o.CatchUp = 0
