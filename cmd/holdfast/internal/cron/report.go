@@ -54,8 +54,10 @@ func (f *follower) giveUp() {
 		return // A running attempt reports its own outcome.
 	}
 	if f.used == 0 && !f.job().Each {
-		if state, _ := f.readState(ctx); f.reportSkipped(state) {
+		if state, err := f.readState(ctx); err == nil && f.reportSkipped(state) {
 			return
+		} else if state.Paused() {
+			f.obstacle = unreachable + "; the job may still be paused"
 		}
 	}
 	f.obstacle = cmp.Or(f.obstacle, "no attempt had started")

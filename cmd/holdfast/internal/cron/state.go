@@ -26,13 +26,16 @@ const (
 	registrationAge = 30 * 24 * time.Hour
 )
 
-// readState returns the job's state. After an error, it returns the last one that this replica has read.
+// readState returns the job's state. During an outage, it returns the last one that this replica has read.
 func (f *follower) readState(ctx context.Context) (*holdfast.JobState, error) {
 	state, err := f.reader.jobState(ctx, f.name)
 	switch {
 	case err == nil:
-		f.entry.state.Store(&state)
+		if before := f.entry.state.Swap(&state); before.Paused() && len(state.Pauses) == 0 {
+			f.logf("warning", "the pause has ended without --resume, because the job was reset or the store lost its data")
+		}
 	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
+		f.entry.state.Store(nil)
 		f.warnAboutState(f.name, "pauses are ignored", err)
 	}
 	return f.entry.state.Load(), err
@@ -45,7 +48,8 @@ func (f *follower) checkState() verdict {
 		if f.stateFailed.IsZero() {
 			f.stateFailed = time.Now()
 		}
-		if time.Since(f.stateFailed) < min(statePatience, f.gap()/3) {
+		// A pause that may have ended must neither start the job nor hide a missed tick.
+		if state.Paused() || time.Since(f.stateFailed) < min(statePatience, f.gap()/3) {
 			f.obstacle = unreachable
 			return pending
 		}

@@ -164,3 +164,28 @@ func TestCrashAndMissedTickAreReportedByAnotherReplica(t *testing.T) {
 		}
 	})
 }
+
+func TestOldNewsOfAPauseHidesNoMissedTick(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(jobA + "* * * * * ./ok")
+		job, _ := f.job()
+		f.must(job.Pause(f.Context()))
+		f.after(time.Minute, "", "paused 12:01")
+		f.must(job.Resume(f.Context(), holdfast.Tick{}))
+		r.net.Partition(driver.ErrUnavailable)
+		f.after(110*time.Second, "", "store_down", "missed 12:02")
+		f.wantAlerts("12:02 missed")
+	})
+}
+
+func TestPauseThatVanishesIsReported(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(jobA + "* * * * * ./ok")
+		job, _ := f.job()
+		f.must(job.Pause(f.Context()))
+		f.after(time.Minute, "", "paused 12:01")
+		c, _ := r.Client()
+		f.must(c.Once("g/a", time.Hour, nil).Reset(f.Context()))
+		f.after(time.Minute, "12:02Z", "warning 12:02 the pause has ended without --resume")
+	})
+}
