@@ -131,7 +131,8 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		if run.Started.IsZero() || info.Outcome != RunFailed && info.Outcome != RunInterrupted {
 			continue
 		}
-		if !run.End().Before(failedAt) || run.Token != 0 && run.Token == found.LastFailure.Token {
+		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
+		if !hidesOutput && !run.End().Before(failedAt) || run.Token != 0 && run.Token == found.LastFailure.Token {
 			found.LastFailure, failedAt = info, run.End()
 		}
 		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)

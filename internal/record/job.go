@@ -118,6 +118,7 @@ func (s *JobState) Add(run JobRun, now time.Time) {
 		if run.End().After(s.Success) {
 			s.Success = run.End()
 		}
+	case run.Manual && run.Output == "" && s.Failure.Output != "": // An operator still needs that.
 	case same && run.Output != "", !same && !run.End().Before(s.Failure.End()):
 		s.Failure = run
 		s.Failure.Output = Cut(run.Output, MaxOutput)
