@@ -81,7 +81,13 @@ func (j *Job) Pause(ctx context.Context) error {
 
 // Resume ends a pause, if there is one. The job is overdue if the given tick has no run. With the
 // zero Tick, it cannot be overdue before its next run.
+//
+// It returns [ErrRefused] if this machine's clock is more than two minutes ahead of the store's,
+// because the ticks until that time would be skipped in silence.
 func (j *Job) Resume(ctx context.Context, next Tick) error {
+	if err := j.checkClock(ctx); err != nil {
+		return j.wrap(ctx, "resume", err)
+	}
 	return j.update(ctx, "resume", func(s *record.JobState, now time.Time) {
 		if next.Time.Before(now) { // The pause has skipped it after all.
 			next = Tick{Time: next.Next, Next: next.Next.Add(next.Next.Sub(next.Time))}
@@ -130,6 +136,17 @@ func (j *Job) check() error {
 		return errNoClient
 	}
 	return j.client.checkRecordCall(j.name, record.Once)
+}
+
+func (j *Job) checkClock(ctx context.Context) error {
+	if err := j.check(); err != nil {
+		return err
+	}
+	now, err := j.client.records.Now(ctx, j.name, defaultTTL)
+	if lead := time.Until(now); err == nil && !now.IsZero() && -lead > maxTickLead {
+		return lockerr.Matching(fmt.Errorf("this machine's clock is %v ahead of the store's; correct the wrong one", -lead.Round(time.Second)), ErrRefused)
+	}
+	return err
 }
 
 // read returns the record of the state, whose Job is not nil.

@@ -257,3 +257,20 @@ func TestReportAcceptsATokenWithAnEpoch(t *testing.T) {
 		}
 	})
 }
+
+type slowClock struct{ *drivertest.Faulty }
+
+func (slowClock) Now(context.Context, string) (time.Time, error) {
+	return time.Now().Add(-10 * time.Minute), nil
+}
+
+func TestResumeRefusesAClockThatWouldProlongThePause(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, err := holdfast.New(slowClock{drivertest.NewFaulty(e.server.Store())}, nil)
+		e.must(err)
+		defer c.Close(e.Context())
+		e.must(c.Job("j").Pause(e.Context()))
+		e.wantErr(c.Job("j").Resume(e.Context(), nextTick(everyHour)), holdfast.ErrRefused)
+		e.wantJob(e.open(), "paused")
+	})
+}
