@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,11 +17,14 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
+
+const hookShell = "/bin/sh"
 
 type command struct {
 	out        *output.Printer
@@ -78,6 +83,11 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	for _, name := range []string{"run", "on-failure"} {
 		if f := c.Flags().Lookup(name); f.Changed && argtext.IsBlank(f.Value.String()) {
 			return exit.Usagef("--%s is empty; is a variable unset?", name)
+		}
+	}
+	if cmd.onFailure != "" && runtime.GOOS != "windows" {
+		for _, finding := range lint.New(os.LookupEnv).Command(hookShell, cmd.onFailure, -1) {
+			cmd.out.WarnOnce("--on-failure: " + finding)
 		}
 	}
 	switch {

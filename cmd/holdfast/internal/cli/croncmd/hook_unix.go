@@ -72,7 +72,7 @@ func (h *hook) close() {
 func (h *hook) run(running context.Context, f failure) {
 	ctx, cancel := context.WithTimeout(running, h.timeout)
 	defer cancel()
-	c := exec.CommandContext(ctx, "/bin/sh", "-c", h.onFailure)
+	c := exec.CommandContext(ctx, hookShell, "-c", h.onFailure)
 	c.Stdout, c.Stderr, c.SysProcAttr = os.Stdout, os.Stderr, &syscall.SysProcAttr{Setsid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
 	c.Env = append(os.Environ(), "HOLDFAST_STORE="+h.config.Store)
