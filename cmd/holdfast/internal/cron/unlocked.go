@@ -53,6 +53,11 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	if job.Each {
 		return d.Attempt(s, func(int64) {})
 	}
+	if r, err := d.reader.record(ctx, job.Name); err == nil && r.Kind == "" {
+		if state, err := d.reader.jobState(ctx, job.Name); err == nil && state.Schedule == "" {
+			d.Log(output.Event{Event: "warning", Name: job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
+		}
+	}
 	r, _ := d.track(ctx, s, func() {})
 	return r
 }

@@ -27,7 +27,8 @@ The COMMAND of --on-failure runs in /bin/sh for at most a minute. It gets
 HOLDFAST_JOB, HOLDFAST_TICK, HOLDFAST_OUTCOME, HOLDFAST_ATTEMPT, HOLDFAST_HOST,
 HOLDFAST_DETAILS and HOLDFAST_OUTPUT.
 
---run exits as holdfast run does. The daemon exits with 0 after a signal, or:
+--run ignores a pause and the flags of the daemon itself, such as --on-failure,
+and exits as holdfast run does. The daemon exits with 0 after a signal, or with:
    64  invalid flag, store URL or crontab
    69  the address of --listen cannot be used
    77  the store refused the first connection`
