@@ -30,7 +30,7 @@ var forms = []func() *regexp.Regexp{
 	lazyregexp.New(`\s(?:-u|--user)[ =]*[^\s:]+:` + value),
 	lazyregexp.New(`\b(?:(?:mysql|mariadb|mongo|sshpass|7z|docker login)[^;&|\n]*? -p|(?:redis|valkey)-cli[^;&|\n]*? -a) *` + value),
 	lazyregexp.New(`(?i)(?:identified by|password) +('[^'\n]*')`),
-	lazyregexp.New(`\b(hf1_[\w-]{16,})`),
+	lazyregexp.New(`\b((?:hf1_|gh[pousr]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_|eyJ)[\w.-]{16,})`), // tokens with a known prefix
 	lazyregexp.New(`PRIVATE KEY-----\n([\w+/=\n]*[\w+/=])`),
 }
 

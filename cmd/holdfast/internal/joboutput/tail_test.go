@@ -29,7 +29,7 @@ func TestTailHidesSecrets(t *testing.T) {
 	for _, form := range []string{
 		"redis://:%@h", "https://%@h/repo", "app:%@tcp(db)/x", "password=%", "PGPASSWORD='a %'", `{"api_key": "a\" %"}`, "token: %",
 		"\x1b[1msecret\x1b[0m=%", "> Authorization: Bearer %", "Set-Cookie: a=b; id=%", "+ mysql -h db -p%", "+ redis-cli -a %",
-		"+ curl -u app:% h", "+ tool --access-token %", "GET /x?sig=%", "IDENTIFIED BY '%'", "hf1_0123456789abcdef%",
+		"+ curl -u app:% h", "+ tool --access-token %", "GET /x?sig=%", "IDENTIFIED BY '%'", "hf1_0123456789abcdef%", "ghp_0123456789abcdef%",
 		"-----BEGIN PRIVATE KEY-----\nAAAA\n%\n-----END",
 	} {
 		if got := tailOf(strings.ReplaceAll(form, "%", "hunter22") + "\nthe cause\n"); strings.Contains(got, "hunter") || !strings.HasSuffix(got, "\nthe cause") {
