@@ -17,13 +17,13 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// fromGuide returns the first group of the pattern in the console's guide.
-func fromGuide(t *testing.T, pattern string) string {
-	guide, err := os.ReadFile("../../docs/guides/console.md")
+// fromGuide returns the first group of the pattern in a guide.
+func fromGuide(t *testing.T, page, pattern string) string {
+	guide, err := os.ReadFile("../../docs/guides/" + page)
 	servertest.Check(t, err)
 	m := regexp.MustCompile(pattern).FindSubmatch(guide)
 	if m == nil {
-		t.Fatalf("the guide has no %s", pattern)
+		t.Fatalf("%s has no %s", page, pattern)
 	}
 	return string(m[1])
 }
@@ -43,8 +43,8 @@ func newProxiedSite(t *testing.T, upstreamPath string) *proxiedSite {
 		t: t, host: plainHost + ":" + servertest.Port(addr), upstream: servertest.Addr(t),
 		store: "sqlite:" + servertest.Dir(t), token: console.NewToken(),
 	}
-	s.url = "http://" + s.host + fromGuide(t, `--public-url http://[^/]+(\S+)`)
-	location := regexp.MustCompile(`http://[^/;]+`).ReplaceAllString(fromGuide(t, "```nginx([^`]+)"), "http://"+s.upstream+upstreamPath)
+	s.url = "http://" + s.host + fromGuide(t, "console.md", `--public-url http://[^/]+(\S+)`)
+	location := regexp.MustCompile(`http://[^/;]+`).ReplaceAllString(fromGuide(t, "console.md", "```nginx([^`]+)"), "http://"+s.upstream+upstreamPath)
 	config := servertest.WriteFile(t, dir, "nginx.conf",
 		"daemon off; master_process off; pid pid; events {}",
 		"http { access_log off; client_body_temp_path a; proxy_temp_path b; fastcgi_temp_path c; uwsgi_temp_path d; scgi_temp_path e;",
