@@ -132,7 +132,8 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	servertest.Check(t, run.Report(holdfast.RunSucceeded, ""))
 	servertest.Check(t, run.Unlock())
 	visit("jobs", "jobs", "zones/refresh")
-	b.want(`[...document.querySelectorAll(".jobs dd time")].filter(t => t.getClientRects().length > 1).length`, "0") // no time wraps
+	b.do(chromedp.EmulateViewport(1100, 560))
+	b.want(`[...document.querySelectorAll(".jobs dl > :last-child .sub")].filter(tick => tick.offsetHeight > 25).length`, "0") // none wraps
 	visit("jobs-in-list", "", "zones/refresh")
 	visit("job", "lock?name=billing/invoices", "2 ticks had no run")
 

@@ -134,9 +134,7 @@ func describeOutcome(run holdfast.RunInfo) string {
 	if run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Details == "" {
 		return text + ": the run ended without recording an outcome"
 	}
-	if run.Attempt == 0 {
-		text += " to start"
-	} else if run.Took > 0 {
+	if run.Took > 0 {
 		text += " after " + duration.Brief(run.Took)
 	}
 	if run.Details != "" {
@@ -209,9 +207,12 @@ func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.Da
 
 // jobState fills the column STATE of a job without a hold.
 func jobState(r holdfast.Record) string {
-	flags, outcome := jobFlags(r), timeline.Current(r).Outcome
-	if len(flags) == 0 || outcome != holdfast.RunSucceeded && outcome != timeline.NoRun {
-		flags = slices.Insert(flags, 0, string(outcome))
+	flags, run := jobFlags(r), timeline.Current(r)
+	if r.Failed && run.Overlapping && !timeline.IsFailure(run) { // Such a job may always be running.
+		flags = slices.Insert(flags, 0, string(holdfast.RunFailed))
+	}
+	if len(flags) == 0 || run.Outcome != holdfast.RunSucceeded && run.Outcome != timeline.NoRun {
+		flags = slices.Insert(flags, 0, string(run.Outcome))
 	}
 	return quoteCell(strings.Join(flags, ","))
 }

@@ -61,7 +61,7 @@ func TestJobWithoutARunIsShown(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		wantLines(t, runJobs(t, in), `k failed,overdue _ _ "0 * * * *" web-1`)
 		stdout := runJobs(t, in, "k")
-		wantLines(t, stdout, "failure 2000-01-01 10:00:00 JST (10m ago) on web-1: failed to start (permission denied)")
+		wantLines(t, stdout, "failure 2000-01-01 10:00:00 JST (10m ago) on web-1: failed (permission denied)")
 		wantLines(t, stdout, "TICK ATTEMPT OUTCOME TOOK HOST DETAILS", "2000-01-01 10:00:00 JST no start failed - web-1 permission denied")
 	})
 }
@@ -100,6 +100,20 @@ func TestManualSuccessEndsAFailureWhoseOutputStays(t *testing.T) {
 		if list := runJobs(t, in); strings.Contains(list, `"failed":true`) || strings.Contains(list, `"output"`) {
 			t.Errorf("got %s, want neither failed nor output", list)
 		}
+	})
+}
+
+func TestOverlappingRunDoesNotHideAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, _ := newTestInspector(t, memstore.NewServer().Store())
+		job := register(t, in, "k")
+		for _, outcome := range []holdfast.Outcome{holdfast.RunFailed, holdfast.RunInProgress} {
+			time.Sleep(time.Hour)
+			run := startTick(t, in, "k")
+			must(t, run.Overlap())
+			must(t, job.Report(t.Context(), holdfast.RunInfo{Overlapping: true, Token: run.Token(), Tick: run.Tick(), Attempt: 1, Started: time.Now(), Outcome: outcome}))
+		}
+		wantLines(t, runJobs(t, in), `k running,failed _ _ "0 * * * *" _`)
 	})
 }
 
