@@ -4,7 +4,12 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 // A quirk is a behavior that can be passed to another process.
@@ -128,6 +133,23 @@ func TestBadWorkersInVirtualTime(t *testing.T) {
 				defer s.checkExclusion(s.T)
 				run(s.fleet)
 			})
+		})
+	}
+}
+
+// Kubernetes, S3 and MongoDB give a permit's times less exactly than the other stores.
+func TestCrashLoopOnConditionalWrites(t *testing.T) {
+	for _, start := range []func() *kvmem.Server{kvmem.Polled, kvmem.Watched, kvmem.Exact} {
+		synctest.Test(t, func(t *testing.T) {
+			server := start()
+			s := newSimulation(t, 24, func() (*holdfast.Client, func(), func()) {
+				net := drivertest.NewFaulty(server.Link(0).Store(t))
+				locks, _ := holdfast.New(net, nil)
+				t.Cleanup(func() { _ = locks.Close(t.Context()) })
+				return locks, func() { net.Partition(holdfast.ErrUnavailable) }, net.Heal
+			})
+			defer s.checkExclusion(t)
+			badWorkers["crash loop"](s.fleet)
 		})
 	}
 }

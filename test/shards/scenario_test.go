@@ -117,16 +117,26 @@ func (f *fleet) checkOtherNumberIsRefused() {
 // A simulation is a fleet in virtual time.
 type simulation struct {
 	*fleet
-	lab *holdfasttest.Lab
+	connect func() (locks *holdfast.Client, cut, heal func())
 }
 
+func newSimulation(t *testing.T, shards int, connect func() (*holdfast.Client, func(), func())) simulation {
+	s := simulation{&fleet{T: t, shards: shards, live: make(map[int]controls)}, connect}
+	s.locks, _, _ = connect()
+	s.spawn = func(id int, q quirk) controls { return s.spawnWith(id, q.behavior) }
+	return s
+}
+
+// simulate runs a test on the memory store.
 func simulate(t *testing.T, shards int, test func(simulation)) {
 	synctest.Test(t, func(t *testing.T) {
 		lab := holdfasttest.New()
 		t.Cleanup(lab.Close)
-		s := simulation{&fleet{T: t, shards: shards, locks: lab.Client(nil).Client, live: make(map[int]controls)}, lab}
+		s := newSimulation(t, shards, func() (*holdfast.Client, func(), func()) {
+			c := lab.Client(nil)
+			return c.Client, c.Partition, c.Heal
+		})
 		s.outage = func(d time.Duration) { lab.Freeze(); time.Sleep(d); lab.Thaw() }
-		s.spawn = func(id int, q quirk) controls { return s.spawnWith(id, q.behavior) }
 		test(s)
 	})
 }
@@ -134,18 +144,19 @@ func simulate(t *testing.T, shards int, test func(simulation)) {
 // spawnWith starts a worker. Its behavior can kill it.
 func (s simulation) spawnWith(id int, behave func(kill func()) behavior) controls {
 	ctx, leave := context.WithCancel(s.Context())
-	c, ended := s.lab.Client(nil), make(chan struct{})
+	locks, cut, heal := s.connect()
+	ended := make(chan struct{})
 	end := sync.OnceFunc(func() { close(ended) })
-	kill := func() { c.Partition(); leave(); end() }
+	kill := func() { cut(); leave(); end() }
 	var running sync.WaitGroup
 	s.Cleanup(running.Wait)
 	running.Go(func() {
 		defer end()
-		if err := work(ctx, c.Client, id, s.shards, behave(kill), s.record); err != context.Canceled {
+		if err := work(ctx, locks, id, s.shards, behave(kill), s.record); err != context.Canceled {
 			s.Errorf("worker %d: %v", id, err)
 		}
 	})
-	return controls{leave: leave, kill: kill, freeze: c.Partition, thaw: c.Heal, ended: ended}
+	return controls{leave: leave, kill: kill, freeze: cut, thaw: heal, ended: ended}
 }
 
 func TestGroupInVirtualTime(t *testing.T) {
