@@ -92,7 +92,8 @@ func (r *Registry) Refilled(owner string, token int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if h := r.holds[owner]; h != nil {
-		h.token, r.dirty = token, r.dirty || h.listed
+		h.token = token
+		r.changed(h)
 	}
 }
 
@@ -124,7 +125,7 @@ func (r *Registry) Released(owner string, rest time.Duration) (expires time.Time
 	}
 	if expires = h.expires; rest > 0 {
 		h.resting, h.expires = true, time.Now().Add(rest)
-		r.dirty = r.dirty || h.listed // the record may need a longer TTL
+		r.changed(h) // the record may need a longer TTL
 		return expires
 	}
 	r.remove(owner)
@@ -134,8 +135,16 @@ func (r *Registry) Released(owner string, rest time.Duration) (expires time.Time
 // remove deletes a hold. The caller must hold r.mu.
 func (r *Registry) remove(owner string) {
 	if h := r.holds[owner]; h != nil {
-		r.dirty = r.dirty || h.listed
+		r.changed(h)
 		delete(r.holds, owner)
+	}
+}
+
+// changed has the record rewritten if it lists h. The caller must hold r.mu.
+func (r *Registry) changed(h *hold) {
+	if h.listed {
+		r.dirty = true
+		r.activate()
 	}
 }
 

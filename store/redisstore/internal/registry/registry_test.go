@@ -84,3 +84,22 @@ func TestWriteRateIsBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestListedHoldNeedsNoFlushesUntilItChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, begin := New(Config{Transport: new(transport.Transport)}), time.Now()
+		r.started = true // The test takes the place of flushLoop.
+		timer := time.NewTimer(flushInterval)
+		r.Acquired(driver.Request{Name: "n", Owner: "owner"}, 1, begin.Add(time.Minute))
+		if r.deactivateIfIdle(timer) {
+			t.Error("the flushes ended before the hold was listed")
+		}
+		r.holds["owner"].listed, r.writtenAt = true, begin
+		if idle := r.deactivateIfIdle(timer); !idle || (<-timer.C).Sub(begin) != refreshInterval {
+			t.Errorf("idle is %v, and the next flush came after %v, want %v", idle, time.Since(begin), refreshInterval)
+		}
+		if r.Released("owner", 0); !r.active {
+			t.Error("the release did not start the flushes again")
+		}
+	})
+}

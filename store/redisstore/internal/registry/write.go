@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -79,14 +80,20 @@ func (r *Registry) flushLoop() {
 	}
 }
 
-// deactivateIfIdle ends the periodic flushes unless they have work. For a client that only
-// waits, it sets the timer to the next refresh, because a machine may run thousands of those.
+// deactivateIfIdle ends the periodic flushes unless they have work. For a client whose holds and
+// waits are on record, it sets the timer to the next refresh or expiry, because a machine may run
+// thousands of those.
 func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.active = len(r.holds) > 0 || r.dirty || r.hasNewWait() || len(r.waiters) > 0 && r.config.Transport.MayFailOver()
-	if !r.active && len(r.waiters) > 0 {
-		timer.Reset(refreshInterval - time.Since(r.writtenAt))
+	inUse := len(r.holds) > 0 || len(r.waiters) > 0
+	next, unlisted := r.writtenAt.Add(refreshInterval), false
+	for _, h := range r.holds {
+		next, unlisted = clock.Earlier(next, h.expires), unlisted || !h.listed
+	}
+	r.active = unlisted || r.dirty || r.hasNewWait() || inUse && r.config.Transport.MayFailOver()
+	if !r.active && inUse {
+		timer.Reset(max(time.Until(next), flushInterval))
 	}
 	return !r.active
 }
