@@ -59,8 +59,7 @@ const (
 )
 
 func (f *follower) follow() {
-	poll := min(max(f.gap()/10, minPoll), maxPoll)
-	for pause := f.firstPause(); ; pause = poll/2 + rand.N(poll/2) {
+	for pause := f.firstPause(); ; pause = f.nextPause() {
 		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil || f.tooLate() {
 			f.giveUp()
 			return
@@ -82,6 +81,16 @@ func (f *follower) firstPause() time.Duration {
 		return rand.N(minSpread)
 	}
 	return f.spread.delay(f.gap())
+}
+
+// nextPause grows with the age of the tick's last attempt. Only the report of a crash is then left to
+// this replica, and that takes most of a TTL to show.
+func (f *follower) nextPause() time.Duration {
+	poll := min(max(f.gap()/10, minPoll), maxPoll)
+	if run := f.last; run.Outcome == holdfast.RunInProgress && run.Tick.Equal(f.tick.Time) && !f.attemptsLeft() {
+		poll = max(poll, min(2*time.Since(run.Started), f.job().TTL(f.tick)/10, maxBackoff/2))
+	}
+	return poll/2 + rand.N(poll/2)
 }
 
 func (f *follower) gap() time.Duration { return f.tick.Next.Sub(f.tick.Time) }
