@@ -37,8 +37,11 @@ func (s *limitedServer) connect(n int) {
 func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 	const replicas, jobs = 3, 40
 	for _, n := range []driver.Connections{
-		{Used: 3, Limit: 97, PerHolder: 1}, {Used: 80, Limit: 97, PerHolder: 1}, {Used: 3, Limit: 10, PerHolder: 1},
-		{Used: 3, Limit: 30, PerHolder: 2}, {Used: 3, Limit: 200, PerHolder: 2},
+		{Used: 3, Limit: 97, PerHolder: 1},
+		{Used: 80, Limit: 97, PerHolder: 1},
+		{Used: 3, Limit: 10, PerHolder: 1},
+		{Used: 3, Limit: 30, PerHolder: 2},
+		{Used: 3, Limit: 200, PerHolder: 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, begin := &limitedServer{n: n}, time.Now()
