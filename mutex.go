@@ -19,10 +19,10 @@ type Mutex struct {
 	kind   driver.Kind // RWMutex and Semaphore wrap a Mutex with another kind
 	opts   MutexOptions
 
-	permits, limit int    // the permits to acquire and the limit, if this is a semaphore
-	neverReentrant bool   // set for elections and jobs, whose errors must not suggest Reentrant
-	waitSetting    string // names opts.Wait in errors if the caller has not chosen that limit
-	blocked        func() // see engine.WaitLimits
+	permits, limit int     // the permits to acquire and the limit, if this is a semaphore
+	neverReentrant bool    // set for elections and jobs, whose errors must not suggest Reentrant
+	waitSetting    string  // names opts.Wait in errors if the caller has not chosen that limit
+	blocked        *func() // see engine.WaitLimits; a pointer keeps Mutex comparable
 }
 
 // Mutex returns the mutex with the given name. Nil options select the defaults. It sends
@@ -56,7 +56,9 @@ func (m *Mutex) Name() string {
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		limits := m.opts.waitLimits()
-		limits.Blocked = m.blocked
+		if m.blocked != nil {
+			limits.Blocked = *m.blocked
+		}
 		return m.client.engine.Lock(ctx, key, cfg, limits)
 	})
 }

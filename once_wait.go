@@ -16,7 +16,7 @@ import (
 func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
 	// Following the record can take further connections, so a call that finds the lock free does not.
 	blocked := make(chan struct{})
-	s.mutex.blocked = sync.OnceFunc(func() { close(blocked) })
+	s.mutex.blocked = new(sync.OnceFunc(func() { close(blocked) }))
 	s.lock.client.engine.Go(func() {
 		select {
 		case <-blocked:
@@ -94,7 +94,7 @@ func (s *starter) lockInTurn(ctx context.Context) (*Lease, error) {
 			return l, nil
 		}
 		_ = l.unlock() // a failed release continues in the background
-		s.mutex.blocked()
+		(*s.mutex.blocked)()
 		backoff.Sleep(s.waiting, pause)
 		if opts.Wait > 0 {
 			opts.Wait = max(opts.Wait-time.Since(begin), 1)
