@@ -81,8 +81,13 @@ func startReplica(tb testing.TB, command, crontab, url string, events chan<- eve
 	go func() {
 		for lines := bufio.NewScanner(log); lines.Scan(); {
 			var e event
-			if json.Unmarshal(lines.Bytes(), &e) == nil && (e.Event == "started" || e.Event == "finished") {
+			_ = json.Unmarshal(lines.Bytes(), &e) // A line that is no event is printed.
+			switch e.Event {
+			case "started", "finished":
 				events <- e
+			case "loaded", "new", "stopping":
+			default:
+				fmt.Fprintln(os.Stderr, lines.Text())
 			}
 		}
 	}()
