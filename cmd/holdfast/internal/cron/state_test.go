@@ -159,6 +159,9 @@ func TestCrashAndMissedTickAreReportedByAnotherReplica(t *testing.T) {
 		f.wantAlerts()
 		first.net.Partition(driver.ErrUnavailable)
 		time.Sleep(20 * time.Minute)
+		synctest.Wait()
+		f.mu.Lock()
+		defer f.mu.Unlock()
 		if alerts := strings.Join(f.alerts, ","); !strings.Contains(alerts, "12:10 ") || strings.Count(alerts, "12:30 missed") != 2 {
 			f.Errorf("the alerts are %s; want the crash, and the missed tick from one replica beside the one that is cut off", alerts)
 		}
