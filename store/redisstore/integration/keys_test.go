@@ -12,11 +12,11 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-// TestKeysAreDocumented checks that docs/reference/formats.md lists every key and channel in
+// TestKeysAreDocumented checks that store/FORMATS.md lists every key and channel in
 // use, and that only the expected keys have no TTL.
 func TestKeysAreDocumented(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../../docs/reference/formats.md")
+	doc, err := os.ReadFile("../../FORMATS.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestKeysAreDocumented(t *testing.T) {
 					form := strings.NewReplacer("p:"+name, "LOCK", "p:", "PREFIX", a, "CLIENT", b, "CLIENT").Replace(k.(string))
 					form = regexp.MustCompile(`queue:\w+$`).ReplaceAllString(form, "queue:INBOX")
 					if !documented[form] {
-						t.Errorf("%q (pattern %s) is not in docs/reference/formats.md", k, form)
+						t.Errorf("%q (pattern %s) is not in store/FORMATS.md", k, form)
 					}
 					if i >= len(keys) {
 						continue

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// lockWriters takes the lock that a client takes just before SQLite's; see docs/reference/formats.md.
+// lockWriters takes the lock that a client takes just before SQLite's; see store/FORMATS.md.
 func lockWriters(tb testing.TB, path string) (unlock func() error) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	servertest.Check(tb, err)
