@@ -75,7 +75,7 @@ func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
 	fsync, autovacuum, replicas, synchronous := r.bool(0), r.bool(1), r.int(2), r.bool(3)
 	fs.check("durability", fsync, "grants and renewals are flushed to disk", driver.Finding{
 		Found: "fsync is off", Risk: "After a power failure, a held lock can be granted again.",
-		Remedy: "Turn fsync on.", Settings: []driver.Setting{{Where: "postgresql.conf", Line: "fsync = on"}},
+		Remedy: "Turn fsync on, unless the service keeps commits in a storage layer of its own, as Neon does.", Settings: []driver.Setting{{Where: "postgresql.conf", Line: "fsync = on"}},
 	})
 	fs.check("vacuum", autovacuum, "autovacuum is on", driver.Finding{
 		Found: "autovacuum is off", Risk: "The lock table grows, and requests slow down.",
