@@ -26,6 +26,14 @@ contents:
   - {src: ./*.md, dst: /usr/share/doc/holdfast/}
   - {src: docs, dst: /usr/share/doc/holdfast/docs, type: tree}
   - {src: monitor, dst: /usr/share/doc/holdfast/monitor, type: tree}
+  - {src: bench, dst: /usr/share/doc/holdfast/bench, type: tree}
+  - {src: clients, dst: /usr/share/doc/holdfast/clients, type: tree}
+  - {src: cmd, dst: /usr/share/doc/holdfast/cmd, type: tree}
+  - {src: console, dst: /usr/share/doc/holdfast/console, type: tree}
+  - {src: driver, dst: /usr/share/doc/holdfast/driver, type: tree}
+  - {src: internal, dst: /usr/share/doc/holdfast/internal, type: tree}
+  - {src: store, dst: /usr/share/doc/holdfast/store, type: tree}
+  - {src: test, dst: /usr/share/doc/holdfast/test, type: tree}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/LICENSE}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/copyright}
   - {src: THIRD_PARTY_LICENSES, dst: /usr/share/doc/holdfast/THIRD_PARTY_LICENSES}
