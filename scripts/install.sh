@@ -16,6 +16,7 @@ packages_of() {
     javac) echo default-jdk-headless ;;
     man) echo man-db ;;
     mariadbd) echo mariadb-server-core mariadb-client-core ;; # these have no service
+    mke2fs) echo e2fsprogs ;;
     mvn) echo maven ;;
     node) echo nodejs ;;
     pgpool) echo pgpool2 ;;
@@ -26,6 +27,7 @@ packages_of() {
     psql) echo postgresql-client ;;
     python3) echo python3 python3-venv ;;
     qemu-aarch64-static) echo qemu-user-static ;;
+    qemu-system-x86_64) echo qemu-system-x86 ;;
     radosgw) echo radosgw ceph-mon ceph-osd ;;
     systemd-analyze) echo systemd ;;
     unshare) echo util-linux ;;

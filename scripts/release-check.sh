@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:450 interop:340 versions:450 proxies:80 packages:200 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
+areas=(compat:450 interop:340 versions:450 proxies:80 packages:200 systemd:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 
@@ -44,6 +44,7 @@ run_area() {
         PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
       ;;
     packages) try_install make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
+    systemd) try_use_servers systemd-252 && PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run '^TestUnitsRunUnderSystemd$' ./docs/commands ;;
     emulation)
       try_install zip unzip qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime && gotest "${flags[@]}" ./test/emulation
       ;;

@@ -12,13 +12,12 @@ func TestJobsGuide(t *testing.T) {
 	t.Parallel()
 	p := openPage(t, "guides/jobs.md")
 	p.redis("redis.example")
-	p.replace("/usr/bin/holdfast", "holdfast")
 	p.replace("/srv/app/", "./")
 	p.freezeSchedule("'0 * * * *'", "'%s'")
 	for _, job := range []string{"sync.sh", "report.sh", "refresh-index"} {
 		p.program("./"+job, "echo ran; touch "+job+".ran")
 	}
-	crontabs, unit := p.blocks("crontab"), p.units()["shop-cron.service"]
+	crontabs := p.blocks("crontab")
 	times := regexp.MustCompile(`(?m)^(@\w+|([\d*/]+ ){5})`)
 
 	// runBoth runs the daemon, with a tick in every second, until both jobs have run.
@@ -41,7 +40,7 @@ func TestJobsGuide(t *testing.T) {
 	p.instead("--at-least", p.checkScheduledJob)
 	p.run()
 
-	runBoth(setting(unit, "ExecStart"), crontabs[1])
+	runBoth("holdfast cron shop crontab", crontabs[1])
 	p.checkScheduledJob(strings.TrimSpace(times.Split(crontabs[2], 2)[1]))
 	isSchedule := regexp.MustCompile(`^(@\w+|[\d*]\S*( \S+){4,})$`).MatchString
 	for _, spec := range regexp.MustCompile("`([^`\n]+)`").FindAllStringSubmatch(readPage(t, p.name), -1) {

@@ -10,11 +10,7 @@ import (
 
 func TestSystemdAcceptsTheUnits(t *testing.T) {
 	t.Parallel()
-	verifyUnits(openPage(t, "guides/systemd.md"))
-	verifyUnits(openPage(t, "guides/jobs.md"))
-}
-
-func verifyUnits(p *page) {
+	p := openPage(t, "guides/systemd.md")
 	p.tools("systemd-analyze")
 	p.replace("/usr/bin/holdfast", servertest.Command(p.t)) // verify checks that it exists
 	for name, text := range p.units() {
