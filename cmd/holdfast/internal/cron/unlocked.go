@@ -2,6 +2,7 @@ package cron
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -53,8 +54,8 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	if job.Each {
 		return d.Attempt(s, func(int64) {})
 	}
-	if r, err := d.reader.record(ctx, job.Name); err == nil && r.Kind == "" {
-		if state, err := d.reader.jobState(ctx, job.Name); err == nil && state.Schedule == "" {
+	if c, err := d.Client(); err == nil { // The attempt reports a store that fails.
+		if r, err := c.Record(ctx, job.Name); errors.Is(err, holdfast.ErrNotHeld) || err == nil && r.Schedule == "" {
 			d.Log(output.Event{Event: "warning", Name: job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
 		}
 	}
