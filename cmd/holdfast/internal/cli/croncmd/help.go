@@ -46,7 +46,7 @@ const crontabTopic = `Each line is a comment, a variable or a job:
 A job has five time fields (minute, hour, day, month, weekday), seven with the
 second first and * last, or a name such as @daily. L is the last day of a month,
 FRI#3 its third Friday and FRIL its last. The rest of the line runs with the
-file's SHELL or /bin/sh. A % needs no backslash. A user column may name only the
+file's SHELL or /bin/sh. Both % and \% mean %. A user column may name only the
 daemon's own user, and is a command if a program has that name.
 
 A variable applies to the jobs after it. CRON_TZ sets their schedules' zone.
