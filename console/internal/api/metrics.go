@@ -69,7 +69,7 @@ func (m *metrics) jobs(s *snapshot.Snapshot) {
 		func(j *snapshot.Job) float64 { return timestamp(j.LastSuccess) })
 	perJob("job_overdue", "1 if no run has started for a tick that is due.",
 		func(j *snapshot.Job) float64 { return oneIf(j.Overdue) })
-	perJob("job_failed", "1 if the latest run that has ended failed or was interrupted, or the job could not start since.",
+	perJob("job_failed", "1 if the latest run that has ended failed or was interrupted, or the job failed to start since.",
 		func(j *snapshot.Job) float64 { return oneIf(j.Failed) })
 	perJob("job_paused", "1 if the job is paused.",
 		func(j *snapshot.Job) float64 { return oneIf(j.State.Paused()) })
