@@ -63,7 +63,8 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 				}
 			}
 			attempts.Wait()
-			if left := n.Limit - s.peak; left < 1 || left > 20 || time.Since(begin) > time.Hour {
+			most := max(n.Limit/10, minReserve) + n.PerHolder - 1 // The reserve, and a rest that no job fits into.
+			if left := n.Limit - s.peak; left < 1 || left > most || time.Since(begin) > time.Hour {
 				t.Errorf("with %+v, the jobs left %d connections and took %v", n, left, time.Since(begin))
 			}
 		})
