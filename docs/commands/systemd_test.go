@@ -41,14 +41,15 @@ func TestSystemdGuide(t *testing.T) {
 	units := p.units()
 
 	// execStart does what systemd does before it starts a service, and returns the command.
-	execStart := func(unit string) string {
+	execStart := func(name string) string {
+		unit := units[name]
 		id, _, _ := strings.Cut(setting(unit, "LoadCredential"), ":")
 		credentials := path.Dir(p.file("credentials/"+id, password+"\n"))
-		p.sh("export " + quote(strings.ReplaceAll(setting(unit, "Environment"), "%d", credentials)))
+		p.sh("export " + quote(strings.ReplaceAll(setting(unit, "Environment"), "/run/credentials/"+name, credentials)))
 		return setting(unit, "ExecStart")
 	}
-	p.checkScheduledJob(execStart(units["report.service"]))
-	p.checkElectedService(execStart(units["scheduler.service"]), "scheduler")
+	p.checkScheduledJob(execStart("report.service"))
+	p.checkElectedService(execStart("scheduler.service"), "scheduler")
 
 	p.instead("systemctl", func(text string) {
 		names, enables := strings.CutPrefix(text, "sudo systemctl enable --now ")
