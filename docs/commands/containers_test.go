@@ -164,7 +164,7 @@ func TestContainersGuide(t *testing.T) {
 	p.program("openssl", "echo 0123456789abcdef0123456789abcdef")
 	p.program("./report", blockingJob)
 	p.program("./scheduler", blockingJob)
-	p.program("./web", `curl -sS -X PUT -H "Authorization: Bearer $HOLDFAST_AGENT_TOKEN" -d '{"name": "a", "ttl": 3}' "$HOLDFAST_AGENT/v1/leases/$HOLDFAST_AGENT_TOKEN"`)
+	p.program("./web", `curl -fsS -X PUT -H "Authorization: Bearer $HOLDFAST_AGENT_TOKEN" -d '{"name": "a", "ttl": 3}' "$HOLDFAST_AGENT/v1/leases/$HOLDFAST_AGENT_TOKEN"`)
 	manifests := p.blocks("yaml")
 	p.run()
 
