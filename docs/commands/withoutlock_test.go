@@ -25,8 +25,13 @@ type sale struct {
 	db *sql.DB
 }
 
-func (s sale) changes(statement string, args ...any) bool {
-	result, err := s.db.Exec(statement, args...)
+// An execer is a database or a transaction.
+type execer interface {
+	Exec(statement string, args ...any) (sql.Result, error)
+}
+
+func (s sale) changes(db execer, statement string, args ...any) bool {
+	result, err := db.Exec(statement, args...)
 	if err != nil {
 		s.t.Error(err)
 		return false
@@ -63,7 +68,7 @@ func TestEachWayOfTheGuideSettlesTheSale(t *testing.T) {
 			test(sale{t, db})
 		})
 	}
-	run("condition", func(s sale) { s.wantSold(5, func(int) bool { return s.changes(statements[1]) }) })
+	run("condition", func(s sale) { s.wantSold(5, func(int) bool { return s.changes(s.db, statements[1]) }) })
 	run("version", func(s sale) {
 		read, write, _ := strings.Cut(statements[2], "\n")
 		s.wantSold(5, func(int) bool {
@@ -72,14 +77,27 @@ func TestEachWayOfTheGuideSettlesTheSale(t *testing.T) {
 				if err := s.db.QueryRow(read).Scan(&stock, &version); err != nil || stock == 0 || s.t.Failed() {
 					return false
 				}
-				if s.changes(write, sql.Named("new_stock", stock-1), sql.Named("version", version)) {
+				if s.changes(s.db, write, sql.Named("new_stock", stock-1), sql.Named("version", version)) {
 					return true
 				}
 			}
 		})
 	})
 	run("key", func(s sale) {
-		s.wantSold(10, func(buyer int) bool { return s.changes(statements[3], sql.Named("buyer", buyer)) })
+		s.wantSold(5, func(buyer int) bool {
+			tx, err := s.db.Begin()
+			if err != nil {
+				s.t.Error(err)
+				return false
+			}
+			defer tx.Rollback()
+			return s.changes(tx, statements[3], sql.Named("buyer", buyer)) && s.changes(tx, statements[1]) && tx.Commit() == nil
+		})
+		var buyers int
+		servertest.Check(s.t, s.db.QueryRow("SELECT COUNT(DISTINCT buyer) FROM orders").Scan(&buyers))
+		if buyers != 5 {
+			s.t.Errorf("%d buyers have an order, want 5", buyers)
+		}
 	})
 	run("lock", sellUnderLock)
 }
