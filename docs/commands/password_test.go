@@ -21,7 +21,7 @@ func TestRecipeOutlastsTokensThatExpire(t *testing.T) {
 	}
 	issue("first")
 	p.run()
-	defer p.sh("kill %1")
+	refresher := p.sh("printf $!")
 
 	p.file("crontab", "* * * * * * * cat token >>runs")
 	pid := p.sh("holdfast cron shop crontab >cron.log 2>&1 & printf $!")
@@ -33,4 +33,8 @@ func TestRecipeOutlastsTokensThatExpire(t *testing.T) {
 	p.await("test -e token.new -a -e runs")
 	p.sh("kill " + pid + "; wait " + pid)
 	p.sh("holdfast run backup -- ./backup.sh")
+
+	// The shell's exit would run this trap.
+	p.sh(`eval "set -- $(trap -p EXIT)"; eval "$3"`)
+	p.await("! kill -0 " + refresher)
 }
