@@ -23,11 +23,11 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:900 chaos:600 settings:120 shards:180 cli:400 cron:250 clients:150 console:120 schedulers:120 examples:40)
-! selected kubernetes s3 mongodb || areas+=(kvstore:100)
+areas=("${stores[@]/%/:240}" promises:800 chaos:440 settings:110 shards:270 cli:720 cron:500 clients:270 console:160 schedulers:120 examples:40)
+! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:50)
-[ -n "$STORE" ] || areas+=(core:200 docs:55)
+[ -n "$STORE" ] || areas+=(core:80 docs:55)
 computing='kvstore quorum'
 
 flags=(-tags soak -p 1 -timeout 30m)
