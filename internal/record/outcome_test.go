@@ -47,6 +47,20 @@ func TestOthersWaitForStartingRun(t *testing.T) {
 	}
 }
 
+func TestEarlyUnlockKeepsTheLockUntilTheOutcome(t *testing.T) {
+	inBubble(t, func(e *env) {
+		standBy := e.open()
+		var wait func() error
+		e.must(errorOf(e.open().daily(holdfast.OnceOptions{Attempts: 2}).Do(e.Context(), func(_ context.Context, l *holdfast.Lease) error {
+			wait = e.rival(standBy, 2).wait
+			l.Unlock()
+			time.Sleep(10 * time.Minute)
+			return nil
+		})))
+		e.wantErr(wait(), holdfast.ErrNotDue)
+	})
+}
+
 func TestOutcomeSurvivesFaultsOfTheBeginning(t *testing.T) {
 	for _, fault := range survivable {
 		for _, work := range []time.Duration{30 * time.Millisecond, 10 * time.Second} {

@@ -22,10 +22,10 @@ var onceMutants = []mutant{
 	{"a live attempt counts as interrupted", test{records, "TestCallerWithoutTheLockStartsNoAttempt"}, []edit{
 		{"once_start.go", " && last.Token < l.handle.Token()", ""},
 	}},
-	{"a starting run is skipped", test{records, "TestYearOfTicks"}, []edit{
+	{"a starting run is skipped", test{records, "TestOthersWaitForStartingRun"}, []edit{
 		{"once_due.go", "&& r.Starting:", "&& false:"},
 	}},
-	{"an early Unlock precedes the outcome", test{records, "TestYearOfTicks"}, []edit{
+	{"an early Unlock precedes the outcome", test{records, "TestEarlyUnlockKeepsTheLockUntilTheOutcome"}, []edit{
 		{"run.go", "Reenter(driver.Mutex); err == nil {", "Reenter(driver.Mutex); err == nil && h.Unlock() != nil {"},
 	}},
 	{"a report ends with its lease", test{records, "TestSuccessDuringOutageIsNotRepeated"}, []edit{
