@@ -22,6 +22,8 @@ func TestRecipeOutlastsTokensThatExpire(t *testing.T) {
 	issue("first")
 	p.run()
 	refresher := p.sh("printf $!")
+	// The recipe has replaced the shell's own trap, which must stay.
+	p.sh(`eval "set -- $(trap -p EXIT)"; onExit=$3; trap 'kill -KILL -$$' EXIT`)
 
 	p.file("crontab", "* * * * * * * cat token >>runs")
 	pid := p.sh("holdfast cron shop crontab >cron.log 2>&1 & printf $!")
@@ -33,8 +35,6 @@ func TestRecipeOutlastsTokensThatExpire(t *testing.T) {
 	p.await("test -e token.new -a -e runs")
 	p.sh("kill " + pid + "; wait " + pid)
 	p.sh("holdfast run backup -- ./backup.sh")
-
-	// The shell's exit would run this trap.
-	p.sh(`eval "set -- $(trap -p EXIT)"; eval "$3"`)
+	p.sh(`eval "$onExit"`)
 	p.await("! kill -0 " + refresher)
 }
