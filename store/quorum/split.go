@@ -40,7 +40,7 @@ func (s *Store) acquire(ctx context.Context, r driver.Request) (driver.Grant, er
 		case split.Majority:
 			held = split.Busy
 		}
-		v := &splitVote{SplitVoteError: split, s: s, name: r.Name, took: time.Since(began), ended: time.Now()}
+		v := &splitVote{SplitVoteError: split, s: s, name: r.Name, took: time.Since(began), ended: time.Now(), latest: slices.Clone(split.Votes)}
 		if !v.clears(ctx, n) {
 			return driver.Grant{}, v.refusal()
 		}
@@ -51,11 +51,12 @@ func (s *Store) acquire(ctx context.Context, r driver.Request) (driver.Grant, er
 // splitVote is an attempt that ended in a split vote and has released its votes.
 type splitVote struct {
 	*protocol.SplitVoteError
-	s     *Store
-	name  string
-	took  time.Duration // duration of the attempt
-	ended time.Time
-	slow  []int // nodes that did not vote in time, but have replied since
+	s      *Store
+	name   string
+	took   time.Duration // duration of the attempt
+	ended  time.Time
+	slow   []int   // nodes that did not vote in time, but have replied since
+	latest []error // the votes, corrected by the readings since
 }
 
 // responsive returns the nodes that replied during or after the attempt.
@@ -105,14 +106,17 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 	timer := time.NewTimer(queryGrace + 4*v.took) // Inspect may take several round trips
 	defer timer.Stop()
 	majority := protocol.Majority(len(v.Votes))
-	for pending > 0 && free < majority && taken < majority {
+	for pending > 0 && free < majority && (taken < majority || !v.knowsHolder()) {
 		select {
 		case r := <-readings:
 			pending--
+			if r.err == nil {
+				v.latest[r.node] = r.vote
+			}
 			switch {
 			case r.err != nil && !errors.Is(r.err, driver.ErrRefused):
 				continue
-			case r.taken, r.err != nil: // without permission to read, the vote stands
+			case r.vote != nil, r.err != nil: // without permission to read, the vote stands
 				taken++
 			default:
 				free++
@@ -133,11 +137,18 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 	return time.Now().Before(v.s.deadline(ctx)) && (taken == 0 || free+unconfirmed >= majority)
 }
 
+// knowsHolder reports whether one owner has a majority, so that no further reading can
+// show another holder.
+func (v *splitVote) knowsHolder() bool {
+	_, hasMajority := protocol.Holder(v.latest)
+	return hasMajority
+}
+
 // reading is the state of a lock on one node after a split vote.
 type reading struct {
-	node  int
-	taken bool // one of the owners in the vote has the lock
-	err   error
+	node int
+	vote error // a vote for the owner that has the lock; nil if it is free or that owner had none
+	err  error
 }
 
 func (v *splitVote) read(ctx context.Context, i int) reading {
@@ -146,24 +157,33 @@ func (v *splitVote) read(ctx context.Context, i int) reading {
 	n, r := v.s.nodes[i], reading{node: i}
 	r.err = n.call(func() error {
 		holdings, err := n.Inspect(ctx, v.name)
-		r.taken = slices.ContainsFunc(holdings, v.hadVote)
+		r.vote = v.voteFor(i, holdings)
 		return err
 	})
 	return r
 }
 
-// hadVote reports whether a node voted for the owner of h.
-func (v *splitVote) hadVote(h driver.Holding) bool {
-	return slices.ContainsFunc(v.Votes, func(vote error) bool {
+// voteFor returns a vote for the owner of one of a node's holdings, or nil. It prefers that
+// node's own vote, because expiry differs between nodes.
+func (v *splitVote) voteFor(node int, holdings []driver.Holding) error {
+	for _, vote := range append([]error{v.Votes[node]}, v.Votes...) {
 		busy, ok := errors.AsType[*driver.Busy](vote)
-		return ok && busy.Owner == h.Owner
-	})
+		if ok && slices.ContainsFunc(holdings, func(h driver.Holding) bool { return h.Owner == busy.Owner }) {
+			return vote
+		}
+	}
+	return nil
 }
 
 // refusal returns the error for a split vote that did not clear.
 func (v *splitVote) refusal() error {
 	if v.s.isClosed() {
 		return driver.ErrClosed
+	}
+	// Without a majority, the owner with the most votes may have been a contender.
+	if b, _ := protocol.Holder(v.latest); b != nil && !v.Majority {
+		b.Token, b.Seen = v.Token, v.Seen
+		v.Busy = b
 	}
 	if v.Left > 0 {
 		v.Left = max(0, v.Left-time.Since(v.ended))

@@ -183,6 +183,43 @@ func TestStrayVoteAndSlowNode(t *testing.T) {
 	}
 }
 
+// While one of the holder's nodes is slow, a contender has as many votes as the holder.
+func TestRefusalAfterTieDescribesHolder(t *testing.T) {
+	const ms = time.Millisecond
+	for name, tc := range map[string]struct{ stays, delay time.Duration }{
+		"leaves":                      {30 * ms, 40 * ms},
+		"stays":                       {time.Second, 40 * ms},
+		"leaves beside a silent node": {30 * ms, time.Second},
+	} {
+		for stray := range 3 {
+			t.Run(fmt.Sprintf("contender on node %d %s", stray+1, name), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					q := newMemQuorum(t, 3)
+					holder, _ := q.client(nil)
+					c, links := q.client(nil)
+					defer time.AfterFunc(tc.stays, q.plant(stray)).Stop()
+					start := time.Now()
+					lease := q.lock(holder, "n", &holdfast.MutexOptions{TTL: 10 * time.Second})
+					defer q.unlock(lease)
+					slow := (stray + 1) % 3
+					links[slow].Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: tc.delay} })
+					_, err := c.Mutex("n", nil).TryLock(t.Context())
+					held, ok := errors.AsType[*holdfast.HeldError](err)
+					if !ok {
+						t.Fatalf("TryLock = %v, want ErrHeld", err)
+					}
+					if hs, err := q.servers[slow].Store().(driver.Inspector).Inspect(t.Context(), "n"); len(hs) != 1 || held.Owner != hs[0].Owner[:8] {
+						t.Errorf("the holder is said to be %q, but its node has %+v, %v", held.Owner, hs, err)
+					}
+					if d := held.Until.Sub(start); (d - 10*time.Second).Abs() > 20*time.Millisecond {
+						t.Errorf("the hold is said to last %v, want 10s", d)
+					}
+				})
+			})
+		}
+	}
+}
+
 // A contender that releases its vote and never retries leaves the lock to this client,
 // even if a reply is lost meanwhile.
 func TestSplitVoteContenderLeaves(t *testing.T) {

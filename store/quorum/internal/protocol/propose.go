@@ -35,23 +35,27 @@ type tally struct {
 	busy         []*driver.Busy
 }
 
+func (t *tally) add(vote error) {
+	busy, isBusy := errors.AsType[*driver.Busy](vote)
+	switch {
+	case vote == nil:
+		t.yes++
+	case vote == ErrPending:
+		t.pending++
+	case isBusy:
+		t.busy = append(t.busy, busy)
+	case IsOutdated(vote):
+		t.outdated++
+	default:
+		t.failed++
+	}
+}
+
 func (a *Attempt) tallyVotes() (t tally) {
 	for _, state := range a.nodes {
-		busy, isBusy := errors.AsType[*driver.Busy](state.vote)
-		switch {
-		case state.vote == nil:
-			t.yes++
-		case state.vote == ErrPending:
-			t.pending++
-			if state.awaited {
-				t.awaited++
-			}
-		case isBusy:
-			t.busy = append(t.busy, busy)
-		case IsOutdated(state.vote):
-			t.outdated++
-		default:
-			t.failed++
+		t.add(state.vote)
+		if state.awaited && state.vote == ErrPending {
+			t.awaited++
 		}
 	}
 	return t
@@ -133,15 +137,12 @@ func (a *Attempt) refusalError(t tally) error {
 	if t.failed > len(a.nodes)-a.majority {
 		return &NoQuorumError{a.Votes()}
 	}
-	top, votes := topOwner(t.busy)
-	b := &driver.Busy{
-		Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Reserved: top.Reserved, Token: a.highestSeen,
-		Left: a.busyFor(t, top), Seen: a.busyReplies(),
-	}
+	b, hasMajority := t.holder(a.majority)
+	b.Token, b.Seen = a.highestSeen, a.busyReplies()
 	// Even an owner with a majority may have given up, if it met one of this attempt's votes.
 	hadVotes := t.yes > 0 || slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.freed })
-	if votes < a.majority || hadVotes && !top.Reserved {
-		return &SplitVoteError{Busy: b, Majority: votes >= a.majority, Votes: a.Votes()}
+	if !hasMajority || hadVotes && !b.Reserved {
+		return &SplitVoteError{Busy: b, Majority: hasMajority, Votes: a.Votes()}
 	}
 	return b
 }
@@ -153,6 +154,25 @@ func (a *Attempt) busyReplies() []*driver.Busy {
 		errors.As(state.vote, &all[i])
 	}
 	return all
+}
+
+// Holder describes the owner that the most nodes report, given the outcome on each node.
+// It returns nil if no node reports one.
+func Holder(votes []error) (b *driver.Busy, hasMajority bool) {
+	var t tally
+	for _, vote := range votes {
+		t.add(vote)
+	}
+	if len(t.busy) == 0 {
+		return nil, false
+	}
+	return t.holder(Majority(len(votes)))
+}
+
+func (t *tally) holder(majority int) (b *driver.Busy, hasMajority bool) {
+	top, votes := topOwner(t.busy)
+	b = &driver.Busy{Owner: top.Owner, Kind: top.Kind, Resting: top.Resting, Reserved: top.Reserved, Left: t.busyFor(top, majority)}
+	return b, votes >= majority
 }
 
 // topOwner returns a reply for the owner that holds the lock on the most nodes. It
@@ -175,7 +195,7 @@ func topOwner(busy []*driver.Busy) (top *driver.Busy, votes int) {
 
 // busyFor returns the time until the lock is free on a majority, or -1 if it does not
 // expire. A node that has not replied counts like the one with the longest hold.
-func (a *Attempt) busyFor(t tally, top *driver.Busy) time.Duration {
+func (t *tally) busyFor(top *driver.Busy, majority int) time.Duration {
 	all := make([]time.Duration, t.yes+t.outdated) // these nodes are free now
 	for _, b := range t.busy {
 		left := b.Left
@@ -188,7 +208,7 @@ func (a *Attempt) busyFor(t tally, top *driver.Busy) time.Duration {
 		all = append(all, left)
 	}
 	slices.Sort(all)
-	if left := all[min(a.majority, len(all))-1]; left < forever {
+	if left := all[min(majority, len(all))-1]; left < forever {
 		return left
 	}
 	return -1
