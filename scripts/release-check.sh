@@ -63,7 +63,7 @@ test_versions() {
     echo "-- $server"
     program=$(scripts/install-server.sh "$server") && case $server in
       redis-* | valkey-*) HOLDFAST_REDIS_SERVER=$program test_redis_version "$server" ;;
-      postgres-*) HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./test/testutil/pgtest ./fence/... ;;
+      postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./test/testutil/pgtest ./fence/... ;;
       mysql-*) HOLDFAST_MYSQL_SERVER=$program test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... ;;
       etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./test/testutil/etcdtest ;;
     esac || status=1
