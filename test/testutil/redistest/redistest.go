@@ -36,6 +36,10 @@ type Spec struct {
 	ACL      []string // users in ACL SETUSER syntax, such as "app on >pw ~app:* +evalsha"
 	Clock    bool     // enable Skew
 
+	// Defaults keeps Redis's own settings for replication, snapshots and timeouts. The others
+	// make tests quick, but also shorten the faults that users meet.
+	Defaults bool
+
 	// SlowClock runs the wall clock at a twentieth of its speed, so that expiries of a few
 	// seconds outlast a test on a busy machine. It has no effect without Linux and gcc.
 	SlowClock bool

@@ -164,8 +164,10 @@ func (g *Group) sentinelConfig(i int) string {
 	at := func(s *Server) string { return strings.Replace(s.addr, ":", " ", 1) }
 	line("myid", id(i))
 	line("monitor", GroupName, at(g.Servers[0]), 2)
-	line("down-after-milliseconds", GroupName, downAfterLong.Milliseconds())
-	line("failover-timeout", GroupName, 3000) // also limits an election, so it must allow for a busy machine
+	if !g.Servers[0].spec.Defaults {
+		line("down-after-milliseconds", GroupName, downAfterLong.Milliseconds())
+		line("failover-timeout", GroupName, 3000) // also limits an election, so it must allow for a busy machine
+	}
 	line("auth-user", GroupName, sentinelUser)
 	line("auth-pass", GroupName, g.Servers[0].secret)
 	for _, s := range g.Servers[1:] {
@@ -194,8 +196,6 @@ func (s *Server) replicationArgs() []string {
 	args := []string{
 		"--user", replicaUser, "on", ">" + s.secret, "+@all",
 		"--masteruser", replicaUser, "--masterauth", s.secret,
-		"--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "1",
-		"--repl-timeout", "1000000", // a clock step on a replica must not time out its replication link
 	}
 	args = append(args, superuserArgs(sentinelUser, s.secret)...)
 	if host, port, ok := strings.Cut(s.replicaOf, ":"); ok {

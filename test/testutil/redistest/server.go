@@ -153,7 +153,7 @@ func (s *Server) ready() error {
 func (s *Server) args() []string {
 	_, port := s.hostPort()
 	args := append(s.roleArgs(),
-		"--bind", "127.0.0.1", "--daemonize", "no", "--loglevel", "warning", "--dir", s.dataDir(), "--save", "",
+		"--bind", "127.0.0.1", "--daemonize", "no", "--loglevel", "warning", "--dir", s.dataDir(),
 	)
 	add := func(more ...string) { args = append(args, more...) }
 	add(superuserArgs(adminUser, s.secret)...)
@@ -161,9 +161,10 @@ func (s *Server) args() []string {
 		add("--enable-debug-command", "local")
 	}
 	if s.busAddr != "" {
-		add("--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--cluster-node-timeout", "600000",
-			"--cluster-replica-validity-factor", "0", "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0",
-			"--masteruser", adminUser, "--masterauth", s.secret)
+		add("--cluster-enabled", "yes", "--cluster-config-file", "nodes.conf", "--masteruser", adminUser, "--masterauth", s.secret)
+	}
+	if !s.spec.Defaults {
+		add(s.tuning()...)
 	}
 	if s.spec.AOF {
 		add("--appendonly", "yes", "--appendfsync", "always")
@@ -185,4 +186,20 @@ func (s *Server) args() []string {
 		add(strings.Fields(user)...)
 	}
 	return append(args, s.spec.Args...)
+}
+
+// tuning returns the arguments that Spec.Defaults leaves out.
+func (s *Server) tuning() []string {
+	args := []string{"--save", ""}
+	if s.busAddr != "" || s.replicaOf != "" {
+		args = append(args, "--repl-diskless-sync", "yes", "--repl-diskless-sync-delay", "0")
+	}
+	if s.busAddr != "" {
+		args = append(args, "--cluster-node-timeout", "600000", "--cluster-replica-validity-factor", "0")
+	}
+	if s.replicaOf != "" {
+		args = append(args, "--repl-ping-replica-period", "1")
+		args = append(args, "--repl-timeout", "1000000") // a clock step on a replica must not time out its replication link
+	}
+	return args
 }
