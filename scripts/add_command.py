@@ -50,6 +50,21 @@ def python_version(version: str) -> str:
     return f"{release}+{'.'.join(parts)}" if parts else release
 
 
+def node_version(version: str) -> str:
+    """Turn build metadata, which npm does not compare, into the lowest pre-release after the version."""
+    public, _, build = version.partition("+")
+    if not build:
+        return public
+    if "-" in public:
+        public += ".0"
+    else:
+        minor, _, patch = public.rpartition(".")
+        public = f"{minor}.{int(patch) + 1}-0"
+    return ".".join(
+        [public, *(str(int(part)) if part.isdigit() else part for part in build.split(".") if part)]
+    )
+
+
 def replace_field(text: bytes, name: str, values: list[str]) -> bytes:
     """Replace a field in the headers of a wheel's metadata."""
     head, _, body = text.decode().partition("\n\n")
@@ -100,7 +115,7 @@ def write_tarball(pure: Path, system: str, version: str, command: Path, out: Pat
     files[f"package/bin/{command.name}"] = command.read_bytes()
     files |= {f"package/{name}": command.with_name(name).read_bytes() for name in LICENSES}
     platform, cpu = (NODE_NAMES.get(name, name) for name in system.split("/"))
-    package = json.loads(files["package/package.json"])
+    package, version = json.loads(files["package/package.json"]), node_version(version)
     package |= {
         "version": version,
         "os": [platform],

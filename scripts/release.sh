@@ -9,16 +9,6 @@ source "$(dirname "$0")/common.sh"
 NFPM=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 supported=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64)
 
-# git_version prints the tag of this commit, or else the last tag with the commit's time and
-# hash, which package managers sort after that tag.
-git_version() {
-  local tags=(git describe --tags --match 'v[0-9]*') dirty='' commit
-  git diff --quiet HEAD -- || dirty=.dirty
-  if [ -z "$dirty" ] && "${tags[@]}" --exact-match 2>/dev/null; then return; fi
-  commit=$(TZ=UTC git log -1 --abbrev=7 --format=%cd.g%h --date=format-local:%Y%m%d%H%M%S)
-  echo "$("${tags[@]}" --abbrev=0 2>/dev/null || echo v0.0.0)+$commit$dirty"
-}
-
 # documents writes the files that are the same for all systems. The manual keeps its paths, so
 # that its links work.
 documents() {
@@ -78,7 +68,7 @@ for system in "${systems[@]}"; do
   [[ " ${supported[*]} " == *" $system "* ]] || die "unknown system \"$system\" in SYSTEMS: expected some of ${supported[*]}"
 done
 if git rev-parse -q --verify HEAD >/dev/null 2>&1; then
-  VERSION=${VERSION:-$(git_version)}
+  VERSION=${VERSION:-$(scripts/version.sh)}
   SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 fi
 [[ ${VERSION:-} =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.]+)?$ ]] ||

@@ -92,13 +92,16 @@ func checkClients(t *testing.T, wheel, tarball, archive, commit string) {
 
 	t.Run("pip", func(t *testing.T) {
 		p := newProject(t)
-		p.sh("python3 -m venv venv; venv/bin/pip install --no-index --find-links " + filepath.Dir(wheel) + " holdfast-locks")
+		p.sh("python3 -m venv venv; venv/bin/" + pipInstall(t, filepath.Dir(wheel)))
 		p.checkLocks("venv/bin/holdfast", "venv/bin/python app.py")
 		const info = "venv/lib/*/site-packages/holdfast_locks-*.dist-info/"
 		checkFiles(p, info+"licenses/")
 		p.sh("grep 'import holdfast' " + info + "METADATA; venv/bin/pip check; venv/bin/pip uninstall --yes holdfast-locks")
 		p.sh("venv/bin/pip install 'git+file://" + clone + "@" + commit + "#subdirectory=clients/python'")
 		checkSource(p, "venv/bin/python app.py")
+		// The wheel of the same commit replaces that client, and brings the command.
+		p.sh("venv/bin/" + pipInstall(t, filepath.Dir(wheel)))
+		p.checkLocks("venv/bin/holdfast", "venv/bin/python app.py")
 	})
 	for installer, install := range map[string]string{"npm": "npm install --offline ", "pnpm": "pnpm add --offline --store-dir store "} {
 		t.Run(installer, func(t *testing.T) {

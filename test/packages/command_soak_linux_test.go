@@ -18,8 +18,6 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-const checkout = "../.."
-
 // run runs a program in dir with more environment variables, and returns its standard output.
 func run(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()

@@ -1,3 +1,3 @@
 // Package packages tests the ways to install the command that docs/install.md describes.
-// Its tests are in the soak.
+// All but one of its tests are in the release check.
 package packages
