@@ -17,6 +17,7 @@ const (
 	v020    version = "v0.2.0"
 	v030    version = "v0.3.0"
 	v040    version = "v0.4.0"
+	v050    version = "v0.5.0"
 	current version = "current"
 )
 
