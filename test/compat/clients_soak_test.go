@@ -5,6 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -17,6 +18,7 @@ func TestReleaseClients(t *testing.T) {
 	testutil.NeedCommand(t, "npm")
 	for _, v := range releasesSince(v040) {
 		tree, bin := v.tree(t), currentCommand(t)
+		path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
 		runTool(t, filepath.Join(tree, "scripts", "clients.sh"), "node")
 		for client, command := range map[string][]string{
 			"python": {"python3", "-m", "unittest", "discover", tree + "/clients/python/tests"},
@@ -25,10 +27,21 @@ func TestReleaseClients(t *testing.T) {
 			for _, kind := range []storeKind{sqliteKind, hashKind} {
 				t.Run(string(v)+"/"+client+"/"+kind.name, func(t *testing.T) {
 					t.Parallel()
-					agent := []string{"PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + tree + "/clients/python/src", bin, "agent", "--"}
+					agent := []string{path, "PYTHONPATH=" + tree + "/clients/python/src", bin, "agent", "--"}
 					cli{"env", kind.url(t)}.run(t, 0, "", append(agent, command...)...)
 				})
 			}
+		}
+		if !v.has(v050) {
+			continue
+		}
+		// Python's tests include those with private agents. Node's start them only without a wrapper.
+		for file, wrapper := range map[string]string{"private": "", "api": "", "protocol": "holdfast agent --"} {
+			t.Run(string(v)+"/node/"+file, func(t *testing.T) {
+				t.Parallel()
+				command := append(strings.Fields(wrapper), "node", tree+"/clients/node/test/"+file+".test.mjs")
+				cli{"env", sqliteKind.url(t)}.run(t, 0, "", append([]string{path}, command...)...)
+			})
 		}
 	}
 }

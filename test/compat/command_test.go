@@ -42,6 +42,11 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"flags": testServiceFlags, "agent": testAgentAPI, "cron-names": testCronNames, "cron-json": testCronJSON,
 		"epoch": testEpoch, "claims": testClaims, "urls": testEncodedURLs,
 	},
+	v050: {
+		"flags": testFailureFlags, "pauses": testPausesAndManualRuns, "cron-reports": testCronReports, "job-json": testJobStateJSON,
+		"batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
+		"staying-out": testStayingOut, "urls": testPythonAndNodeURLs,
+	},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.
@@ -117,6 +122,8 @@ func checkFields(t *testing.T, value any, fields string) {
 		kind := fmt.Sprintf("%T", o[name])
 		if _, err := time.Parse(time.RFC3339, fmt.Sprint(o[name])); err == nil {
 			kind = "time"
+		} else if _, ok := o[name].([]any); ok {
+			kind = "list"
 		}
 		if field != name+":"+kind && field != fmt.Sprintf("%s=%v", name, o[name]) {
 			t.Errorf("no field %s in %v", field, value)

@@ -16,7 +16,7 @@ import (
 
 const consoleToken = "0123456789abcdef"
 
-// A console is the URL of a running "holdfast serve".
+// A console is the URL of a running "holdfast serve", or of a daemon's probes and metrics.
 type console string
 
 func (c cli) serve(t *testing.T, flags string) console {
@@ -64,10 +64,22 @@ func (c console) awaitRead(t *testing.T) {
 
 func (c console) checkMetrics(t *testing.T, names string) {
 	t.Helper()
-	metrics := c.send(t, consoleToken, "GET /metrics", 200)
+	wantMetrics(t, c.send(t, consoleToken, "GET /metrics", 200), "holdfast_store_", names)
+}
+
+// checkDaemon checks the routes of cron and the agent that need no token.
+func (c console) checkDaemon(t *testing.T, metrics string) {
+	t.Helper()
+	c.send(t, "", "GET /healthz", 200)
+	c.send(t, "", "GET /readyz", 200)
+	wantMetrics(t, c.send(t, "", "GET /metrics", 200), "", metrics)
+}
+
+func wantMetrics(t *testing.T, metrics, prefix, names string) {
+	t.Helper()
 	for name := range strings.FieldsSeq(names) {
-		if !strings.Contains(metrics, "\nholdfast_store_"+name+" ") {
-			t.Errorf("no metric holdfast_store_%s in:\n%s", name, metrics)
+		if !strings.Contains(metrics, "\n"+prefix+name+" ") {
+			t.Errorf("no metric %s in:\n%s", prefix+name, metrics)
 		}
 	}
 }

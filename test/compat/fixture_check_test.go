@@ -23,7 +23,10 @@ func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fix
 	}
 
 	holders := checkListing(t, c, f)
-	checkRecords(t, c, f.Records)
+	checkRecords(t, c, f)
+	if f.version.has(v050) && kind.has(records) {
+		checkStates(t, c, f.States)
+	}
 	if f.version.has(v030) && kind.has(records) {
 		if exists, err := c.Latch(openedName, nil).Exists(t.Context()); !exists || err != nil {
 			t.Errorf("Exists(%q) = %v, %v; want true", openedName, exists, err)
@@ -142,16 +145,22 @@ func checkListing(t *testing.T, c *holdfast.Client, f fixture) []holdfast.Holder
 	return holders
 }
 
-func checkRecords(t *testing.T, c *holdfast.Client, want []listedRecord) {
+func checkRecords(t *testing.T, c *holdfast.Client, f fixture) {
 	found, err := c.Records(t.Context())
 	must(t, err)
 	var got []listedRecord
+	var withState []string
 	for _, r := range found {
+		if r.State != nil {
+			withState = append(withState, r.Name)
+			continue
+		}
 		run := r.LastRun
 		listed := listedRun{string(run.Outcome), run.Details, run.Host, run.Token, run.PID, run.Period.Seconds()}
 		got = append(got, listedRecord{r.Name, r.Leader, listed, r.Count})
 	}
-	checkSame(t, "Records", got, want)
+	checkSame(t, "Records", got, f.Records)
+	checkSame(t, "Records with a state", withState, slices.Sorted(maps.Keys(f.States)))
 }
 
 // checkExclusion checks that the holds of one name admit exactly the calls that they should.

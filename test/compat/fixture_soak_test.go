@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 var write = flag.Bool("write", false, "write the latest release's fixtures to testdata")
@@ -25,14 +26,14 @@ var write = flag.Bool("write", false, "write the latest release's fixtures to te
 func TestWriteFixtures(t *testing.T) {
 	t.Parallel()
 	v, dir := latest, t.TempDir()
-	bin, fencer := v.command(t), v.program(t, "./test/compat/fencer")
+	bin, fencer, agent := v.command(t), v.program(t, "./test/compat/fencer"), v.program(t, "./test/compat/agent")
 	t.Run("write", func(t *testing.T) {
 		for _, kind := range kindsOf(v) {
 			t.Run(kind.name, func(t *testing.T) {
 				s := kind.start(t) // Servers would be slow to start beside all other writers.
 				t.Parallel()
 				f := fixture{version: v, path: filepath.Join(dir, kind.name), Tokens: map[string]int64{}}
-				(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer)
+				(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer, agent)
 			})
 		}
 	})
@@ -55,7 +56,7 @@ type fixtureWriter struct {
 	holds map[string]int // the number that ls must list for each name and state
 }
 
-func (w *fixtureWriter) write(fencer string) {
+func (w *fixtureWriter) write(fencer, agent string) {
 	// purgedName gets the lowest token, so the floor cannot stand in for another name's.
 	w.cli.run(w.T, 0, "run", purgedName, "--", "true")
 	w.store.raiseFloor(w.T)
@@ -71,7 +72,9 @@ func (w *fixtureWriter) write(fencer string) {
 	if w.kind.has(records) {
 		w.runsAndLatches()
 		w.jobs()
+		w.jobStates()
 	}
+	w.agents(agent)
 	if w.kind.has(handles) {
 		w.detachedLocks()
 	}
@@ -242,6 +245,54 @@ func (w *fixtureWriter) jobs() {
 	record("retried-run", 66)
 }
 
+// jobStates leaves what holdfast cron records beside a job's ticks.
+func (w *fixtureWriter) jobStates() {
+	dir := w.TempDir()
+	crontab := func(text string) string { return servertest.WriteFile(w.T, dir, "crontab", text) }
+	stop := func(p *process) {
+		must(w, p.cmd.Process.Signal(syscall.SIGTERM))
+		p.wait(w.T, 0)
+	}
+	// No tick of this schedule comes within a month.
+	paused := "# holdfast: --name paused --keep-output\n" + strings.TrimPrefix(yearly(6), "CRON_TZ=Europe/Berlin ")
+	daemon := w.cli.start(w.T, "cron --json shop", crontab(paused+" true\n"))
+	pollCommand(w.T, "the job is registered", func() bool { return w.cli.start(w.T, "jobs", pausedJob).exitCode(w.T) == 0 })
+	stop(daemon)
+	w.cli.run(w.T, 0, "cron --run paused shop", crontab(paused+" true\n"))
+	w.cli.run(w.T, 3, "cron --run paused shop", crontab(paused+" echo disk full; exit 3\n"))
+	for _, flag := range []string{"--pause", "--resume", "--pause"} {
+		w.cli.run(w.T, 0, "jobs", flag, pausedJob)
+	}
+
+	// The report must be that of the last failure, so only the first run fails.
+	overlapping := "# holdfast: --name overlapping --overlap\n*/5 * * * * * * ! mkdir " + dir + "/ran\n"
+	daemon = w.cli.start(w.T, "cron --json --on-failure", `echo '{"event":"reported"}'`, "shop", crontab(overlapping))
+	daemon.event(w.T, "reported")
+	stop(daemon)
+
+	w.States = map[string]listedState{}
+	for _, name := range []string{pausedJob, overlappingJob} {
+		var state listedState
+		decode(w.T, w.cli.run(w.T, 0, "jobs --json", name).withField(w.T, "registered_schedule"), &state)
+		w.States[name] = state
+	}
+}
+
+// agents leaves the hold of a private agent, and the calls of a shared one.
+func (w *fixtureWriter) agents(program string) {
+	agent := cli{program, w.store.url}
+	w.seed(privateName)
+	w.Tokens[privateName] = agent.start(w.T, "private", privateName).token(w.T)
+	w.holds[privateName+" held"]++
+	if !w.kind.has(records) {
+		return
+	}
+	agent.start(w.T, "shared shared-agent").event(w.T, "acquired")
+	w.holds["shared-agent held"]++
+	w.Queues["shared-agent"] = make([]listedWaiter, 1)
+	pollCommand(w.T, "the calls are recorded", func() bool { return w.cli.listed(w.T, "shared-agent")["holder"].(object)["program"] == "caller" })
+}
+
 func (w *fixtureWriter) detachedLocks() {
 	w.Handles = map[string]holdfast.Handle{}
 	for _, name := range []string{"detached", adoptedName} {
@@ -299,7 +350,7 @@ func (w *fixtureWriter) list() {
 			w.Locks = append(w.Locks, lock)
 		}
 		var record listedRecord
-		if decode(w.T, line, &record); record != (listedRecord{Name: record.Name}) {
+		if decode(w.T, line, &record); record != (listedRecord{Name: record.Name}) && line["registered_schedule"] == nil {
 			w.Records = append(w.Records, record)
 		}
 	}

@@ -30,15 +30,17 @@ type fixture struct {
 	Records  []listedRecord             `json:",omitempty"`
 	Queues   map[string][]listedWaiter  `json:",omitempty"`
 	Jobs     map[string]listedJob       `json:",omitempty"`
+	States   map[string]listedState     `json:",omitempty"`
 	Deadlock []listedMember             `json:",omitempty"`
 	Handles  map[string]holdfast.Handle `json:",omitempty"`
 
 	// The data, unless it is in files beside the fixture.
-	Nodes     []redisNode `json:",omitempty"`
-	Znodes    []znode     `json:",omitempty"`
-	EtcdKeys  []etcdKey   `json:",omitempty"`
-	Documents []document  `json:",omitempty"`
-	Revision  int64       `json:",omitempty"` // of ZooKeeper or etcd
+	Nodes     []redisNode       `json:",omitempty"`
+	Znodes    []znode           `json:",omitempty"`
+	EtcdKeys  []etcdKey         `json:",omitempty"`
+	Documents []document        `json:",omitempty"`
+	Links     map[string]string `json:",omitempty"` // of SQLite; a module cannot contain links
+	Revision  int64             `json:",omitempty"` // of ZooKeeper or etcd
 }
 
 func (f fixture) age() time.Duration { return time.Since(f.Written) }
@@ -88,6 +90,7 @@ const (
 	purgedName  = "idle" // a released lock whose latest token is only in the store's floor or mark
 	adoptedName = "adopted"
 	openedName  = "opened-latch"
+	privateName = "private-agent" // on SQLite, it lasts until it expires
 	waitsPrefix = "holdfast:waits:"
 )
 
@@ -128,9 +131,10 @@ func TestFixtures(t *testing.T) {
 func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	kinds := kindsOf(v)
-	brief := v == v040 && !testutil.Soak // That release only added fields to the common records.
-	if brief {
-		kinds = []storeKind{hashKind}
+	// These releases changed the common records and little else, so the gate checks few stores.
+	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}}[v]
+	if brief = brief && !testutil.Soak; brief {
+		kinds = few
 	}
 	for _, kind := range kinds {
 		t.Run(kind.name, func(t *testing.T) {
@@ -192,7 +196,9 @@ func load(t *testing.T, v version, dir string, kind storeKind) (store, fixture) 
 
 // withoutClients returns what remains of f on SQLite when all processes have ended.
 func (f fixture) withoutClients() fixture {
-	f.Locks = slices.DeleteFunc(f.Locks, func(l listedLock) bool { return l.State != "resting" && !l.Holder.Detached })
+	f.Locks = slices.DeleteFunc(f.Locks, func(l listedLock) bool {
+		return l.State != "resting" && !l.Holder.Detached && l.Name != privateName
+	})
 	f.Records = slices.DeleteFunc(f.Records, func(r listedRecord) bool { return r.Leader.Token != 0 })
 	for i, r := range f.Records {
 		if r.LastRun.Outcome == "running" {

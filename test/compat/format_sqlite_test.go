@@ -56,6 +56,11 @@ func (dir sqliteFormat) dump(t *testing.T, f *fixture) {
 	for _, file := range files {
 		if name := file.Name(); file.Type().IsRegular() && name != "locks.db-shm" { // git cannot store pipes
 			must(t, os.WriteFile(filepath.Join(f.path, name), []byte(readFile(t, filepath.Join(string(dir), name))), 0o644))
+		} else if target, err := os.Readlink(filepath.Join(string(dir), name)); err == nil {
+			if f.Links == nil {
+				f.Links = map[string]string{}
+			}
+			f.Links[name] = target
 		}
 	}
 }
@@ -64,6 +69,9 @@ func (dir sqliteFormat) dump(t *testing.T, f *fixture) {
 func (dir sqliteFormat) restore(t *testing.T, f fixture) {
 	must(t, os.Mkdir(string(dir), 0o700))
 	must(t, os.CopyFS(string(dir), os.DirFS(f.path)))
+	for name, target := range f.Links {
+		must(t, os.Symlink(target, filepath.Join(string(dir), name)))
+	}
 	dir.setBoot(t, f, "earlier")
 	if !f.version.has(v020) {
 		return
@@ -90,6 +98,9 @@ func (dir sqliteFormat) resume(t *testing.T, f fixture) {
 	clients, err := filepath.Glob(filepath.Join(string(dir), "client-*"))
 	must(t, err)
 	for _, name := range clients {
+		if _, marker := f.Links[filepath.Base(name)]; marker {
+			continue // The private agent stays dead, and its lock must last all the same.
+		}
 		file, err := os.Open(name)
 		must(t, err)
 		t.Cleanup(func() { file.Close() })

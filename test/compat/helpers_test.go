@@ -51,7 +51,7 @@ type cli struct{ bin, url string }
 // A process is a running command.
 type process struct {
 	cmd    *exec.Cmd
-	stdin  io.Closer
+	stdin  io.WriteCloser
 	output string // file with standard output and standard error
 	done   chan struct{}
 }

@@ -10,8 +10,10 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -43,7 +45,7 @@ func TestEventNames(t *testing.T) {
 	for kind := range holdfast.EventKind(64) {
 		names = append(names, strings.ReplaceAll(kind.String(), " ", "_"))
 	}
-	wantNames(t, names, "acquire_failed renewed_late renewal_failed subscription_down subscription_up given_back deadlocked")
+	wantNames(t, names, "acquire_failed renewed_late renewal_failed subscription_down subscription_up given_back deadlocked staying_out")
 }
 
 // lockOnce acquires and releases a lock under a monitor.
@@ -160,4 +162,51 @@ func testShardNames(t *testing.T) {
 	if got := shard.New(c, "group", 1000, nil).Of("123456789"); got != 262 {
 		t.Errorf("the key is in shard %d", got)
 	}
+}
+
+func TestShardNotices(t *testing.T) { synctest.Test(t, testShardNotices) }
+
+func testShardNotices(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	open := func() *holdfast.Client {
+		c, err := holdfast.Open(ctx, "memory:notices", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close(context.Background()) })
+		return c
+	}
+	worker, other := open(), open()
+	check := func(lease *holdfast.Lease, err error) *holdfast.Lease {
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lease
+	}
+	holds := func(name string) (found []string) {
+		holders, _ := worker.HoldersOf(ctx, name) // after any error, a hold is missing
+		for _, h := range holders {
+			found = append(found, fmt.Sprint(name, ":", h.Permits, "/", h.Limit))
+		}
+		return found
+	}
+
+	// The other member has both shards, so the worker says that it is waiting for its first.
+	defer check(other.Semaphore("group", 2, nil).TryAcquire(ctx, 1)).Unlock()
+	first, second := check(other.Mutex("group/0", nil).TryLock(ctx)), check(other.Mutex("group/1", nil).TryLock(ctx))
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	defer cancel()
+	wg.Go(func() {
+		_ = shard.New(worker, "group", 2, nil).Run(ctx, func(ctx context.Context, _ int, _ *holdfast.Lease) error { <-ctx.Done(); return nil })
+	})
+	time.Sleep(10 * time.Second)
+	wantNames(t, holds("group/notices"), "group/notices:2/10000")
+
+	// A member with this notice does not count, so the worker takes its share too.
+	defer check(other.Semaphore("group/notices", 10000, nil).TryAcquire(ctx, 1)).Unlock()
+	_, _ = first.Unlock(), second.Unlock()
+	time.Sleep(time.Minute)
+	wantNames(t, slices.Concat(holds("group/0"), holds("group/1")), "group/0:0/0 group/1:0/0")
 }

@@ -33,7 +33,7 @@ func (v version) tree(t *testing.T) string {
 		tree := sourceTree(tb, commits[v])
 		dir := filepath.Join(tree, "test", "compat")
 		must(tb, os.RemoveAll(dir))
-		for _, folder := range []string{"contender", "fencer", "internal", "sharder"} {
+		for _, folder := range []string{"agent", "contender", "fencer", "internal", "sharder"} {
 			must(tb, os.CopyFS(filepath.Join(dir, folder), os.DirFS(folder)))
 		}
 		return tree

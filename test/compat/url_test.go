@@ -278,3 +278,22 @@ func testEncodedURLs(t *testing.T, c cli) {
 		"mongodb://$HOST/?timeout=200ms&appName=@account@",
 	)
 }
+
+func testPythonAndNodeURLs(t *testing.T, c cli) {
+	tuned := "redis://$HOST?timeout=1m&encoding=utf-8"
+	for name := range strings.FieldsSeq(`decode_responses encoding_errors health_check_interval legacy_responses lib_name
+		lib_version max_connections retry_on_error retry_on_timeout single_connection_client socket_connect_timeout
+		socket_keepalive socket_read_size socket_timeout autoResendUnfulfilledCommands autoResubscribe commandTimeout
+		connectTimeout connectionName disableClientInfo disableOfflineQueue enableAutoPipelining enableOfflineQueue
+		enableReadyCheck family keepAlive lazyConnect maxLoadingRetryTime maxRetriesPerRequest noDelay pingInterval
+		readOnly showFriendlyErrorStack socketTimeout stringNumbers`) {
+		tuned += "&" + name + "=1"
+	}
+	values := map[string]string{"HOST": redistest.Start(t, redistest.Spec{}).Addr()}
+	c.sameLocks(t, values, "redis://$HOST?timeout=1m", tuned)
+	c.sameLocks(t, values, "redis://$HOST?timeout=1m&prefix=%5Bprod%5D", "redis://$HOST?timeout=1m&prefix=[prod]")
+	c.acceptURLs(t, offlineValues(t),
+		"rediss://$HOST?ssl_ca_certs=$CA&ssl_certfile=$CERT&ssl_keyfile=$KEY&ssl_cert_reqs=required&ssl_check_hostname=true",
+		"rediss://$HOST?ssl_cert_reqs=CERT_NONE",
+	)
+}
