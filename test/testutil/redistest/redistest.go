@@ -36,6 +36,8 @@ type Spec struct {
 	ACL      []string // users in ACL SETUSER syntax, such as "app on >pw ~app:* +evalsha"
 	Clock    bool     // enable Skew
 
+	HostNames bool // the members of a Group call each other localhost; needs Redis 6.2
+
 	// Defaults keeps Redis's own settings for replication, snapshots and timeouts. The others
 	// make tests quick, but also shorten the faults that users meet.
 	Defaults bool

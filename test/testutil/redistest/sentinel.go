@@ -161,7 +161,14 @@ func (g *Group) sentinelConfig(i int) string {
 	id := func(i int) string { return fmt.Sprintf("%040x", i+1) }
 	var b strings.Builder
 	line := func(what string, values ...any) { fmt.Fprintln(&b, append([]any{"sentinel", what}, values...)...) }
-	at := func(s *Server) string { return strings.Replace(s.addr, ":", " ", 1) }
+	host := "127.0.0.1"
+	if g.Servers[0].spec.HostNames {
+		host = "localhost"
+		line("resolve-hostnames", "yes")
+		line("announce-hostnames", "yes")
+		line("announce-ip", host)
+	}
+	at := func(s *Server) string { return host + " " + servertest.Port(s.addr) }
 	line("myid", id(i))
 	line("monitor", GroupName, at(g.Servers[0]), 2)
 	if !g.Servers[0].spec.Defaults {
@@ -198,6 +205,9 @@ func (s *Server) replicationArgs() []string {
 		"--masteruser", replicaUser, "--masterauth", s.secret,
 	}
 	args = append(args, superuserArgs(sentinelUser, s.secret)...)
+	if s.spec.HostNames {
+		args = append(args, "--replica-announce-ip", "localhost")
+	}
 	if host, port, ok := strings.Cut(s.replicaOf, ":"); ok {
 		args = append(args, "--replicaof", host, port)
 	}
@@ -241,7 +251,7 @@ func (g *Group) Master() *Server {
 				if err != nil {
 					return false
 				}
-				addrs[fmt.Sprintf("%s:%s", addr.([]any)...)] = true
+				addrs[fmt.Sprint("127.0.0.1:", addr.([]any)[1])] = true
 			}
 		}
 		i := slices.IndexFunc(g.Servers, func(s *Server) bool { return addrs[s.addr] })
