@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -70,11 +69,9 @@ func parseURL(url string) (redisurl.Config, Options, error) {
 
 // newURLStore returns a Store that owns its Redis client.
 func newURLStore(config redisurl.Config, o Options) *Store {
-	s := newStore(config.NewClient(o.Client.Timeout), o.withDefaults(), rediserr.FromURL)
+	rdb, master := config.NewClient(o.Client.Timeout)
+	s := newStore(rdb, master, o.withDefaults(), rediserr.FromURL)
 	s.transport.EnableInterrupt()
-	for _, sentinel := range config.SentinelOptions() {
-		s.sentinels = append(s.sentinels, dial.NewSentinel(sentinel, config.Master))
-	}
 	return s
 }
 
@@ -109,7 +106,7 @@ func (interruptibleStore) ArmsContexts() {}
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))
 	for i, addr := range config.Addrs {
-		s := newStore(config.NewNodeClient(addr, o.Client.Timeout), o.withDefaults(), rediserr.FromQuorumURL)
+		s := newStore(config.NewNodeClient(addr, o.Client.Timeout), nil, o.withDefaults(), rediserr.FromQuorumURL)
 		s.transport.EnableInterrupt() // its connections also make fewer system calls
 		stores[i] = s
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -36,7 +37,7 @@ type Store struct {
 	profile    driver.Profile // a copy for Try, because Profile allocates
 	keys       keyspace.Keys
 	scripts    *script.Set
-	sentinels  []dial.Sentinel
+	master     *sentinel.Master   // nil unless the URL names sentinels
 	timeDenied bool               // scripts may not call TIME; set by Open
 	notify     func(driver.Event) // set by Attach
 
@@ -91,13 +92,14 @@ func NewStore(rdb redis.UniversalClient, o *Options) (*Store, error) {
 	if err := opts.validate(rediserr.FromClient); err != nil {
 		return nil, err
 	}
-	return newStore(rdb, opts, rediserr.FromClient), nil
+	return newStore(rdb, nil, opts, rediserr.FromClient), nil
 }
 
 // newStore connects the components of a Store. The options must be complete and valid.
-func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Store {
+func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, source rediserr.Source) *Store {
 	s := &Store{
 		rdb:     rdb,
+		master:  master,
 		source:  source,
 		options: o,
 		keys: keyspace.Keys{
@@ -114,6 +116,11 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 	if o.Tokens == RedissonTokens || source == rediserr.FromQuorumURL {
 		markKey = ""
 	}
+	var failover transport.Failover
+	if master != nil {
+		failover = master
+		master.OnMove(s.followMaster)
+	}
 	s.transport = transport.New(rdb, s.tasks, transport.Config{
 		Source:          source,
 		Batch:           s.scripts.Batch,
@@ -122,6 +129,7 @@ func newStore(rdb redis.UniversalClient, o Options, source rediserr.Source) *Sto
 		EpochKey:        s.keys.Epoch(),
 		Replicas:        o.Replicas,
 		ReplicasTimeout: o.ReplicasTimeout,
+		Failover:        failover,
 		OnNewMaster:     func() { s.subscriber.MasterChanged() },
 		OnClusterChange: func() { s.subscriber.Reroute() },
 	})
@@ -217,8 +225,10 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		HashLayout:    s.options.Layout == HashLayout,
 		Replicas:      s.options.Replicas,
 		PublishMode:   s.publishMode,
-		Sentinels:     s.sentinels,
 		ShortCounters: s.options.shortCounters(),
+	}
+	if s.master != nil {
+		d.Sentinels = s.master.Config()
 	}
 	return d.Diagnose(ctx)
 }
@@ -253,6 +263,9 @@ const abandonAfter = 50 * time.Millisecond
 func (s *Store) endRequests(ctx context.Context) error {
 	if s.source != rediserr.FromClient {
 		defer s.tasks.Wait()
+		if s.master != nil {
+			defer s.master.Close()
+		}
 		return s.rdb.Close()
 	}
 	ended := make(chan struct{})
@@ -262,6 +275,13 @@ func (s *Store) endRequests(ctx context.Context) error {
 	}()
 	task.AwaitBriefly(ctx, ended, abandonAfter)
 	return nil
+}
+
+// followMaster moves to the master that the sentinels have promoted. That one lacks any renewals
+// that were not held back or not replicated, so the holds get their confirmed time again.
+func (s *Store) followMaster() {
+	s.transport.LeaveMaster()
+	s.verifyHolds(driver.Lost, s.registry.Confirmed)
 }
 
 func (s *Store) onSubscriptionState(err error) {

@@ -2,6 +2,7 @@ package redisstore
 
 import (
 	"context"
+	"errors"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -26,7 +27,18 @@ func init() {
 		if err != nil {
 			return nil, nil, err
 		}
-		return config.NewClient(config.Params.Timeout), &opts, nil
+		rdb, master := config.NewClient(config.Params.Timeout)
+		if master != nil {
+			return nil, nil, errors.New("a client for Sentinel needs its store")
+		}
+		return rdb, &opts, nil
+	}
+	bridge.NewStore = func(url string) (any, error) {
+		config, opts, err := parseURL(url)
+		if err != nil {
+			return nil, err
+		}
+		return newURLStore(config, opts), nil
 	}
 	bridge.Open = func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error) {
 		config, opts, err := parseURL(url)

@@ -28,7 +28,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 // notifiedGrant returns the grant that a release has made to the ticket of r, if any.
 func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Grant, bool) {
 	notified, ok := s.queue.Notified(r)
-	if !ok || s.tasks.Stopped() {
+	if !ok || s.tasks.Stopped() || !s.transport.SteadySince(notified.Sent) {
 		return driver.Grant{}, false
 	}
 	n, err := s.transport.Route(ctx, s.keys.Lock(r.Name), transport.NeedAddress)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
 )
@@ -31,8 +32,8 @@ func TestConformanceConfigurations(t *testing.T) {
 		"tls":             conformanceTLS(""),
 		"tls-string":      conformanceTLS("layout=string&"),
 		"user-client":     conformance(userClientStores),
-		"sentinel":        conformance(urlStores(group.URL(), "replicas=1&replicas_timeout=15s")),
-		"sentinel-string": conformance(urlStores(group.URL(), "layout=string")),
+		"sentinel":        conformance(ownStores(group.URL(), "replicas=1&replicas_timeout=15s")),
+		"sentinel-string": conformance(ownStores(group.URL(), "layout=string")),
 		"acl-hash":        conformance(aclStores(restricted, hashProfile)),
 		"acl-string":      conformance(aclStores(restricted, stringProfile)),
 		"acl-redisson":    conformance(aclStores(restricted, redissonProfile)),
@@ -113,5 +114,19 @@ func clusterACLStores(p aclProfile) func(testing.TB) func() driver.Store {
 			}
 		})
 		return urlStores(address, p.parameters)(tb)
+	}
+}
+
+// ownStores is like urlStores, but each store has its own connections, as after Open.
+func ownStores(server, parameters string) func(testing.TB) func() driver.Store {
+	return func(tb testing.TB) func() driver.Store {
+		url := server + "?timeout=20s&prefix=app:" + rand.Text() + ":&" + parameters
+		return func() driver.Store {
+			s, err := testhook.NewStore(url)
+			if err != nil {
+				tb.Fatal(err)
+			}
+			return s
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // TestSentinelErrors checks the error for each Sentinel misconfiguration or outage.
@@ -131,4 +132,34 @@ func failoverOptions(g *redistest.Group) *redis.FailoverOptions {
 		o.SentinelAddrs = append(o.SentinelAddrs, s.Addr())
 	}
 	return o
+}
+
+func TestClientHasOneSubscriptionForEachSentinel(t *testing.T) {
+	t.Parallel()
+	if !redistest.AtLeast(7) {
+		t.Skip("not applicable: before Redis 6.2, a sentinel does not say who it is")
+	}
+	g := redistest.StartGroup(t, redistest.Spec{})
+	connections := func(kind string) (counts [3]int) {
+		for i, s := range g.Sentinels {
+			for line := range strings.Lines(s.Do("CLIENT", "LIST", "TYPE", kind).(string)) {
+				if strings.Contains(line, " user=default ") && !strings.Contains(line, " name=sentinel-") {
+					counts[i]++
+				}
+			}
+		}
+		return counts
+	}
+	// The URL omits a sentinel, and calls the others by names that their peers do not use.
+	hosts := "localhost:" + servertest.Port(g.Sentinels[0].Addr()) + ",localhost:" + servertest.Port(g.Sentinels[1].Addr())
+	c := openURL(t, "redis+sentinel://"+hosts+"/"+redistest.GroupName)
+	servertest.Check(t, c.Do(t.Context(), "k", noop))
+	testutil.Eventually(t, "the client has three subscriptions and at most one other connection", func() bool {
+		other := connections("normal")
+		return connections("pubsub") == [3]int{1, 1, 1} && other[0]+other[1]+other[2] <= 1
+	})
+	servertest.Check(t, c.Close(t.Context()))
+	testutil.Eventually(t, "Close has ended them", func() bool {
+		return connections("pubsub") == [3]int{} && connections("normal") == [3]int{}
+	})
 }

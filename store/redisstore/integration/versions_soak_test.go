@@ -26,7 +26,7 @@ func TestVersionConformance(t *testing.T) {
 	concurrently(t, map[string]func(*testing.T){
 		"hash":     conformanceWithRestart(durable, urlStores(durable.URL(), "")),
 		"string":   conformance(urlStores(redistest.Shared(t).URL(), "layout=string")),
-		"sentinel": conformance(urlStores(redistest.SharedGroup(t).URL(), "replicas=1&replicas_timeout=15s")),
+		"sentinel": conformance(ownStores(redistest.SharedGroup(t).URL(), "replicas=1&replicas_timeout=15s")),
 		"cluster":  conformance(userClusterStores),
 	})
 }

@@ -3,6 +3,7 @@ package dial
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -37,6 +38,17 @@ type PubSub interface {
 //go:noinline
 func NewPubSub(ctx context.Context, c Client) PubSub { return c.(redis.UniversalClient).Subscribe(ctx) }
 
+// Receive calls ReceiveTimeout, which panics on a malformed reply, for example from a
+// broken proxy.
+func Receive(ctx context.Context, p PubSub, timeout time.Duration) (m any, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("malformed pub/sub reply: %v", p)
+		}
+	}()
+	return p.ReceiveTimeout(ctx, timeout)
+}
+
 // OptionsOf returns nil if c has several servers, or if a wrapper hides its options.
 func OptionsOf(c Client) *redis.Options {
 	if c, ok := c.(interface{ Options() *redis.Options }); ok {
@@ -56,26 +68,4 @@ func UserOf(c Client) string {
 		return cmp.Or(c.Options().Username, "default")
 	}
 	return ""
-}
-
-// A Sentinel is one sentinel of a URL.
-type Sentinel struct {
-	Addr, User string
-	// CheckQuorum sends SENTINEL CKQUORUM on a new connection.
-	CheckQuorum func(context.Context) (string, error)
-	// Settings sends SENTINEL MASTER on a new connection.
-	Settings func(context.Context) (map[string]string, error)
-}
-
-// NewSentinel returns the sentinel that o describes, for the named master.
-func NewSentinel(o *redis.Options, master string) Sentinel {
-	return Sentinel{o.Addr, cmp.Or(o.Username, "default"), func(ctx context.Context) (string, error) {
-		rdb := redis.NewSentinelClient(o)
-		defer rdb.Close()
-		return rdb.CkQuorum(ctx, master).Result()
-	}, func(ctx context.Context) (map[string]string, error) {
-		rdb := redis.NewSentinelClient(o)
-		defer rdb.Close()
-		return rdb.Master(ctx, master).Result()
-	}}
 }

@@ -3,15 +3,10 @@ package dial
 
 import (
 	"cmp"
-	"context"
-	"net"
-	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
-
-	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
 // DefaultTimeout is the default of holdfast.Options.Timeout.
@@ -35,59 +30,6 @@ func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
 	c := redis.NewClient(o)
 	c.AddHook(newHelloHook(c))
 	return c
-}
-
-// Sentinels identifies a master by its sentinels.
-type Sentinels struct {
-	Master    string // the master's name
-	Addrs     []string
-	OnConnect func(context.Context, *redis.Conn) error // authenticates to a sentinel
-}
-
-// NewFailoverClient returns a client that asks the sentinels for the master on every
-// dial, and disconnects from a master that they have replaced.
-func NewFailoverClient(s Sentinels, o *redis.Options, timeout time.Duration) *redis.Client {
-	ApplyDefaults(o, timeout)
-	half := cmp.Or(timeout, DefaultTimeout) / 2
-	if o.DialTimeout > half && o.Dialer != nil {
-		o.Dialer = limitRedials(o.Dialer, half)
-	}
-	c := redis.NewFailoverClient(&redis.FailoverOptions{
-		MasterName: s.Master, SentinelAddrs: s.Addrs,
-		OnConnect: s.OnConnect,
-		Username:  o.Username, Password: o.Password, DB: o.DB, TLSConfig: o.TLSConfig, Dialer: o.Dialer,
-		CredentialsProvider: o.CredentialsProvider,
-		ConnMaxIdleTime:     o.ConnMaxIdleTime, ConnMaxLifetime: o.ConnMaxLifetime, ConnMaxLifetimeJitter: o.ConnMaxLifetimeJitter,
-		MaxRetries: o.MaxRetries, DialerRetries: o.DialerRetries, ContextTimeoutEnabled: o.ContextTimeoutEnabled,
-		Protocol: o.Protocol, PoolSize: o.PoolSize, PipelinePoolSize: o.PipelinePoolSize, DisableIdentity: o.DisableIdentity,
-		DialTimeout: o.DialTimeout, PoolTimeout: o.PoolTimeout, WriteTimeout: o.WriteTimeout,
-		// go-redis tries an unresponsive sentinel twice before the next one. All attempts
-		// must fit in half of the timeout, or several requests in a row would fail.
-		ReadTimeout: half / 4,
-	})
-	c.Options().ReadTimeout = o.ReadTimeout // for the master; safe because c is not in use yet
-	c.Options().OnConnect = o.OnConnect
-	c.AddHook(newHelloHook(c))
-	return c
-}
-
-// limitRedials limits the dials to addresses that have been reached before. go-redis dials a
-// sentinel that has failed again before it asks the others, so a long dial_timeout would
-// delay a failover.
-func limitRedials(dial hosts.DialFunc, limit time.Duration) hosts.DialFunc {
-	var reached sync.Map
-	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		if _, ok := reached.Load(addr); ok {
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, limit)
-			defer cancel()
-		}
-		conn, err := dial(ctx, network, addr)
-		if err == nil {
-			reached.Store(addr, true)
-		}
-		return conn, err
-	}
 }
 
 // NewClusterClient returns a client for the Redis Cluster that includes addrs.

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -29,7 +30,7 @@ type Doctor struct {
 	HashLayout  bool
 	Replicas    int                // number of replicas that must acknowledge a grant
 	PublishMode func() pubsub.Mode // valid after a handshake
-	Sentinels   []dial.Sentinel    // those in the URL
+	Sentinels   sentinel.Config    // zero unless the URL names sentinels
 
 	ShortCounters bool // no option sets the TTL of token counters
 }

@@ -3,33 +3,34 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 )
 
 // checkSentinels asks each sentinel whether enough sentinels are available for a
 // failover.
 func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
-	if len(d.Sentinels) == 0 {
+	if len(d.Sentinels.Addrs) == 0 {
 		return nil
 	}
 	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
 	var findings []driver.Finding
-	var responsive []dial.Sentinel
-	for _, sentinel := range d.Sentinels {
-		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: sentinel.Addr, Risk: noFailoverRisk}
-		value, err := request(ctx, d, sentinel.CheckQuorum)
-		var usable int64
-		if err == nil {
-			responsive = append(responsive, sentinel)
-			_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
+	var responsive []string
+	for _, addr := range d.Sentinels.Addrs {
+		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: addr, Risk: noFailoverRisk}
+		value, err := request(ctx, d, d.Sentinels.Connect(addr).CheckQuorum)
+		if err == nil || errors.Is(err, driver.ErrRefused) {
+			responsive = append(responsive, addr)
 		}
+		var usable int64
+		_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
 		switch {
 		case usable > 2, err == nil && usable == 0:
 			continue
@@ -43,7 +44,7 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 		case strings.Contains(err.Error(), "NOPERM"):
 			f.Severity, f.Risk = driver.Unchecked, ""
 			f.Found = "cannot check the sentinel quorum: SENTINEL CKQUORUM is refused"
-			f.Remedy, f.Settings = "Grant the permission:", aclGrant(sentinel.User, []string{"+sentinel|ckquorum"})
+			f.Remedy, f.Settings = "Grant the permission:", aclGrant(d.Sentinels.User, []string{"+sentinel|ckquorum"})
 		default:
 			f.Found = "the sentinel does not respond: " + err.Error()
 			f.Risk = "If too few sentinels remain, a failed master is not replaced."
@@ -54,17 +55,46 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 	if len(findings) == 0 {
 		findings = append(findings, driver.Finding{Check: "sentinels", Severity: driver.Fine, Found: "all respond, and there are enough for a failover"})
 	}
-	return append(findings, d.checkFailoverTime(ctx, responsive))
+	surveys := d.surveySentinels(ctx, responsive)
+	findings = append(findings, checkFailoverTime(surveys))
+	return findings
 }
 
 // checkFailoverTime takes the longest setting, because a failover may need any of the sentinels.
-func (d *Doctor) checkFailoverTime(ctx context.Context, sentinels []dial.Sentinel) driver.Finding {
+func checkFailoverTime(surveys []survey) driver.Finding {
 	const setting, usual, election = "down-after-milliseconds", 30 * time.Second, 5 * time.Second
 	var longest time.Duration
-	for _, s := range sentinels {
-		settings, _ := request(ctx, d, s.Settings)
-		ms, _ := strconv.Atoi(settings[setting])
-		longest = max(longest, time.Duration(ms)*time.Millisecond)
+	for _, s := range surveys {
+		longest = max(longest, s.DownAfter)
 	}
 	return storeutil.FailoverFinding(cmp.Or(longest, usual)+election, setting, longest > 0)
+}
+
+// A survey is the result of listening to a sentinel as the store does.
+type survey struct {
+	sentinel.Report
+	addr string
+	err  error
+}
+
+// surveySentinels listens to the given sentinels, and to those that they name.
+func (d *Doctor) surveySentinels(ctx context.Context, addrs []string) (surveys []survey) {
+	add := func(addr string) {
+		r, err := request(ctx, d, func(ctx context.Context) (sentinel.Report, error) {
+			return sentinel.Probe(ctx, d.Sentinels.Connect(addr))
+		})
+		surveys = append(surveys, survey{r, addr, err})
+	}
+	for _, addr := range addrs {
+		add(addr)
+	}
+	for _, listed := range slices.Clone(surveys) {
+		for _, p := range listed.Peers {
+			known := slices.ContainsFunc(surveys, func(s survey) bool { return s.addr == p.Addr || s.ID == p.ID })
+			if !known && !slices.Contains(d.Sentinels.Addrs, p.Addr) {
+				add(p.Addr)
+			}
+		}
+	}
+	return surveys
 }

@@ -1,7 +1,6 @@
 package pubsub
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
@@ -27,7 +27,7 @@ func (c *conn) readLoop() {
 		if pinged {
 			timeout = task.Timeout
 		}
-		m, err := c.receive(ctx, timeout)
+		m, err := dial.Receive(ctx, c.pubsub, timeout)
 		_, isReply := err.(redis.Error) // a wrapped reply comes from a failed connection setup
 		switch {
 		case ctx.Err() != nil:
@@ -51,17 +51,6 @@ func (c *conn) readLoop() {
 			return
 		}
 	}
-}
-
-// receive calls ReceiveTimeout, which panics on a malformed reply, for example from a
-// broken proxy.
-func (c *conn) receive(ctx context.Context, timeout time.Duration) (m any, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("malformed pub/sub reply: %v", p)
-		}
-	}()
-	return c.pubsub.ReceiveTimeout(ctx, timeout)
 }
 
 func anyTopic(*Topic) bool { return true }

@@ -86,10 +86,15 @@ func classify(err error, src Source) error {
 // Is reports whether Classify converts err to the driver error kind.
 func Is(err, kind error) bool { return errors.Is(Classify(err, FromURL), kind) }
 
-// isSentinelFailure looks for the text that go-redis uses for every failure of the sentinels.
-func isSentinelFailure(err error) bool {
-	return strings.Contains(err.Error(), "all sentinels specified in configuration are unreachable")
+// sentinelFailure is the text that go-redis uses for every failure of the sentinels.
+const sentinelFailure = "all sentinels specified in configuration are unreachable"
+
+// NoSentinel reports that no sentinel has named the master, as a client of go-redis would.
+func NoSentinel(causes ...error) error {
+	return fmt.Errorf("%s: %w", sentinelFailure, errors.Join(causes...))
 }
+
+func isSentinelFailure(err error) bool { return strings.Contains(err.Error(), sentinelFailure) }
 
 // classifySentinels explains why no sentinel returned the master's address.
 func classifySentinels(err error, src Source) error {

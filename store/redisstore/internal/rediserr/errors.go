@@ -68,6 +68,12 @@ func NotSent(err error) error {
 	return lockerr.WithSetting(fmt.Errorf("%w: %w", driver.ErrUnavailable, Opaque(err)), lockerr.SettingOf(err))
 }
 
+// IsReply reports whether err is an error reply, after which the connection is usable.
+func IsReply(err error) bool {
+	_, ok := errors.AsType[redis.Error](err)
+	return ok
+}
+
 // IsRedirect reports whether a cluster node redirected a request, or asked for a retry
 // because its keys are migrating. In both cases the request did not run.
 func IsRedirect(err error) bool {

@@ -129,7 +129,10 @@ func newClient(t *testing.T, rawURL string) redis.UniversalClient {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rdb := config.NewClient(cmp.Or(config.Params.Timeout, time.Minute))
+	rdb, master := config.NewClient(cmp.Or(config.Params.Timeout, time.Minute))
+	if master != nil {
+		t.Cleanup(master.Close)
+	}
 	t.Cleanup(func() { _ = rdb.Close() })
 	return rdb
 }

@@ -3,6 +3,7 @@
 package redisurl
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 )
 
 // A Config is a parsed URL. Parameters that the URL omits have their zero value.
@@ -39,20 +41,21 @@ type Params struct {
 // IsQuorum reports whether the URL lists the independent servers of a quorum.
 func (c Config) IsQuorum() bool { return c.scheme.topology == topologyQuorum }
 
-// NewClient returns a client for the server, master or cluster of the URL.
-func (c Config) NewClient(timeout time.Duration) redis.UniversalClient {
+// NewClient returns a client for the server, master or cluster of the URL. With Sentinel, it
+// also returns the master that the client dials, which the caller must close.
+func (c Config) NewClient(timeout time.Duration) (redis.UniversalClient, *sentinel.Master) {
 	switch c.scheme.topology {
 	case topologySentinel:
-		sentinels := dial.Sentinels{Master: c.Master, Addrs: c.Addrs, OnConnect: c.sentinel.onConnect}
-		rdb := dial.NewFailoverClient(sentinels, c.Redis, timeout)
-		c.server.install(rdb)
-		return rdb
+		master := sentinel.New(c.sentinelConfig(timeout))
+		o := *c.Redis
+		o.Dialer, c.Redis = master.Dial, &o
+		return c.NewNodeClient(c.Master, timeout), master
 	case topologyCluster:
 		rdb := dial.NewClusterClient(c.Addrs, c.Redis, timeout)
 		rdb.OnNewNode(c.server.install)
-		return rdb
+		return rdb, nil
 	}
-	return c.NewNodeClient(c.Redis.Addr, timeout)
+	return c.NewNodeClient(c.Redis.Addr, timeout), nil
 }
 
 // NewNodeClient returns a client for one server, such as a node of a quorum.
@@ -64,20 +67,13 @@ func (c Config) NewNodeClient(addr string, timeout time.Duration) *redis.Client 
 	return rdb
 }
 
-// SentinelOptions returns the connection options for each sentinel in the URL.
-func (c Config) SentinelOptions() (options []*redis.Options) {
-	if c.scheme.topology != topologySentinel {
-		return nil
+func (c Config) sentinelConfig(timeout time.Duration) sentinel.Config {
+	o := &redis.Options{TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer, DialTimeout: c.Redis.DialTimeout, OnConnect: c.sentinel.onConnect}
+	timeout = cmp.Or(timeout, dial.DefaultTimeout)
+	return sentinel.Config{
+		Name: c.Master, Addrs: c.Addrs, User: cmp.Or(c.sentinel.user, "default"),
+		Dial: c.Redis.Dialer, Connect: sentinel.NewConnector(c.Master, o, timeout), Timeout: timeout,
 	}
-	for _, addr := range c.Addrs {
-		o := &redis.Options{
-			Addr: addr, TLSConfig: c.Redis.TLSConfig, Dialer: c.Redis.Dialer, DialTimeout: c.Redis.DialTimeout,
-			Username: c.sentinel.user, OnConnect: c.sentinel.onConnect,
-		}
-		dial.ApplyDefaults(o, c.Params.Timeout)
-		options = append(options, o)
-	}
-	return options
 }
 
 // String returns the URL without its credentials and options.

@@ -161,6 +161,19 @@ func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
 	return holds
 }
 
+// Confirmed returns the unreleased holds with the TTL that each has left. Renewing them changes
+// nothing unless the server has lost a renewal.
+func (r *Registry) Confirmed() (holds []driver.Hold) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for owner, h := range r.holds {
+		if !h.resting {
+			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, TTL: max(time.Until(h.expires), 0)})
+		}
+	}
+	return holds
+}
+
 // Names returns the lock names of all holds of this client.
 func (r *Registry) Names() (names []string) {
 	r.mu.Lock()

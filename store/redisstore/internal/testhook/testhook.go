@@ -32,6 +32,13 @@ func Connect(url string) (redis.UniversalClient, *redisstore.Options, error) {
 	return rdb.(redis.UniversalClient), options.(*redisstore.Options), nil
 }
 
+// NewStore returns the store that Open would create for url, without a client.
+func NewStore(url string) (*redisstore.Store, error) {
+	store, err := bridge.NewStore(url)
+	s, _ := store.(*redisstore.Store)
+	return s, err
+}
+
 // OpenStore is like redisstore.Open, but also returns the store.
 func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, *redisstore.Store, error) {
 	c, store, err := bridge.Open(ctx, url, o)

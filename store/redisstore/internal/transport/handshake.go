@@ -27,7 +27,10 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 	var m *masterState
 	n, err := t.locate(ctx, key)
 	if err == nil {
-		m, err = t.handshake(ctx, n, key)
+		err = t.repeatable(ctx, func() (err error) {
+			m, err = t.handshake(ctx, n, key)
+			return err
+		})
 	}
 	if err == nil {
 		return t.health(m), nil

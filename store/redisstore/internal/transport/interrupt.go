@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -33,6 +34,7 @@ type connTracker struct {
 	mu       sync.Mutex        // guards the fields below and those of all requests and connections
 	requests []*trackedRequest // in flight
 	open     map[*trackedConn]struct{}
+	closings int // the number of calls of closeAll
 }
 
 // A trackedRequest is the context of a request that can be interrupted.
@@ -170,22 +172,49 @@ type noopRawConn struct{ syscall.RawConn }
 
 func (noopRawConn) Read(func(uintptr) bool) error { return nil }
 
+// closeAll closes the open connections, and those that are being dialed.
+func (ct *connTracker) closeAll() {
+	ct.mu.Lock()
+	ct.closings++
+	open := slices.Collect(maps.Keys(ct.open))
+	ct.mu.Unlock()
+	for _, c := range open {
+		_ = c.Close()
+	}
+}
+
 // DialHook implements redis.Hook.
 func (ct *connTracker) DialHook(next redis.DialHook) redis.DialHook {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := next(ctx, network, addr)
-		if err != nil {
-			return nil, err
+		for {
+			ct.mu.Lock()
+			closings := ct.closings
+			ct.mu.Unlock()
+			conn, err := next(ctx, network, addr)
+			if err != nil {
+				return nil, err
+			}
+			if tracked := ct.add(conn, closings); tracked != nil {
+				return tracked, nil
+			}
+			_ = conn.Close()
 		}
-		ct.mu.Lock()
-		defer ct.mu.Unlock()
-		c := &trackedConn{Conn: conn, tracker: ct}
-		ct.open[c] = struct{}{}
-		if socket, ok := conn.(syscall.Conn); ok {
-			return socketConn{c, socket}, nil
-		}
-		return c, nil
 	}
+}
+
+// add tracks conn, or returns nil if closeAll was called during its dial.
+func (ct *connTracker) add(conn net.Conn, closings int) net.Conn {
+	ct.mu.Lock()
+	defer ct.mu.Unlock()
+	if ct.closings != closings {
+		return nil
+	}
+	c := &trackedConn{Conn: conn, tracker: ct}
+	ct.open[c] = struct{}{}
+	if socket, ok := conn.(syscall.Conn); ok {
+		return socketConn{c, socket}
+	}
+	return c
 }
 
 // ProcessHook implements redis.Hook.

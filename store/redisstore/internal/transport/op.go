@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -56,8 +57,16 @@ const (
 )
 
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
-// result of op alone.
-func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (script.Reply, error) {
+// result of op alone. After a failover, the caller must prepare the request again.
+func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (reply script.Reply, err error) {
+	err = t.outsideFailover(ctx, func() (err error) {
+		reply, err = t.acquire(ctx, n, op, piggyback)
+		return err
+	})
+	return reply, err
+}
+
+func (t *Transport) acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (script.Reply, error) {
 	m := n.master.Load()
 	switch {
 	case m == nil: // another goroutine has just found that the master has changed
@@ -71,7 +80,24 @@ func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Cal
 
 // Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
 // so the script cannot grant the lock to a waiter.
-func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {
+//
+// A release that a failover interrupts is repeated on the new master. It returns the old
+// master's reply, because the new one may already have passed the lock on.
+func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (first script.Reply, err error) {
+	replied, resent := false, false
+	err = t.acrossFailover(ctx, func() error {
+		reply, err := t.release(ctx, n, op)
+		if err == nil && !replied {
+			first, replied = reply, true
+			first.Resent = first.Resent || resent
+		}
+		resent = resent || errors.Is(err, driver.ErrUnknown)
+		return err
+	})
+	return first, err
+}
+
+func (t *Transport) release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {
 	m := t.validMaster(n)
 	c := t.releaseCall(newOpState(n, m, op))
 	reply, err := t.runOp(ctx, n, c, nil)

@@ -47,11 +47,17 @@ func (t *Transport) Prepare(ctx context.Context, n *Node, key string, need Need)
 	if need == NeedAddress || need == NeedClock && n.Clock.isKnown() {
 		return nil
 	}
-	if need == NeedOwnHandshake {
-		_, err := t.handshake(ctx, n, key)
-		return t.retryIfReplaced(ctx, n, rediserr.NotSent(err))
+	if need != NeedOwnHandshake && t.handshakeValid(n) {
+		return nil
 	}
-	return t.retryIfReplaced(ctx, n, t.ensureHandshake(ctx, n, key))
+	err := t.repeatable(ctx, func() (err error) {
+		if need != NeedOwnHandshake {
+			return t.ensureHandshake(ctx, n, key)
+		}
+		_, err = t.handshake(ctx, n, key)
+		return err
+	})
+	return t.retryIfReplaced(ctx, n, rediserr.NotSent(err))
 }
 
 // locate returns the node that serves key according to the client's slot map.

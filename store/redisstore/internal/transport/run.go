@@ -17,7 +17,16 @@ import (
 )
 
 // Run runs c on the node of its first key, without batching. It returns when ctx ends.
-func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
+// The call must be safe to repeat.
+func (t *Transport) Run(ctx context.Context, c Call) (reply *script.Reply, err error) {
+	err = t.acrossFailover(ctx, func() (err error) {
+		reply, err = t.run(ctx, c)
+		return err
+	})
+	return reply, err
+}
+
+func (t *Transport) run(ctx context.Context, c Call) (*script.Reply, error) {
 	n, err := t.locate(ctx, c.Keys[0])
 	if err != nil {
 		return nil, err
@@ -131,7 +140,18 @@ func (t *Transport) newReply(ctx context.Context, n *Node, c *Call, res Result) 
 
 // RunPipeline runs calls on n in one round trip. It returns when ctx ends. The calls
 // must be safe to repeat, because all are sent again if one reaches a replica.
-func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Result {
+func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) (results []Result) {
+	err := t.repeatable(ctx, func() error {
+		results = t.runPipeline(ctx, n, calls)
+		return nil
+	})
+	if err != nil {
+		return slices.Repeat([]Result{{Err: err}}, len(calls))
+	}
+	return results
+}
+
+func (t *Transport) runPipeline(ctx context.Context, n *Node, calls []Call) []Result {
 	b := n.batcherFor(t.replication().appliesTo(calls))
 	defer b.reserveOrBypass(ctx)() // released when ctx ends, even if the client is still blocked
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
@@ -175,7 +195,15 @@ func (n *Node) clientFor(ctx context.Context) dial.Client {
 
 // Query sends a plain read to n and follows a redirect. Unlike Do, it counts toward
 // the node's limit of requests in flight.
-func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (any, error) {
+func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (value any, err error) {
+	err = t.repeatable(ctx, func() (err error) {
+		value, err = t.query(ctx, n, f)
+		return err
+	})
+	return value, err
+}
+
+func (t *Transport) query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (any, error) {
 	defer n.batcher.reserveOrBypass(ctx)()
 	value, err := t.Do(ctx, func(ctx context.Context) (value any, err error) {
 		t.purgeForRead(ctx, n)

@@ -11,6 +11,8 @@
 //   - [Transport.Run] for infrequent scripts. It does its own routing.
 //   - [Transport.Query] and [Transport.Do] for plain commands.
 //
+// All but RunBatched and Do wait while Sentinel fails over; see outsideFailover.
+//
 // No mutex of this package is held while another is acquired or a callback runs.
 package transport
 
@@ -45,6 +47,9 @@ type Config struct {
 
 	Replicas        int // number of replicas that must acknowledge a grant
 	ReplicasTimeout time.Duration
+
+	// Failover holds requests back while the master is being replaced. It may be nil.
+	Failover Failover
 
 	// OnNewMaster is called in a new goroutine when a handshake finds that another
 	// server may have become the master.

@@ -19,6 +19,8 @@ var (
 	Parts func(store any) (*transport.Transport, *registry.Registry, *queue.Client)
 	// Connect returns the client and the *redisstore.Options for a URL.
 	Connect func(url string) (dial.Client, any, error)
+	// NewStore returns the *redisstore.Store for a URL.
+	NewStore func(url string) (any, error)
 	// Open returns a connected client and its *redisstore.Store.
 	Open func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error)
 )

@@ -1,0 +1,130 @@
+package sentinel
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+)
+
+// pollInterval is the time between two lookups that no dial has asked for. They find sentinels
+// that have returned, and failovers whose announcements were missed.
+const pollInterval = 10 * time.Second
+
+// lookUpForDial asks the sentinels for the master, unless its address has just been learned.
+func (m *Master) lookUpForDial(ctx context.Context) error {
+	if m.isTrusted() {
+		return nil
+	}
+	return m.lookUp(ctx, true)
+}
+
+func (m *Master) isTrusted() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return time.Now().Before(m.trustedUntil)
+}
+
+func (m *Master) poll() {
+	ctx := m.tasks.Context()
+	for m.tasks.Sleep(ctx, task.Jitter(pollInterval)) == nil {
+		_ = m.lookUp(ctx, false) // the next one retries
+	}
+}
+
+// lookUp asks the preferred sentinel, or all if that fails.
+func (m *Master) lookUp(ctx context.Context, forDial bool) error {
+	ctx, leave, err := m.tasks.Enter(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	select {
+	case m.lookingUp <- struct{}{}:
+		defer func() { <-m.lookingUp }()
+	case <-ctx.Done():
+		return rediserr.NoSentinel(ctx.Err())
+	}
+	if forDial && m.isTrusted() {
+		return nil
+	}
+	m.mu.Lock()
+	moves, preferred := m.moves, m.preferred
+	var all []string
+	for _, s := range m.members {
+		all = append(all, s.addr)
+	}
+	m.mu.Unlock()
+
+	r, err := m.askPreferred(ctx, preferred)
+	if err != nil {
+		r, err = m.askAll(ctx, all)
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.moves != moves { // An announcement has overtaken the reply.
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	sentinel := m.asker.Addr()
+	m.applyReportLocked(sentinel, r, forDial)
+	if r.Master == m.addr {
+		m.preferred = sentinel
+		m.setPeersLocked(sentinel, r)
+		m.discoverLocked()
+	}
+	return nil
+}
+
+func (m *Master) askPreferred(ctx context.Context, addr string) (Report, error) {
+	if addr == "" {
+		return Report{}, rediserr.NoSentinel()
+	}
+	if m.asker == nil || m.asker.Addr() != addr {
+		m.setAsker(m.config.Connect(addr))
+	}
+	// A long dial_timeout must not keep a dial from the other sentinels.
+	ctx, cancel := context.WithTimeout(ctx, m.config.Timeout/4)
+	defer cancel()
+	return m.asker.Ask(ctx)
+}
+
+// askAll returns the first report of any sentinel, and keeps the connection to it.
+func (m *Master) askAll(ctx context.Context, addrs []string) (first Report, err error) {
+	m.setAsker(nil)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var wg sync.WaitGroup
+	var once sync.Once
+	errs := make([]error, len(addrs))
+	for i, addr := range addrs {
+		wg.Go(func() {
+			c := m.config.Connect(addr)
+			r, err := c.Ask(ctx)
+			if errs[i] = err; err == nil {
+				once.Do(func() { first, m.asker, c = r, c, nil })
+				cancel()
+			}
+			if c != nil {
+				c.Close()
+			}
+		})
+	}
+	wg.Wait()
+	if m.asker == nil {
+		return Report{}, rediserr.NoSentinel(errs...)
+	}
+	return first, nil
+}
+
+func (m *Master) setAsker(c Client) {
+	if m.asker != nil {
+		m.asker.Close()
+	}
+	m.asker = c
+}

@@ -1,0 +1,171 @@
+package sentinel
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// startLimit is how long a new client waits for sentinels that have not reported.
+	startLimit = 250 * time.Millisecond
+	// refusedDelay is the time until a sentinel that refuses all channels is tried again.
+	refusedDelay = time.Minute
+)
+
+// A member is a sentinel to which a Master listens.
+type member struct {
+	addr   string
+	listed bool // in Config.Addrs; the others were discovered
+	stop   context.CancelFunc
+
+	tried   bool   // it has reported or failed at least once
+	id      string // empty unless it is connected and has said who it is
+	omitted bool   // the latest list of sentinels lacks it
+}
+
+// begin starts to listen to the sentinels.
+func (m *Master) begin() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, addr := range m.config.Addrs {
+		m.addMemberLocked(&member{addr: addr, listed: true})
+	}
+	m.tasks.Go(func() {
+		if m.tasks.Sleep(m.tasks.Context(), startLimit) == nil {
+			m.endStart()
+			m.poll()
+		}
+	})
+}
+
+func (m *Master) endStart() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.starting, m.discovering = false, true
+	m.discoverLocked()
+	m.updatePeriodLocked()
+}
+
+func (m *Master) addMemberLocked(s *member) {
+	ctx, stop := context.WithCancel(m.tasks.Context())
+	s.stop = stop
+	m.members = append(m.members, s)
+	m.tasks.Go(func() { m.listen(ctx, s) })
+}
+
+func (m *Master) removeMemberLocked(s *member) {
+	s.stop()
+	m.members = slices.DeleteFunc(m.members, func(other *member) bool { return other == s })
+}
+
+// listen keeps a subscription to s until ctx ends.
+func (m *Master) listen(ctx context.Context, s *member) {
+	for failures := 1; ctx.Err() == nil; failures++ {
+		err := m.config.Connect(s.addr).Listen(ctx, func(r Report) {
+			failures = 1
+			m.subscribed(s, r)
+		}, func(channel, message string) {
+			m.announced(s, channel, strings.Fields(message))
+		})
+		m.disconnected(s)
+		if err == errChannelsRefused {
+			backoff.Sleep(ctx, refusedDelay)
+		} else {
+			backoff.Sleep(ctx, backoff.Delay(failures))
+		}
+	}
+}
+
+// subscribed handles the report with which a subscription begins.
+func (m *Master) subscribed(s *member, r Report) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s.tried, s.id = true, r.ID
+	if r.Master != "" {
+		if r.FailingOver && len(r.Refused) == 0 {
+			m.beginPauseLocked(r.Master)
+		}
+		m.applyReportLocked(s.addr, r, false)
+		m.setPeersLocked(s.addr, r)
+	}
+	m.discoverLocked()
+}
+
+func (m *Master) disconnected(s *member) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s.tried, s.id = true, ""
+	if s.omitted && !s.listed {
+		m.removeMemberLocked(s)
+	}
+	m.discoverLocked()
+}
+
+// announced handles a message of s, given as its words.
+func (m *Master) announced(s *member, channel string, words []string) {
+	// Most messages are "TYPE NAME HOST PORT", followed by "@ NAME HOST PORT" of the master
+	// unless they are about that. A switch is "NAME HOST PORT HOST PORT".
+	named := func(i int) bool { return len(words) > i+2 && words[i] == m.config.Name }
+	addr := func(i int) string { return net.JoinHostPort(words[i], words[i+1]) }
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case channel == tryFailover && named(1):
+		m.beginPauseLocked(addr(2))
+	case channel == promoted && named(5):
+		m.switchedLocked(s.addr, addr(6), addr(2))
+	case channel == switchMaster && named(0) && len(words) > 4:
+		m.switchedLocked(s.addr, addr(1), addr(3))
+	case (channel == abortNoReplica || channel == abortTimeout) && named(1):
+		m.endPauseLocked()
+	case channel == newSentinel && named(5):
+		m.addPeerLocked(Peer{ID: words[1], Addr: addr(2)})
+	}
+}
+
+// setPeersLocked records the sentinels that one of them knows.
+func (m *Master) setPeersLocked(sentinel string, r Report) {
+	if r.Peers == nil {
+		return
+	}
+	m.peers = r.Peers
+	for _, s := range m.members {
+		s.omitted = s.addr != sentinel && !slices.ContainsFunc(r.Peers, s.is)
+	}
+}
+
+// discoverLocked listens to the sentinels that are not listed, and ends the start once all have
+// been tried. It waits for the listed ones, because their peers may know them by other addresses.
+func (m *Master) discoverLocked() {
+	allTried := func() bool { return !slices.ContainsFunc(m.members, func(s *member) bool { return !s.tried }) }
+	if m.discovering = m.discovering || allTried(); !m.discovering {
+		return
+	}
+	for _, s := range slices.Clone(m.members) {
+		same := func(other *member) bool { return other.listed && other.id == s.id }
+		if !s.listed && s.id != "" && slices.ContainsFunc(m.members, same) {
+			m.removeMemberLocked(s)
+		}
+	}
+	for _, p := range m.peers {
+		m.addPeerLocked(p)
+	}
+	m.peers = nil
+	if m.starting && allTried() {
+		m.starting = false
+		m.updatePeriodLocked()
+	}
+}
+
+func (m *Master) addPeerLocked(p Peer) {
+	if !slices.ContainsFunc(m.members, func(s *member) bool { return s.is(p) }) {
+		m.addMemberLocked(&member{addr: p.Addr})
+	}
+}
+
+func (s *member) is(p Peer) bool { return s.addr == p.Addr || s.id == p.ID }
