@@ -68,7 +68,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 			Remedy: "Start the server or promote a replica.",
 		})
 	}
-	findings = append(findings, d.checkSentinels(ctx)...)
+	findings = append(findings, d.checkSentinels(ctx, sample)...)
 	findings = append(findings, d.checkCounters(ctx)...)
 	return append(findings, d.checkPermissions(ctx, sample)...), nil
 }

@@ -16,9 +16,9 @@ import (
 
 // checkSentinels asks each sentinel whether enough sentinels are available for a
 // failover.
-func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
+func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.Finding {
 	if len(d.Sentinels.Addrs) == 0 {
-		return nil
+		return master.checkUnannounced()
 	}
 	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
 	var findings []driver.Finding
@@ -57,7 +57,7 @@ func (d *Doctor) checkSentinels(ctx context.Context) []driver.Finding {
 	}
 	surveys := d.surveySentinels(ctx, responsive)
 	findings = append(findings, checkFailoverTime(surveys))
-	return findings
+	return append(findings, d.checkAnnouncements(surveys, master)...)
 }
 
 // checkFailoverTime takes the longest setting, because a failover may need any of the sentinels.

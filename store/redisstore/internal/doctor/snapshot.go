@@ -33,6 +33,7 @@ type snapshot struct {
 	config        serverinfo.Fields // CONFIG GET
 	clusterInfo   serverinfo.Fields // CLUSTER INFO
 	crdtErr       error             // from CRDT.CONFIG; nil for an active-active database
+	watched       bool              // sentinels are subscribed to the server
 	timeDenied    bool              // scripts may not call TIME
 	slowLog       []redis.SlowLog
 	slowLogDenied bool
@@ -62,6 +63,7 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 		return nil, err
 	}
 	common.user, common.requiredReplicas = d.user(), d.Replicas
+	common.watched = common.watched || m.Addr == "FailoverClient" // go-redis's name for such a client
 	common.addr, common.viaCluster = m.Addr, d.Transport.IsCluster() || d.Transport.HidesServers()
 	common.proxied = behindProxy(common.info, common.shards)
 	if len(common.shards) == 0 { // no script has run
@@ -129,6 +131,8 @@ func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 	}
 	slowLog, now := pipe.SlowLogGet(ctx, 128), pipe.Do(ctx, "time")
 	crdt := pipe.Do(ctx, "CRDT.CONFIG", "GET", "active-gc")
+	const hello = "__sentinel__:hello"
+	sentinels := pipe.PubSubNumSub(ctx, hello)
 	if err := exec(ctx, pipe); err != nil {
 		return nil, err
 	}
@@ -139,6 +143,7 @@ func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 		info:          serverinfo.Parse(info.Val() + "\n" + stats.Val()),
 		config:        serverinfo.Fields{},
 		clusterInfo:   serverinfo.Parse(cluster.Val()),
+		watched:       sentinels.Val()[hello] > 0,
 		crdtErr:       crdt.Err(),
 		unknown:       map[string]bool{},
 		slowLog:       slowLog.Val(),
