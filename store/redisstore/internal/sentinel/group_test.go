@@ -32,6 +32,7 @@ type fake struct {
 	epoch            int64
 	failingOver      bool
 	refuses, down    bool
+	failure          error // of each attempt to listen
 	delay            time.Duration
 
 	attempts    int
@@ -177,7 +178,10 @@ func (c fakeClient) report(ctx context.Context, atomically func(*fake)) (r Repor
 
 func (c fakeClient) Listen(ctx context.Context, begin func(Report), message func(channel, text string)) error {
 	messages, refused := make(chan [2]string, 1), false
-	c.g.change(c.host(), func(s *fake) { s.attempts++ })
+	var failure error
+	if c.g.change(c.host(), func(s *fake) { s.attempts, failure = s.attempts+1, s.failure }); failure != nil {
+		return failure
+	}
 	defer c.g.change(c.host(), func(s *fake) { delete(s.subscribers, messages) })
 	r, err := c.report(ctx, func(s *fake) { s.subscribers[messages], refused = true, s.refuses })
 	if err != nil {

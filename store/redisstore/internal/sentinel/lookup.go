@@ -2,6 +2,7 @@ package sentinel
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -83,7 +84,7 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 
 func (m *Master) askPreferred(ctx context.Context, addr string) (Report, error) {
 	if addr == "" {
-		return Report{}, rediserr.NoSentinel()
+		return Report{}, errors.New("no sentinel has reported yet")
 	}
 	if m.asker == nil || m.asker.Addr() != addr {
 		m.setAsker(m.config.Connect(addr))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 func TestPauseLastsUntilThePromotion(t *testing.T) {
@@ -194,6 +195,21 @@ func TestSentinelThatRefusesTheChannelsIsRarelyAsked(t *testing.T) {
 		})
 		g.changeAll(func(s *fake) { s.master, s.epoch = "b:1", unknownEpoch })
 		g.wantMaster("b", 1)
+	})
+}
+
+func TestSentinelThatKeepsRefusingTheClientIsRarelyAsked(t *testing.T) {
+	inGroup(t, func(g *group) {
+		g.change("s2", func(s *fake) { s.failure = &rediserr.TLSError{Err: errors.ErrUnsupported} })
+		g.open("s1")
+		time.Sleep(time.Hour)
+		g.change("s2", func(s *fake) {
+			if s.failure = nil; s.attempts > 500 {
+				g.Errorf("%d attempts in an hour", s.attempts)
+			}
+		})
+		time.Sleep(2 * pollInterval)
+		g.wantSubscriptions("s1", "s2", "s3")
 	})
 }
 

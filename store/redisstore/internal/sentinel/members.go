@@ -2,12 +2,15 @@ package sentinel
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 const (
@@ -15,6 +18,8 @@ const (
 	startLimit = 250 * time.Millisecond
 	// refusedDelay is the time until a sentinel that refuses all channels is tried again.
 	refusedDelay = time.Minute
+	// quickRetries allows for a password or a certificate that is being rotated.
+	quickRetries = 15
 )
 
 // A member is a sentinel to which a Master listens.
@@ -73,12 +78,22 @@ func (m *Master) listen(ctx context.Context, s *member) {
 			m.announced(s, channel, strings.Fields(message))
 		})
 		m.disconnected(s)
-		if err == errChannelsRefused {
-			backoff.Sleep(ctx, refusedDelay)
-		} else {
-			backoff.Sleep(ctx, backoff.Delay(failures))
-		}
+		backoff.Sleep(ctx, retryDelay(err, failures))
 	}
+}
+
+// retryDelay is short while a sentinel is down, because it may lead a failover soon after its
+// restart. It is long for one that keeps refusing the client, which costs the sentinel more.
+func retryDelay(err error, failures int) time.Duration {
+	_, badTLS := errors.AsType[*rediserr.TLSError](err)
+	refused := badTLS || rediserr.IsReply(err)
+	switch {
+	case err == errChannelsRefused:
+		return refusedDelay
+	case refused && failures > quickRetries:
+		return task.Jitter(pollInterval)
+	}
+	return backoff.Delay(failures)
 }
 
 // subscribed handles the report with which a subscription begins.
