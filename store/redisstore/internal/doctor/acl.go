@@ -137,7 +137,7 @@ func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, 
 			if err == nil {
 				_, err = conn.Receive(ctx)
 			}
-			if isReply(err) {
+			if rediserr.IsReply(err) {
 				replies[commandRule] = err
 			} else if failure == nil {
 				failure = err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -23,7 +24,7 @@ func measureClock(ctx context.Context, rdb dial.Client, sh shard) (best transpor
 		sent := time.Now()
 		reply, err := sh.time(ctx, rdb).StringSlice()
 		half := time.Since(sent) / 2
-		if isReply(err) {
+		if rediserr.IsReply(err) {
 			return transport.Skew{Err: errors.New("TIME is refused")}, nil
 		} else if err != nil {
 			return best, err

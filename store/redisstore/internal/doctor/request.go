@@ -2,11 +2,11 @@ package doctor
 
 import (
 	"context"
-	"errors"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // request calls f through the transport, within d.Timeout.
@@ -24,16 +24,11 @@ func request[T any](ctx context.Context, d *Doctor, f func(context.Context) (T, 
 func exec(ctx context.Context, pipe redis.Pipeliner) error {
 	cmds, err := pipe.Exec(ctx) // a failed connection setup is reported only here
 	for _, cmd := range cmds {
-		if isReply(cmd.Err()) {
+		if rediserr.IsReply(cmd.Err()) {
 			err = nil
 		} else if cmd.Err() != nil {
 			return cmd.Err()
 		}
 	}
 	return err
-}
-
-func isReply(err error) bool {
-	var reply redis.Error
-	return errors.As(err, &reply)
 }

@@ -98,7 +98,7 @@ func checkInt(v storeurl.Param) error {
 // or a proxy denies the command.
 func (p *parser) setClientName(v storeurl.Param) error {
 	p.Redis.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
-		if err := conn.ClientSetName(ctx, v.Value).Err(); !isReply(err) {
+		if err := conn.ClientSetName(ctx, v.Value).Err(); !rediserr.IsReply(err) {
 			return err
 		}
 		return nil

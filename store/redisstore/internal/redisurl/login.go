@@ -2,11 +2,11 @@ package redisurl
 
 import (
 	"context"
-	"errors"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // A login authenticates new connections. go-redis sends the first candidate for the
@@ -65,7 +65,7 @@ func (l login) auth(ctx context.Context, send redis.ProcessHook) (first error) {
 		case err == nil:
 			l.password.Accepted(password)
 			return nil
-		case !isReply(err): // The candidate may be right, so this is no refusal.
+		case !rediserr.IsReply(err): // The candidate may be right, so this is no refusal.
 			return err
 		case first == nil:
 			first = err
@@ -85,10 +85,4 @@ func (l login) onConnect(ctx context.Context, conn *redis.Conn) error {
 		return nil // Servers, which get the password with HELLO, ignore a needless one too.
 	}
 	return err
-}
-
-// isReply reports whether err is an error reply, after which the connection is usable.
-func isReply(err error) bool {
-	_, ok := errors.AsType[redis.Error](err)
-	return ok
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
@@ -91,7 +92,7 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 		return err
 	}
 	if wait != nil && wait.Err() != nil {
-		if !isReply(wait.Err()) {
+		if !rediserr.IsReply(wait.Err()) {
 			return wait.Err()
 		}
 		cause, _, _ := strings.Cut(wait.Err().Error(), ", with args")

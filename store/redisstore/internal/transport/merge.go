@@ -38,7 +38,7 @@ func deliver(group []*pendingCall, c Call, res Result) (again []*pendingCall) {
 		group[0].result = res
 		return nil
 	}
-	refused := isReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
+	refused := rediserr.IsReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
 	if refused {
 		c.sends.undo()
 	}

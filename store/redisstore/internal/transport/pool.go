@@ -162,9 +162,3 @@ func (n *Node) poolStats(pipelined bool) redis.PoolStats {
 // fromReplica reports whether err is a replica's refusal, after which go-redis closes the
 // connection.
 func fromReplica(err error) bool { return err != nil && redis.IsReadOnlyError(err) }
-
-// isReply reports whether err is an error reply, and not a failure of the connection.
-func isReply(err error) bool {
-	_, ok := errors.AsType[redis.Error](err)
-	return ok
-}

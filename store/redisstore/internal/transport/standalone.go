@@ -7,6 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
@@ -78,7 +79,7 @@ func (t *Transport) probeShards(ctx context.Context, conn dial.Commander, runID 
 	info := serverinfo.Parse(direct.Val())
 	same := info["run_id"] == runID && info.Mode() == "standalone"
 	for _, probe := range probes {
-		if err := probe.Err(); err != nil && !isReply(err) {
+		if err := probe.Err(); err != nil && !rediserr.IsReply(err) {
 			return false, err
 		}
 		same = same && probe.Val() == runID

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
@@ -64,7 +65,7 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key st
 	if err := dial.Exec(ctx, pipe); err != nil {
 		return s, err
 	}
-	if err := clusterCmd.Err(); err != nil && !isReply(err) { // a lost reply must not pass for epoch 0
+	if err := clusterCmd.Err(); err != nil && !rediserr.IsReply(err) { // a lost reply must not pass for epoch 0
 		return s, err
 	}
 	value, err := statusCmd.Result()
@@ -129,7 +130,7 @@ func (s *serverStatus) queryOutsideScript(ctx context.Context, conn dial.Command
 	if err := cmp.Or(dial.Exec(ctx, pipe), now.Err()); err != nil {
 		return "", err
 	}
-	if err := repl.Err(); err != nil && !isReply(err) { // a lost reply must not pass for a denied INFO
+	if err := repl.Err(); err != nil && !rediserr.IsReply(err) { // a lost reply must not pass for a denied INFO
 		return "", err
 	}
 	if s.timeDenied {
