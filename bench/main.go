@@ -1,6 +1,6 @@
 // Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
-// compares Holdfast's stores instead. It starts its own servers on free loopback ports.
-// README.md describes the workloads.
+// compares Holdfast's stores instead, and with -sentinel two versions on Sentinel. It starts its
+// own servers on free loopback ports. README.md describes the workloads.
 //
 //	go run . -quick
 //	go run . -quick -run redis-1ms/serial -without Redisson -profile p
@@ -44,7 +44,7 @@ func exit(err error) {
 type options struct {
 	run, without                string
 	json, merge, into, profiles string
-	stores, quick               bool
+	stores, sentinel, quick     bool
 	rounds                      int
 	duration                    time.Duration
 	method                      []string // the flags that affect the figures
@@ -53,6 +53,7 @@ type options struct {
 func parseOptions(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("bench", flag.ExitOnError)
 	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of libraries")
+	flags.BoolVar(&o.sentinel, "sentinel", false, "compare Holdfast on Sentinel with the latest release, instead of libraries")
 	flags.BoolVar(&o.quick, "quick", false, "measure briefly, with fewer names, and by default only what has a target")
 	flags.StringVar(&o.run, "run", "", "comma-separated `benchmarks`, each as STORE/WORKLOAD, STORE or WORKLOAD (default all but go/build)")
 	flags.StringVar(&o.without, "without", "", "comma-separated `contestants` to leave out, such as Redisson")
@@ -71,6 +72,8 @@ func parseOptions(args []string) (o options, err error) {
 	switch {
 	case flags.NArg() > 0:
 		err = fmt.Errorf("unexpected argument %q; select benchmarks with -run", flags.Arg(0))
+	case o.stores && o.sentinel:
+		err = errors.New("-stores and -sentinel are separate runs; choose one")
 	case o.rounds < 0 || o.duration < 0:
 		err = errors.New("-rounds and -for must be positive")
 	case o.merge != "" && o.run == "":
@@ -131,11 +134,15 @@ func newPlan(o options) (p workloads.Plan, s reports.Suite, err error) {
 		p.Sizes = workloads.QuickSizes
 	} else if o.stores {
 		p.Rounds, p.Duration = 9, 700*time.Millisecond // a hand-off can take 250 ms
+	} else if o.sentinel {
+		p.Rounds = 61 // fewer vary by more than the targets allow
 	}
 	p.Duration = cmp.Or(o.duration, p.Duration)
 	p.Rounds, p.ColdRounds = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.rounds, p.ColdRounds)
 	if s = reports.LibrarySuite(p.Sizes); o.stores {
 		s = reports.StoreSuite()
+	} else if o.sentinel {
+		s = reports.SentinelSuite()
 	}
 	run, without := splitList(o.run), splitList(o.without)
 	var benchmarks, names []string

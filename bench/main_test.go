@@ -27,6 +27,7 @@ func TestInvalidFlags(t *testing.T) {
 		"-stores mysql":                 "unexpected argument",
 		"-run serial,oracle":            `unknown benchmark "oracle"`,
 		"-run sqlite -without Redisson": "unknown contestant",
+		"-stores -sentinel":             "choose one",
 		"-rounds -1":                    "must be positive",
 		"-run serial -into ..":          "add -merge",
 		"-merge go.mod":                 "add -run",

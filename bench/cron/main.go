@@ -48,7 +48,7 @@ func compare(tb testing.TB) {
 	servertest.Check(tb, err)
 	tb.Cleanup(func() { os.RemoveAll(dir) })
 	if *release == "" {
-		*release = build(tb, filepath.Join(dir, "release"), `git archive `+contestants.LatestRelease.Commit+` | tar -xC "$0"; cd "$0"`)
+		*release = build(tb, filepath.Join(dir, "release"), `git archive `+contestants.CronRelease.Commit+` | tar -xC "$0"; cd "$0"`)
 	}
 	if *current == "" {
 		*current = build(tb, filepath.Join(dir, "current"), ":")
@@ -56,7 +56,7 @@ func compare(tb testing.TB) {
 	fmt.Println("| version | CPU time | connections of a job | last start |\n| --- | ---: | ---: | ---: |")
 	var cpu [2]time.Duration
 	for range *rounds {
-		for i, v := range [][2]string{{contestants.LatestRelease.Name, *release}, {"current", *current}} {
+		for i, v := range [][2]string{{contestants.CronRelease.Name, *release}, {"current", *current}} {
 			r := measure(tb, v[1], dir, startServer(tb))
 			cpu[i] += r.cpu
 			fmt.Printf("| %s | %.2f s | %.2f | %.1f s |\n", v[0], r.cpu.Seconds(), r.connections, r.lastStart.Seconds())

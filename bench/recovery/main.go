@@ -2,6 +2,7 @@
 // It starts its own servers. ../README.md describes the method.
 //
 //	go run ./recovery
+//	go run ./recovery -run 'failover, Holdfast' -trials 9
 package main
 
 import (
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"log"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,44 +19,44 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// stranded is the result of a trial after which the server had a hold that nobody would release.
-const stranded time.Duration = -1
-
 func main() {
-	trials := flag.Int("trials", 3, "number of trials that count for each median")
+	trials := flag.Int("trials", 3, "number of trials for each median")
+	only := flag.String("run", "", "measure only what has this `text` in its title")
 	flag.Parse()
+	if *trials < 1 {
+		log.Fatal("-trials must be positive")
+	}
 	logging.Disable()
+	found := false
 	report := func(title string, trial func(testing.TB) time.Duration) {
-		fmt.Printf("%-46s %s\n", title, measure(*trials, trial))
+		if strings.Contains(title, *only) {
+			found = true
+			fmt.Printf("%-46s %s\n", title, measure(*trials, trial))
+		}
 	}
 	report("2,000 canceled calls, until all are free", canceledCalls(2000))
 	report("20,000 canceled calls, until all are free", canceledCalls(20000))
 	report("Close with 100 calls on a silent server", closeOnSilentServer(100))
 	report("Close with 1,000 calls on a silent server", closeOnSilentServer(1000))
-	report("Empty restart, Holdfast", slowestRecovery(emptyRestart, openHoldfast))
-	report("Empty restart, redsync", slowestRecovery(emptyRestart, openRedsync))
-	report("Planned failover, Holdfast", slowestRecovery(plannedFailover, openHoldfast))
-	report("Planned failover, redsync", slowestRecovery(plannedFailover, openRedsync))
+	report("Empty restart, Holdfast", slowestRecovery(openHoldfast))
+	report("Empty restart, redsync", slowestRecovery(openRedsync))
+	report("Planned failover, Holdfast", longestPause(openHoldfast))
+	report("Planned failover, redsync", longestPause(openRedsync))
+	if !found {
+		log.Fatalf("no title has %q", *only)
+	}
 }
 
-// measure describes the median of n trials that strand no hold.
+// measure describes the median of n trials.
 func measure(n int, trial func(testing.TB) time.Duration) string {
 	var results []time.Duration
-	tried := 0
-	for ; len(results) < n && tried < 10*n; tried++ {
-		cleanup, err := servertest.Run(func(tb testing.TB) {
-			if d := trial(tb); d != stranded {
-				results = append(results, d.Round(time.Millisecond))
-			}
-		})
+	for range n {
+		cleanup, err := servertest.Run(func(tb testing.TB) { results = append(results, trial(tb).Round(time.Millisecond)) })
 		cleanup()
 		if err != nil {
 			log.Fatal(err)
 		}
 	}
-	if len(results) == 0 {
-		log.Fatal("every trial stranded a hold")
-	}
 	slices.Sort(results)
-	return fmt.Sprintf("%v, of %v in %d trials", results[len(results)/2], results, tried)
+	return fmt.Sprintf("%v, of %v", results[n/2], results)
 }

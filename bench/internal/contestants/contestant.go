@@ -90,6 +90,7 @@ type Settings struct {
 func Hosts(storeURL string) []string {
 	_, rest, _ := strings.Cut(storeURL, "://")
 	list, _, _ := strings.Cut(rest, "?")
+	list, _, _ = strings.Cut(list, "/")
 	return strings.Split(list, ",")
 }
 
@@ -109,7 +110,10 @@ const semaphoreLimit = 2000
 var Release = Contestant{Name: "v0.2.0", Library: "Holdfast", Commit: "c920afb82664be2417c27947d2340c25b09a7385"}
 
 // LatestRelease is the version whose speed the working tree must keep.
-var LatestRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}
+var LatestRelease = Contestant{Name: "v0.5.0", Library: "Holdfast", Commit: "d28376b7ee5ed39a7883fb59d9d4dee4b1aad501"}
+
+// CronRelease is the first version with holdfast cron, to which its target refers.
+var CronRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}
 
 // VersionIn returns the first version number in a text.
 func VersionIn(text string) string { return regexp.MustCompile(`\d+(\.\d+)+`).FindString(text) }

@@ -79,6 +79,7 @@ func TestPublishMergedResults(t *testing.T) {
 	servertest.Check(t, loaded.Load(filepath.Join(dir, "first")))
 	second.Merge(loaded)
 	servertest.Check(t, StoreSuite().Publish(dir, second))
+	servertest.Check(t, SentinelSuite().Publish(dir, second))
 	servertest.Check(t, LibrarySuite(workloads.FullSizes).Publish(dir, second))
 
 	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")

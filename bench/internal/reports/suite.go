@@ -33,3 +33,8 @@ func StoreSuite() Suite {
 		{page: storesPage, name: "comparison", render: storesSection},
 	}}
 }
+
+// SentinelSuite returns the suite of -sentinel.
+func SentinelSuite() Suite {
+	return Suite{workloads.SentinelBenchmarks(), []section{{page: benchPage, name: "sentinel targets", render: targetsSection}}}
+}

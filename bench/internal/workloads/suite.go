@@ -125,6 +125,18 @@ func releaseBenchmarks() []Benchmark {
 	}
 }
 
+// SentinelBenchmarks compares a client of Sentinel with that of the latest release.
+func SentinelBenchmarks() []Benchmark {
+	both := append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
+	asFast := []Target{AtLeast("rate", 0.97, contestants.LatestRelease.Name)}
+	return []Benchmark{
+		{sentinelStore, Serial, both, asFast},
+		{sentinelStore, parallel, both, asFast},
+		{sentinelStore, contended(2, 16), both, asFast},
+		{sentinelStore, sentinelConnections, both, []Target{AtMost("connections", 4)}},
+	}
+}
+
 // StoreBenchmarks compares the stores with each other, and each with the usual way to lock on
 // its server.
 func StoreBenchmarks() []Benchmark {
