@@ -48,11 +48,16 @@ func newSite(t *testing.T, store string) *site {
 	testutil.NeedCommand(t, "python3")
 	testutil.NeedCommand(t, "npm")
 	t.Parallel()
-	s := &site{T: t, dir: t.TempDir(), url: stores.Named(store).URL(t)}
-	s.env = append(os.Environ(), "ROOT="+root, "PATH="+binDir(t)+":"+os.Getenv("PATH"), "HOLDFAST_STORE="+s.url,
-		"PYTHONPATH="+root+"/clients/python/src", "PYTHONDONTWRITEBYTECODE=1")
+	s := siteAt(t, stores.Named(store).URL(t), root, binDir(t))
 	servertest.WriteFile(t, s.dir, "counter", "0")
 	return s
+}
+
+// siteAt returns a site with the clients of a source tree, and the command in the directory bin.
+func siteAt(t *testing.T, url, tree, bin string) *site {
+	env := append(os.Environ(), "ROOT="+tree, "PATH="+bin+":"+os.Getenv("PATH"), "HOLDFAST_STORE="+url,
+		"PYTHONPATH="+tree+"/clients/python/src", "PYTHONDONTWRITEBYTECODE=1")
+	return &site{T: t, dir: t.TempDir(), url: url, env: env}
 }
 
 // command returns a shell command, which is killed when the test ends.
@@ -108,10 +113,14 @@ func (s *site) checkCounter(want int) {
 }
 
 // guideBlocks returns the guide's examples in one language.
-func (s *site) guideBlocks(language string) (blocks []string) {
+func (s *site) guideBlocks(language string) []string {
 	text, err := os.ReadFile(root + "/docs/guides/agent.md")
 	servertest.Check(s, err)
-	for _, rest := range strings.Split(string(text), "```"+language+"\n")[1:] {
+	return fencedBlocks(string(text), language)
+}
+
+func fencedBlocks(text, language string) (blocks []string) {
+	for _, rest := range strings.Split(text, "```"+language+"\n")[1:] {
 		block, _, _ := strings.Cut(rest, "```")
 		blocks = append(blocks, block)
 	}
