@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:450 interop:340 versions:450 proxies:80 packages:200 systemd:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
+areas=(compat:450 interop:340 versions:580 proxies:80 packages:200 systemd:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 
@@ -73,6 +73,7 @@ test_versions() {
 
 test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
+    gotest "${flags[@]}" -run '^TestDocumentedFailovers' ./test/clients &&
     { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr; }
 }
 
