@@ -58,7 +58,8 @@ func checkTickInUse(t *testing.T, c *holdfast.Client, name string, job listedJob
 	last, runs := job.Runs[0], len(job.Runs)
 	start := func(offset time.Duration, attempts int) error {
 		tick := holdfast.Tick{Time: last.Tick.Add(offset), Next: time.Now().Add(time.Hour)}
-		run, err := c.OnceAt(name, tick, &holdfast.OnceOptions{Attempts: attempts}).Start(t.Context())
+		// A call waits for the report of a run that is older than half of its own TTL.
+		run, err := c.OnceAt(name, tick, &holdfast.OnceOptions{Attempts: attempts, TTL: ticketLife}).Start(t.Context())
 		if err != nil {
 			return err
 		}
