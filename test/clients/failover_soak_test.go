@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
@@ -24,7 +23,7 @@ var holderProgram = servertest.Once(func(tb testing.TB) string { return serverte
 // This test is not parallel, because the promise needs replicas that keep up.
 func TestPlannedFailoversCostNoLock(t *testing.T) {
 	// A group needs over 20 s to settle after a failover, so several run side by side.
-	const groups, stagger = 4, 5 * time.Second
+	const groups = 4
 	stores.SkipUnlessSelected(t, "redis")
 	testutil.NeedCommand(t, "python3")
 	testutil.NeedCommand(t, "npm")
@@ -33,7 +32,6 @@ func TestPlannedFailoversCostNoLock(t *testing.T) {
 	defer running.Wait()
 	for i := range groups {
 		running.Go(func() {
-			time.Sleep(time.Duration(i) * stagger)
 			t.Run(fmt.Sprint("group", i), func(t *testing.T) {
 				g := redistest.StartGroup(t, redistest.Spec{Defaults: true})
 				s := siteAt(t, g.URL(), tree, bin)

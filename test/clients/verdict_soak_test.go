@@ -46,6 +46,9 @@ func judge(leases []*lease, stranded []string, from, until time.Duration) verdic
 		}
 		return text
 	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(stranded))) {
+		add(strandedLock, "the master still has %s after its last lease", name)
+	}
 	latest := map[string]*lease{} // by name, the lease that ended last
 	hadTurn := map[string]bool{}
 	for _, l := range slices.SortedFunc(slices.Values(leases), func(a, b *lease) int { return cmp.Compare(a.begin, b.begin) }) {
@@ -64,7 +67,7 @@ func judge(leases []*lease, stranded []string, from, until time.Duration) verdic
 			add(overlap, "%s, while %s", describe(l), describe(previous))
 		}
 		if l.begin-max(l.asked, previous.end) > strandedAfter {
-			stranded = append(stranded, l.name)
+			add(strandedLock, "%s, although nobody held it meanwhile", describe(l))
 		}
 		handedOver := l.asked < previous.end && previous.holder != l.holder
 		hadTurn[l.holder] = hadTurn[l.holder] || handedOver && from < previous.end && l.end < until
@@ -72,8 +75,6 @@ func judge(leases []*lease, stranded []string, from, until time.Duration) verdic
 			latest[l.name] = l
 		}
 	}
-	slices.Sort(stranded)
-	v.findings[strandedLock] = slices.Compact(stranded)
 	for _, name := range slices.Sorted(maps.Keys(hadTurn)) {
 		if !hadTurn[name] {
 			add(idleHolder, "%s", name)

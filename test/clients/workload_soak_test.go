@@ -19,9 +19,15 @@ const (
 	briefTime = 500 * time.Millisecond // some leases of this length span the promotion
 	// rivalDelay lets a rival ask the new master for a name that the old one has granted.
 	rivalDelay = 1500 * time.Millisecond
+	// The burst lasts until the new master is known. Each holder starts leases while writes are lost.
+	burstSize, burstInterval = 20, 175 * time.Millisecond
 	// recoveryTime is that of the guarantees.
 	recoveryTime = 5 * time.Second
 )
+
+// bursts admits one workload at a time to its densest seconds, so that groups which run side by
+// side do not starve their servers.
+var bursts sync.Mutex
 
 // A workload is the use of locks around one failover. The holders take turns on a busy name, and
 // keep starting brief and long leases on new names, for which others wait.
@@ -69,6 +75,7 @@ func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, comm
 }
 
 func (w *workload) start() {
+	bursts.Lock()
 	for _, h := range w.holders {
 		w.calls.Go(func() {
 			for w.pause(h.rest) {
@@ -77,10 +84,16 @@ func (w *workload) start() {
 		})
 	}
 	w.starting.Go(func() {
-		for i, interval := 0, 175*time.Millisecond; w.pause(interval); i++ {
-			if i == 19 { // The new master is known by now.
-				interval = time.Second
-			}
+		var brief []*lease
+		for i := 0; i < burstSize && w.pause(burstInterval); i++ {
+			brief = append(brief, w.startBrief(i))
+			w.startLong(i)
+		}
+		for _, l := range brief {
+			w.await(nil, l)
+		}
+		bursts.Unlock()
+		for i := burstSize; w.pause(time.Second); i++ {
 			w.startBrief(i)
 			w.startLong(i)
 		}
@@ -100,7 +113,7 @@ func (w *workload) pair(i int) (first, second holder) {
 }
 
 // startBrief starts a brief lease. Every other one is handed over to a waiter.
-func (w *workload) startBrief(i int) {
+func (w *workload) startBrief(i int) *lease {
 	h, next := w.pair(i + 2)
 	l := w.newLease(h, fmt.Sprint(w.prefix, "brief-", i))
 	w.calls.Go(func() {
@@ -111,6 +124,7 @@ func (w *workload) startBrief(i int) {
 			time.Sleep(briefTime)
 		})
 	})
+	return l
 }
 
 // startLong starts a long lease, and a rival that waits for it.
