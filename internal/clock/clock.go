@@ -49,6 +49,12 @@ func (c Clock) ToSystem(t time.Time) time.Time {
 	return t.Add(-c.Suspended())
 }
 
+// CertainlyBefore reports whether the system time a is before b, even if the machine was suspended
+// in between. It also asks the wall clock, so a step of that clock can make it return false.
+func CertainlyBefore(a, b time.Time) bool {
+	return a.Before(b) && a.Round(0).Before(b.Round(0))
+}
+
 // Earlier returns the earlier of two times.
 func Earlier(a, b time.Time) time.Time {
 	if b.Before(a) {

@@ -180,11 +180,7 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 
 // grant adds a hold to the client registry and returns it. token is the last of its block.
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
-	s.registry.Acquired(r, token, sent.Add(ttl))
-	proof := s.queue.Acquired(r.Owner)
-	if r.Kind == driver.Write {
-		proof = &writeProof{queue: proof}
-	}
+	proof := s.registry.Acquired(r, token, sent.Add(ttl), s.queue.Acquired(r.Owner))
 	return driver.Grant{
 		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof},
 		First:    s.firstToken(r, token),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -21,9 +22,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	if err := storeutil.CheckKind(&s.profile, driver.Request{Kind: h.Kind}); err != nil {
 		return err
 	}
-	if writer, ok := h.Proof.(*writeProof); ok {
-		writer.downgraded.Store(true)
-	}
+	registry.HoldOf(h).AddDoubt() // Other readers may join it.
 	keys := s.keys.All(h.Name)
 	n, err := s.transport.Route(ctx, keys.Lock, transport.NeedClock)
 	if err != nil {

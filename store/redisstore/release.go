@@ -2,6 +2,7 @@ package redisstore
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"time"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -35,7 +36,7 @@ const passedToTicket = -2
 // found, the one case in which the engine needs it.
 func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Hold, detached bool) (driver.Released, error) {
 	expires := s.registry.Released(h.Owner, h.Rest)
-	channel := keys.Channel
+	own, channel := registry.HoldOf(h), keys.Channel
 	s.queue.Cancel(h.Owner)
 	subscribed, member := s.subscriber.MayBeSubscribed(channel)
 	n, err := s.transport.Route(ctx, keys.Lock, transport.NeedClock)
@@ -44,15 +45,19 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	}
 	op := transport.Op{LockKeys: keys, Code: "r", Owner: h.Owner, Millis: script.Millis(h.Rest), Publish: string(s.publishMode())}
 	if h.Rest == 0 {
-		op.Millis = -int64(s.headStart(h))
+		op.Millis = -int64(s.queue.HeadStart(own.AwaitedAt()))
 	}
 	if op.Shared = s.sharedScripts(h.Kind) != nil; op.Shared {
 		op.Code = releaseCode(h.Kind)
 	} else if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
+	own.AddDoubt() // The reaper and Unlock may send their releases at once.
 	reply, err := s.sendRelease(ctx, n, &op)
 	if err != nil {
+		if neverRan(err) {
+			own.RemoveDoubt()
+		}
 		return driver.Released{}, err
 	}
 	var r driver.Released
@@ -77,8 +82,17 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		r.Waiters = s.otherWaiters(0, false)
 		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
 	}
-	if notFound && r.Token != h.Token || reply.Len() > 2 {
-		s.leaveTrace(ctx, n, h, detached)
+	switch {
+	case r.Freed && reply.Len() > 2:
+		s.leaveTrace(ctx, n, h, allWaiters)
+	case notFound && !reply.Resent:
+		own.RemoveDoubt()
+		if r.Token != h.Token {
+			s.leaveTrace(ctx, n, h, s.audienceOf(own))
+		}
+		if r.Token >= h.Token { // The hold may have ended before any loss of data.
+			own.AddDoubt()
+		}
 	}
 	if err := reply.Err(); err != nil || r.Freed || !reply.Resent || h.Token == 0 {
 		return r, err
@@ -92,11 +106,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	return driver.Released{Freed: true, Waiters: -1, Unqueued: -1}, nil
 }
 
-func (s *Store) headStart(h driver.Hold) queue.HeadStart {
-	if writer, ok := h.Proof.(*writeProof); ok {
-		h.Proof = writer.queue
-	}
-	return s.queue.HeadStart(h)
+// neverRan reports whether err shows that the server has not run a request, and never will.
+func neverRan(err error) bool {
+	return !errors.Is(err, driver.ErrUnknown) && (errors.Is(err, driver.ErrUnavailable) || errors.Is(err, driver.ErrRefused))
 }
 
 // sendRelease retries op while the cluster is unstable, until ctx ends. Unlock makes only

@@ -183,6 +183,9 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 		case errors.Is(err, driver.ErrGone) && len(indexes) > 1:
 			missing = append(missing, i)
 		case err != nil:
+			if errors.Is(err, driver.ErrGone) {
+				r.s.registry.Missing(r.holds[i].Owner)
+			}
 			r.done(i, driver.Validity{}, err)
 		default:
 			if recheck {

@@ -149,6 +149,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		Keys:         s.keys,
 		Mode:         s.subscribeMode,
 		AddWaiters:   s.registry.AddWaiters,
+		StringLayout: o.Layout == StringLayout,
 		PeersMayPoll: s.peersMayPoll(),
 		// The releasing client neither waits for replicas nor knows these token options.
 		Handoff: o.Replicas == 0 && o.Tokens == OwnTokens && o.TokenTTL == 0,

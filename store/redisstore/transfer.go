@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -46,23 +47,26 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return driver.Grant{}, err
 	}
 	to := driver.Hold{Name: from.Name, Kind: driver.Mutex, Owner: t.To, Token: from.Token, TTL: t.TTL}
-	s.registerTransfer(ctx, t, to, sent, ttl)
+	to.Proof = s.registerTransfer(ctx, t, to, sent, ttl)
 	return driver.Grant{
 		Hold: to, First: to.Token, Last: to.Token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
 	}, nil
 }
 
-// registerTransfer replaces the old hold by the new one in the client registry.
-func (s *Store) registerTransfer(ctx context.Context, t driver.Transfer, to driver.Hold, sent time.Time, ttl time.Duration) {
+// registerTransfer replaces the old hold by the new one in the client registry. It returns the
+// Proof of the new one.
+func (s *Store) registerTransfer(ctx context.Context, t driver.Transfer, to driver.Hold, sent time.Time, ttl time.Duration) (proof any) {
 	wasDetached := s.registry.MayBeDetached(t.From)
 	s.registry.Released(t.From.Owner, 0)
+	registry.HoldOf(t.From).AddDoubt()
 	if t.Detached {
 		s.registry.Detached(ctx, to, ttl)
 	} else {
-		s.registry.Acquired(driver.Request{Name: to.Name, Kind: to.Kind, Owner: to.Owner}, to.Token, sent.Add(ttl))
+		proof = s.registry.Acquired(driver.Request{Name: to.Name, Kind: to.Kind, Owner: to.Owner}, to.Token, sent.Add(ttl), false)
 	}
 	if wasDetached {
 		s.registry.DetachedEnded(ctx, t.From.Owner)
 	}
+	return proof
 }

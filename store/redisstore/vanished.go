@@ -3,12 +3,12 @@ package redisstore
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -21,23 +21,25 @@ const recheckInterval = 500 * time.Millisecond
 
 // checkForLoss makes op, the request of a waiter, look for a loss of data; see vanished.lua.
 func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
-	state := "token"
-	switch {
-	case r.After.Vanished:
-		state = "out"
-	case op.Ticket == "":
+	ms := script.Millis(s.stayOutTime(r))
+	if b := r.After; b.Vanished {
+		holder, _ := b.Seen.(string)
+		op.Ticket = fmt.Sprintf("!%d %d out %d %s %s", b.Token, b.Token, ms, holder, op.Ticket)
 		return
+	}
+	if op.Ticket == "" {
+		return
+	}
+	state, seen := "token", s.queue.Sighting(r)
+	switch {
 	case s.queue.WasGrantedMutex(r.Owner): // That grant is the evidence.
-		op.Floor = max(op.Floor, r.After.Token)
+		op.Floor = max(op.Floor, seen.Token)
 		return
 	case s.queue.ExpectsKeys(r, s.options.TokenTTL <= 0):
 		state = "keys"
 	}
-	holder := r.After.Owner
-	if keyspace.ClientID(holder) == "" {
-		holder = ""
-	}
-	op.Ticket = fmt.Sprintf("!%d %s %d %s %s", r.After.Token, state, script.Millis(s.stayOutTime(r)), holder, op.Ticket)
+	holder := seen.HolderAt(clock.Later(time.Now(), r.NotAfter))
+	op.Ticket = fmt.Sprintf("!%d %d %s %d %s %s", seen.Token, seen.NeededTrace(), state, ms, holder, op.Ticket)
 }
 
 // stayOutTime returns for how long a loss of data keeps r out.
@@ -48,30 +50,49 @@ func (s *Store) stayOutTime(r driver.Request) time.Duration {
 	return storeutil.StayOutTime(r, s.queue.LongestHold(r.Owner))
 }
 
-// vanished returns the reply to a request that has to stay out.
+// vanished returns the reply to a request that has to stay out. Its Token is the trace that admits
+// the client, and its Seen is the owner whose own trace does, or "".
 func (s *Store) vanished(r driver.Request) error {
-	if r.After.Vanished { // No Release follows a recheck.
-		s.queue.Cancel(r.Owner)
+	b := &driver.Busy{Owner: r.After.Owner, Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Recheck: recheckInterval}
+	if r.After.Vanished {
+		b.Token, b.Seen = r.After.Token, r.After.Seen
+		s.queue.Cancel(r.Owner) // No Release follows a recheck.
+	} else {
+		seen := s.queue.Sighting(r)
+		b.Token, b.Seen = seen.NeededTrace(), seen.HolderAt(time.Now())
 	}
-	return &driver.Busy{Owner: r.After.Owner, Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Token: r.After.Token, Recheck: recheckInterval}
+	return b
 }
 
-// A writeProof is the Hold.Proof of a writer, whose Kind stays the same after a downgrade.
-type writeProof struct {
-	queue      any // the Proof of other kinds
-	downgraded atomic.Bool
+// An audience is the waiters for which a release proves that the lost hold has ended.
+type audience int
+
+const (
+	noWaiters  audience = iota // The hold may have had a successor that no waiter knows of.
+	ownWaiters                 // Only a waiter that saw this hold can rule out a successor.
+	allWaiters                 // The hold was the latest one.
+)
+
+// audienceOf returns the audience of a release that has not found its hold.
+func (s *Store) audienceOf(own *registry.Hold) audience {
+	switch {
+	case own.InDoubt():
+		return noWaiters
+	case s.registry.MayHaveExpired(own): // That includes all detached holds.
+		return ownWaiters
+	}
+	return allWaiters
 }
 
 // leaveTrace tells the waiters of h, whose data may be lost, that its work has ended. If that
 // fails, they only stay out for longer.
-func (s *Store) leaveTrace(ctx context.Context, n *transport.Node, h driver.Hold, detached bool) {
-	writer, _ := h.Proof.(*writeProof)
-	exclusive := h.Kind == driver.Mutex || writer != nil && !writer.downgraded.Load()
-	if !exclusive || h.Token == 0 || s.inQuorum.Load() {
+func (s *Store) leaveTrace(ctx context.Context, n *transport.Node, h driver.Hold, to audience) {
+	exclusive := h.Kind == driver.Mutex || h.Kind == driver.Write
+	if to == noWaiters || !exclusive || h.Token == 0 || s.inQuorum.Load() {
 		return
 	}
 	keys := []string{s.keys.Counter(h.Name), s.keys.Trace(h.Name)}
-	if detached {
+	if to == ownWaiters {
 		keys = append(keys, keys[1]+":"+h.Owner)
 	}
 	_, _ = s.transport.RunBatched(ctx, n, &transport.Call{

@@ -39,7 +39,25 @@ var promiseMutants = []mutant{
 		{"store/redisstore/vanished.go", "h.Kind == driver.Mutex", "h.Kind != driver.Write"},
 	}},
 	{"a release without other keys leaves no trace", test{"store/redisstore/integration/", "TestWaiterEntersIfTheHolderEndedFirst"}, []edit{
-		{"store/redisstore/release.go", " || reply.Len() > 2", ""},
+		{"store/redisstore/release.go", "reply.Len() > 2", "false"},
+	}},
+	{"an expired hold's release admits all waiters", test{"store/redisstore/integration/", "TestExpiredHoldIsNoEvidence"}, []edit{
+		{"store/redisstore/vanished.go", "s.registry.MayHaveExpired(own)", "own == nil"},
+	}},
+	{"a repeated release leaves a trace", test{"store/redisstore/integration/", "TestRepeatedReleaseIsNoEvidence"}, []edit{
+		{"store/redisstore/vanished.go", "own.InDoubt()", "false"},
+	}},
+	{"a resent release leaves a trace", test{"store/redisstore/integration/", "TestReleaseAfterALostReplyLeavesNoTrace/New"}, []edit{
+		{"store/redisstore/release.go", "notFound && !reply.Resent", "notFound"},
+	}},
+	{"an unsent release counts as one that may have run", test{"store/redisstore/integration/", "TestReleaseThatWasNotSentLeavesATraceLater"}, []edit{
+		{"store/redisstore/release.go", "if neverRan(err)", "if false"},
+	}},
+	{"a free lock counts as its last hold", test{"store/redisstore/integration/", "TestRemovedHoldIsNoEvidence"}, []edit{
+		{redisQueue + "vanished.go", "s.Token + 1", "s.Token"},
+	}},
+	{"a refresh shows no new holder", test{"store/redisstore/integration/", "TestRefreshShowsTheSuccessor"}, []edit{
+		{redisQueue + "refresh.go", "p.token >= t.seen.Token", "false"},
 	}},
 	{"a stall counts for each request", test{engine, "TestCallsStillQueueAfterOneStall"}, []edit{
 		{engine + "brief.go", "!sent.Before(b.sampledAt)", "true"},

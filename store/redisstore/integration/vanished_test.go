@@ -30,15 +30,20 @@ type lossyLock struct {
 }
 
 func newLossyLock(t *testing.T, rdb redis.UniversalClient, holder, waiter driver.Kind) *lossyLock {
-	s, err := redisstore.NewStore(rdb, nil)
-	servertest.Check(t, err)
-	t.Cleanup(func() { _ = s.Close(t.Context()) })
-	l := &lossyLock{T: t, store: s, rdb: rdb, name: fmt.Sprint(t.Name(), time.Now().UnixNano())}
+	l := newFreeLock(t, rdb, nil)
 	l.older = l.acquire(driver.Mutex)
 	l.release(l.older)
 	l.holder = l.acquire(holder)
 	l.waiter = l.wait(waiter)
 	return l
+}
+
+// newFreeLock returns a lossyLock without a holder or a waiter.
+func newFreeLock(t *testing.T, rdb redis.UniversalClient, o *redisstore.Options) *lossyLock {
+	s, err := redisstore.NewStore(rdb, o)
+	servertest.Check(t, err)
+	t.Cleanup(func() { _ = s.Close(t.Context()) })
+	return &lossyLock{T: t, store: s, rdb: rdb, name: fmt.Sprint(t.Name(), time.Now().UnixNano())}
 }
 
 func (l *lossyLock) request(kind driver.Kind) driver.Request {
@@ -62,6 +67,13 @@ func (l *lossyLock) release(h driver.Hold) {
 	l.Helper()
 	_, err := l.store.Release(l.Context(), h)
 	servertest.Check(l, err)
+}
+
+func (l *lossyLock) transfer(h driver.Hold, detached bool) driver.Hold {
+	l.Helper()
+	g, err := l.store.Transfer(l.Context(), driver.Transfer{From: h, To: l.request(driver.Mutex).Owner, TTL: time.Hour, Detached: detached})
+	servertest.Check(l, err)
+	return g.Hold
 }
 
 func (l *lossyLock) wait(kind driver.Kind) driver.Request {
@@ -290,15 +302,10 @@ func TestOnlyAHandleThatWasNotAdoptedEndsStayingOut(t *testing.T) {
 	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
 		for _, adopted := range []bool{false, true} {
 			l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
-			transfer := func(h driver.Hold, detached bool) driver.Hold {
-				g, err := l.store.Transfer(t.Context(), driver.Transfer{From: h, To: l.request(driver.Mutex).Owner, TTL: time.Hour, Detached: detached})
-				servertest.Check(t, err)
-				return g.Hold
-			}
-			handle := transfer(l.holder, true)
+			handle := l.transfer(l.holder, true)
 			l.subscribe()
 			if adopted {
-				adopter := transfer(handle, false)
+				adopter := l.transfer(handle, false)
 				l.awaitWake(&l.waiter, func(b *driver.Busy) bool { return b.Owner == adopter.Owner })
 			}
 			l.erase()

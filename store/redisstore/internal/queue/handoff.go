@@ -92,17 +92,14 @@ const (
 	handoffTime = 200 * time.Microsecond
 )
 
-// awaitedAt is the Proof of a hold whose owner had to wait: the time of the grant.
-type awaitedAt time.Time
-
-// HeadStart returns what the release of h should give. It is random, so clients need no
-// shared state. A hold that found the lock free gives none, because others could have too.
-func (c *Client) HeadStart(h driver.Hold) HeadStart {
-	since, ok := h.Proof.(awaitedAt)
-	if !ok {
+// HeadStart returns what the release of a hold should give, whose owner waited until awaitedAt.
+// It is random, so clients need no shared state. A hold that found the lock free has the zero
+// time and gives none, because others could have too.
+func (c *Client) HeadStart(awaitedAt time.Time) HeadStart {
+	if awaitedAt.IsZero() {
 		return NoHeadStart
 	}
-	switch held := time.Since(time.Time(since)) + handoffTime; {
+	switch held := time.Since(awaitedAt) + handoffTime; {
 	case c.config.PeersMayPoll && rand.N(c.pollersPeriod()) < held:
 		return ForPollers
 	case rand.N(subscribersPeriod) < min(held, subscribersPeriod*3/4): // Their releases give none in return.

@@ -27,6 +27,7 @@ type Config struct {
 	Mode       func() pubsub.Mode           // how to subscribe
 	AddWaiters func(name string, delta int) // counts the active watches
 
+	StringLayout bool
 	PeersMayPoll bool // other libraries may wait without subscribing and release without publishing
 	Handoff      bool // another client's release may grant a lock to this client
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -32,6 +33,8 @@ type place struct {
 	position   int
 	holdLeft   time.Duration // until the lock has room; negative if it has room or no TTL
 	ticketLeft time.Duration // until the first ticket expires
+	token      int64
+	holder     string
 }
 
 // schedule makes refreshDue run within refreshInterval. The caller must hold c.mu.
@@ -98,11 +101,11 @@ func (c *Client) refreshOn(n *transport.Node, due []refresh, groups [][]int) {
 	defer cancel()
 	calls := make([]transport.Call, len(groups))
 	for g, indexes := range groups {
-		call := transport.Call{Script: script.Refresh, Args: []any{n.Clock.Now()}}
+		call := transport.Call{Script: script.Refresh, Args: []any{n.Clock.Now(), c.config.StringLayout}}
 		for _, i := range indexes {
 			r, t := due[i], due[i].ticket
 			call.Keys = append(call.Keys, c.config.Keys.Lock(t.name), c.config.Keys.Queue(t.name))
-			call.Args = append(call.Args, t.owner, script.Millis(r.life), r.text)
+			call.Args = append(call.Args, t.owner, script.Millis(r.life), r.text, c.config.Keys.Counter(t.name))
 		}
 		calls[g] = call
 	}
@@ -110,9 +113,11 @@ func (c *Client) refreshOn(n *transport.Node, due []refresh, groups [][]int) {
 		reply := script.NewReply(result.Value) // after an error, all fields are 0
 		for j, i := range groups[g] {
 			c.refreshed(due[i], place{
-				position:   int(reply.Int(3 * j)),
-				holdLeft:   time.Duration(reply.Int(3*j+1)) * time.Millisecond,
-				ticketLeft: time.Duration(reply.Int(3*j+2)) * time.Millisecond,
+				position:   int(reply.Int(5 * j)),
+				holdLeft:   time.Duration(reply.Int(5*j+1)) * time.Millisecond,
+				ticketLeft: time.Duration(reply.Int(5*j+2)) * time.Millisecond,
+				token:      reply.Int(5*j + 3),
+				holder:     keyspace.ParseLockValue(reply.Text(5*j + 4)).Owner,
 			})
 		}
 	}
@@ -125,6 +130,10 @@ func (c *Client) refreshed(r refresh, p place) {
 	defer c.mu.Unlock()
 	t := r.ticket
 	t.pending = false
+	// A lower token is from lost data, which the next acquire must notice.
+	if t.request == r.request && p.position > 0 && p.token >= t.seen.Token {
+		t.seen = newSighting(p.token, p.holder, t.sent.Add(p.holdLeft))
+	}
 	switch {
 	case t.request != r.request:
 	case p.position == 0 || p.holdLeft < 0:

@@ -73,6 +73,7 @@ type ticket struct {
 	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
 	endNote func() // set while the owner waits without a place in the queue
 
+	seen     Sighting
 	longest  time.Duration // the most that a hold had left in any reply
 	resting  int           // the position behind a minimum hold, or 0 behind any other
 	obstacle Obstacle      // from the latest reply
@@ -162,7 +163,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 		t.since = clock.At(sent) / 1000
 	}
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
-	t.answeredRequest, t.longest = t.request, max(t.longest, b.Left)
+	t.answeredRequest, t.longest, t.seen = t.request, max(t.longest, b.Left), sightingIn(b, sent)
 	t.granted = t.granted && t.token != 0 // the message may overtake the reply
 	t.resting = 0
 	if b.Resting {
@@ -176,23 +177,20 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 	}
 }
 
-// Acquired forgets the ticket of an owner that got the lock. The result is for Hold.Proof.
-func (c *Client) Acquired(owner string) (proof any) {
+// Acquired forgets the ticket of an owner that got the lock. It reports whether the owner has waited.
+func (c *Client) Acquired(owner string) (waited bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[owner]
 	if t == nil {
-		return nil
+		return false
 	}
 	c.remove(t)
 	c.config.Subscriber.Acquired(t.topic.Channel())
 	if t.redisson != nil {
 		c.config.Subscriber.Acquired(t.redisson.Channel())
 	}
-	if !t.waited {
-		return nil
-	}
-	return awaitedAt(time.Now())
+	return t.waited
 }
 
 // Cancel forgets the ticket of an owner, if any. The caller removes it from the server.

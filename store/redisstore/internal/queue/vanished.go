@@ -4,11 +4,61 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 )
 
 // counterLife is a time for which a token counter certainly outlasts its hold; see counter.lua.
 const counterLife = 25 * time.Second
+
+// A Sighting is the latest state of a lock that a waiter has seen, in an acquire or a refresh.
+type Sighting struct {
+	Token  int64     // the lock's counter
+	holder string    // "" unless the lock had a hold of Holdfast
+	until  time.Time // that hold does not expire earlier
+}
+
+func newSighting(token int64, holder string, until time.Time) Sighting {
+	if keyspace.ClientID(holder) == "" {
+		return Sighting{Token: token}
+	}
+	return Sighting{token, holder, until}
+}
+
+// sightingIn returns the sighting in the reply to an acquire that was sent at the given time.
+func sightingIn(b *driver.Busy, sent time.Time) Sighting {
+	if b.Reserved {
+		return Sighting{Token: b.Token}
+	}
+	return newSighting(b.Token, b.Owner, sent.Add(b.Left))
+}
+
+// NeededTrace returns the lowest trace that admits the waiter after a loss of data. If the hold
+// with the latest token had already ended, its release says nothing about the next holder.
+func (s Sighting) NeededTrace() int64 {
+	if s.holder == "" && s.Token > 0 {
+		return s.Token + 1
+	}
+	return s.Token
+}
+
+// HolderAt returns the holder, or "" if it may have expired by the given time.
+func (s Sighting) HolderAt(t time.Time) string {
+	if clock.CertainlyBefore(t, s.until) {
+		return s.holder
+	}
+	return ""
+}
+
+// Sighting returns the latest sighting of a waiter whose request has After set.
+func (c *Client) Sighting(r driver.Request) Sighting {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if t := c.tickets[r.Owner]; t != nil && t.waited {
+		return t.seen
+	}
+	return sightingIn(r.After, time.Time{})
+}
 
 // ExpectsKeys reports whether the lock for which r has waited must still have a key, unless the
 // server has lost data. The queue lasts as long as a ticket, and only Holdfast's holds have a counter.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
@@ -39,7 +40,7 @@ type Registry struct {
 	writing chan struct{} // semaphore that keeps an older record from overwriting a newer one
 
 	mu          sync.Mutex       // guards the fields below
-	holds       map[string]*hold // by owner ID
+	holds       map[string]*Hold // by owner ID
 	waiters     map[string]int   // the waiting calls, by lock name
 	wanted      map[string]bool  // clientRecord.Wanted as last written
 	started     bool             // flushLoop is running
@@ -51,16 +52,6 @@ type Registry struct {
 	revocations *pubsub.Topic // nil while not needed
 }
 
-type hold struct {
-	name    string
-	token   int64
-	since   time.Time
-	expires time.Time
-	kind    driver.Kind
-	listed  bool // included in the record
-	resting bool // released, but kept until the minimum hold ends
-}
-
 // New returns an empty Registry.
 func New(config Config) *Registry {
 	return &Registry{
@@ -68,23 +59,25 @@ func New(config Config) *Registry {
 		wakeup:  make(chan struct{}, 1),
 		writing: make(chan struct{}, 1),
 		waiters: make(map[string]int),
-		holds:   make(map[string]*hold),
+		holds:   make(map[string]*Hold),
 	}
 }
 
 // SetClient sets the client's identity. It must be called before any other method.
 func (r *Registry) SetClient(info driver.ClientInfo) { r.client = info }
 
-// Acquired records a grant.
-func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time) {
+// Acquired records a grant, for which the owner may have waited.
+func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time, waited bool) *Hold {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if h := r.holds[req.Owner]; h != nil { // a repeated request
-		h.expires = expires
-		return
+	h := r.holds[req.Owner]
+	if h == nil { // otherwise the request was repeated
+		h = &Hold{name: req.Name, kind: req.Kind, token: token, since: time.Now(), waited: waited}
+		r.holds[req.Owner] = h
+		r.activate()
 	}
-	r.holds[req.Owner] = &hold{name: req.Name, kind: req.Kind, token: token, since: time.Now(), expires: expires}
-	r.activate()
+	h.expires, h.validUntil = expires, expires
+	return h
 }
 
 // Refilled records the new token of a hold.
@@ -108,9 +101,8 @@ func (r *Registry) Renewed(renewed driver.Hold, sent time.Time, ttl time.Duratio
 		return ttl
 	}
 	ttl = min(ttl, max(renewed.TTL, h.expires.Sub(sent)))
-	if expires := sent.Add(ttl); expires.After(h.expires) { // a read-only check can report less
-		h.expires = expires
-	}
+	expires := sent.Add(ttl) // a read-only check can report less than is known
+	h.expires, h.validUntil = clock.Later(h.expires, expires), clock.Later(h.validUntil, expires)
 	return ttl
 }
 
@@ -141,7 +133,7 @@ func (r *Registry) remove(owner string) {
 }
 
 // changed has the record rewritten if it lists h. The caller must hold r.mu.
-func (r *Registry) changed(h *hold) {
+func (r *Registry) changed(h *Hold) {
 	if h.listed {
 		r.dirty = true
 		r.activate()
@@ -155,7 +147,7 @@ func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
 	defer r.mu.Unlock()
 	for owner, h := range r.holds {
 		if !h.resting && match(h.name) {
-			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner})
+			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, Proof: h})
 		}
 	}
 	return holds

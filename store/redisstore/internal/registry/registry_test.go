@@ -17,7 +17,7 @@ func TestShortHoldsAreNotListed(t *testing.T) {
 		r := New(Config{})
 		TestHooks{r}.PauseRegistry()
 		req := driver.Request{Name: "n", Kind: driver.Mutex, Owner: "owner", TTL: time.Minute}
-		r.Acquired(req, 1, time.Now().Add(req.TTL))
+		r.Acquired(req, 1, time.Now().Add(req.TTL), false)
 		time.Sleep(flushInterval - 1)
 		if r.update(new(transport.Node)) != nil || r.revocations != nil {
 			t.Error("a short hold caused a request")
@@ -90,7 +90,7 @@ func TestListedHoldNeedsNoFlushesUntilItChanges(t *testing.T) {
 		r, begin := New(Config{Transport: new(transport.Transport)}), time.Now()
 		r.started = true // The test takes the place of flushLoop.
 		timer := time.NewTimer(flushInterval)
-		r.Acquired(driver.Request{Name: "n", Owner: "owner"}, 1, begin.Add(time.Minute))
+		r.Acquired(driver.Request{Name: "n", Owner: "owner"}, 1, begin.Add(time.Minute), false)
 		if r.deactivateIfIdle(timer) {
 			t.Error("the flushes ended before the hold was listed")
 		}
@@ -102,4 +102,23 @@ func TestListedHoldNeedsNoFlushesUntilItChanges(t *testing.T) {
 			t.Error("the release did not start the flushes again")
 		}
 	})
+}
+
+// The work may take longer to stop than the hold had left.
+func TestHoldThatWasMissingInTimeHasNotExpired(t *testing.T) {
+	for after, want := range map[time.Duration]bool{time.Minute - 1: false, time.Minute: true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := New(Config{})
+			TestHooks{r}.PauseRegistry()
+			h := r.Acquired(driver.Request{Name: "n", Owner: "owner"}, 1, time.Now().Add(time.Second), false)
+			r.Renewed(driver.Hold{Owner: "owner", TTL: time.Minute}, time.Now(), time.Minute)
+			time.Sleep(after)
+			r.Missing("owner")
+			r.Released("owner", time.Hour)
+			time.Sleep(time.Minute)
+			if got := r.MayHaveExpired(h); got != want {
+				t.Errorf("missing after %v: MayHaveExpired = %t", after, got)
+			}
+		})
+	}
 }

@@ -3,15 +3,15 @@
 --
 -- KEYS   1  token counter
 --        2  trace
---        3  for a detached hold, the trace of its owner. Whoever has adopted the handle has the same
---           token, so the release speaks only to the waiters that saw this owner or an older hold.
+--        3  optionally, the trace of its owner, for a hold that may have expired or been adopted. The
+--           release then speaks only to the waiters that can rule out a successor.
 -- ARGV   1  token of the hold
 --        2  for how long a waiter may need the trace, in ms
 --
 -- A trace only grows, so a repeated or delayed request is harmless.
 
 local token, latest = ARGV[1] + 0, tonumber(redis.pcall('GET', KEYS[1]) or '') or 0
-if raiseTrace(KEYS[2], KEYS[3] and token - 1 or token, latest < token and ARGV[2] + 0) and KEYS[3] then
+if raiseTrace(KEYS[2], KEYS[3] and 0 or token, latest < token and ARGV[2] + 0) and KEYS[3] then
   raiseTrace(KEYS[3], token, redis.call('PTTL', KEYS[2]))
 end
 return 0
