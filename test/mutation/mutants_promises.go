@@ -59,6 +59,9 @@ var promiseMutants = []mutant{
 	{"a refresh shows no new holder", test{"store/redisstore/integration/", "TestRefreshShowsTheSuccessor"}, []edit{
 		{redisQueue + "refresh.go", "p.token >= t.seen.Token", "false"},
 	}},
+	{"a waiter behind a reservation does not stay out", test{promises, "TestReleaseOfAnExpiredHoldAdmitsNobodyAfterErasure/polled"}, []edit{
+		{kv + "internal/state/vanished.go", "len(last.holds) == 0", "false"},
+	}},
 	{"a stall counts for each request", test{engine, "TestCallsStillQueueAfterOneStall"}, []edit{
 		{engine + "brief.go", "!sent.Before(b.sampledAt)", "true"},
 	}},

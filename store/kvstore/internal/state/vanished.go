@@ -57,6 +57,9 @@ func (tx *Tx) vanished(r Request) *driver.Busy {
 		return nil
 	}
 	var ttl time.Duration
+	if len(last.holds) == 0 { // The lock was reserved for an earlier ticket, which may have got it.
+		ttl = r.TTL
+	}
 	for _, h := range last.holds {
 		if index(tx.AllHolds(), h.Owner) < 0 {
 			ttl = max(ttl, h.TTL)
