@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
@@ -44,7 +45,11 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		return driver.Released{}, err
 	}
 	op := transport.Op{LockKeys: keys, Code: "r", Owner: h.Owner, Millis: script.Millis(h.Rest), Publish: string(s.publishMode())}
-	if h.Rest == 0 {
+	switch {
+	case h.Rest > 0:
+	case detached: // Only the waiters can tell that a second release of the handle is no evidence.
+		op.Millis = -int64(queue.TellAll)
+	default:
 		op.Millis = -int64(s.queue.HeadStart(own.AwaitedAt()))
 	}
 	if op.Shared = s.sharedScripts(h.Kind) != nil; op.Shared {

@@ -200,3 +200,17 @@ func TestReleaseThatWasNotSentLeavesATraceLater(t *testing.T) {
 func (e *testEnv) traces(name string) []any {
 	return e.Do("KEYS", e.slotPrefix(name)+":hf:trace*").([]any)
 }
+
+// Any process that has the handle may release it again, so the first release must tell all waiters.
+func TestReleaseOfAHandleWakesAllWaiters(t *testing.T) {
+	withBothClients(t, func(t *testing.T, rdb redis.UniversalClient) {
+		l := newLossyLock(t, rdb, driver.Mutex, driver.Mutex)
+		handle := l.transfer(l.holder, true)
+		l.subscribe()
+		released, err := l.store.Release(t.Context(), handle)
+		// The number of waiters is unknown if only the first one was notified.
+		if err != nil || !released.Freed || released.Waiters < 0 {
+			t.Errorf("Release returned %+v, %v", released, err)
+		}
+	})
+}

@@ -149,7 +149,7 @@ func TestQueueCostPerGrant(t *testing.T) {
 			if requests != 1 || messages != 1 || commands > 12 {
 				e.Fatalf("grant %d took %d requests, %d messages and %d commands; want 1, 1 and at most 12", i, requests, messages, commands)
 			}
-			g.Hold.Owner = w.Owner
+			g.Hold.Owner, g.Hold.NotAfter = w.Owner, time.Now() // Without NotAfter, it would be a detached hold.
 		}
 		if e.pttl(e.queueKey("k")) != -2 {
 			e.Error("the queue has outlived its last ticket")

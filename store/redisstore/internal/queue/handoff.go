@@ -78,6 +78,7 @@ const (
 	NoHeadStart    HeadStart = iota
 	ForSubscribers           // those that are subscribed, if there are any
 	ForPollers               // all, including those that cannot be seen
+	TellAll                  // none, but the release is published even if a ticket gets the lock
 )
 
 // The average time for which tickets hold a lock between two head starts.

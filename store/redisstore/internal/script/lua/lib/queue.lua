@@ -217,7 +217,7 @@ end
 -- whether that suffices; otherwise the release must be published to all waiters.
 --
 -- Waiters without tickets go first if op.headStart is 2, which is for those that poll,
--- or if it is 1 and any is subscribed.
+-- or if it is 1 and any is subscribed. If it is 3, the release is always published.
 local function passOn(op)
   local first = firstTicket(op.queue)
   if not first or not first.reachable then
@@ -247,7 +247,7 @@ local function passOn(op)
   if second and 3 * first.life < second.life then
     notify(second, ' try 0')
   end
-  return true
+  return op.headStart ~= 3
 end
 
 -- withdraw removes the ticket of a waiter that gave up. If it was the first, its
