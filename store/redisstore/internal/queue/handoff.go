@@ -30,7 +30,7 @@ func (c *Client) receive(message string) {
 			t.token = token
 			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
 		}
-		if request >= t.answeredRequest && time.Since(t.answered) < t.life {
+		if request >= t.answeredRequest {
 			t.granted = true
 		}
 		t.notBefore = time.Time{}

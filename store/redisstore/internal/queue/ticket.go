@@ -82,7 +82,7 @@ type ticket struct {
 
 	called    bool      // a message has arrived since the latest Try
 	token     int64     // of the grant that followed the latest request, or 0
-	granted   bool      // since the latest Busy, a grant was notified before it could expire
+	granted   bool      // since the latest Busy, a grant was notified
 	grantedAt int64     // the time of that grant, in server milliseconds
 	notBefore time.Time // the end of a head start for waiters without tickets
 }

@@ -83,10 +83,11 @@ func (c *Client) LongestHold(owner string) time.Duration {
 	return 0
 }
 
-// WasGrantedMutex reports whether a release has handed a mutex to the owner since its latest Busy.
+// WasGrantedMutex reports whether a release has handed a mutex to the owner since its latest Busy,
+// and that reservation cannot have expired yet.
 func (c *Client) WasGrantedMutex(owner string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[owner]
-	return t != nil && t.granted && t.kind == driver.Mutex
+	return t != nil && t.granted && t.kind == driver.Mutex && clock.CertainlyBefore(time.Now(), t.answered.Add(t.life))
 }

@@ -2,10 +2,25 @@ package queue
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
+
+// The waiter may be cut off between the message and its request.
+func TestHandOffIsEvidenceOnlyUntilItExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Client{tickets: map[string]*ticket{"o": {kind: driver.Mutex, life: FirstTerm, answered: time.Now()}}}
+		c.receive("o grant 0 7 0")
+		if time.Sleep(FirstTerm - 1); !c.WasGrantedMutex("o") {
+			t.Error("the reservation does not count")
+		}
+		if time.Sleep(1); c.WasGrantedMutex("o") {
+			t.Error("the reservation counts after its expiry")
+		}
+	})
+}
 
 // A paused waiter reads the message when the lock may long have another holder.
 func TestExpiredHandOffIsNoEvidence(t *testing.T) {
