@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -88,6 +89,7 @@ func (s *Store) verifyHolds(ifGone driver.EventKind, list func() []driver.Hold) 
 				s.emit(e)
 			case !errors.Is(err, driver.ErrGone):
 			case ifGone == driver.Revoked:
+				registry.HoldOf(holds[i]).AddDoubt() // The operator has removed it.
 				s.emit(e)
 			default:
 				e.Kind = ifGone

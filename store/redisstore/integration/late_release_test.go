@@ -173,8 +173,8 @@ func TestReleaseAfterALostReplyLeavesNoTrace(t *testing.T) {
 		e.link.Resume()
 		_ = testutil.Receive(e, "Unlock", unlock) // Its outcome is unknown.
 		e.closeClient()
-		if traces := e.traces("k"); len(traces) > 0 {
-			t.Errorf("the release has left %v", traces)
+		if e.hasTrace("k") {
+			t.Error("the release has left a trace")
 		}
 	})
 }
@@ -197,9 +197,8 @@ func TestReleaseThatWasNotSentLeavesATraceLater(t *testing.T) {
 	})
 }
 
-func (e *testEnv) traces(name string) []any {
-	return e.Do("KEYS", e.slotPrefix(name)+":hf:trace*").([]any)
-}
+// hasTrace reports whether any release has left a trace, whichever waiters it admits.
+func (e *testEnv) hasTrace(name string) bool { return e.pttl(e.slotPrefix(name)+":hf:trace") != -2 }
 
 // Any process that has the handle may release it again, so the first release must tell all waiters.
 func TestReleaseOfAHandleWakesAllWaiters(t *testing.T) {
@@ -211,6 +210,22 @@ func TestReleaseOfAHandleWakesAllWaiters(t *testing.T) {
 		// The number of waiters is unknown if only the first one was notified.
 		if err != nil || !released.Freed || released.Waiters < 0 {
 			t.Errorf("Release returned %+v, %v", released, err)
+		}
+	})
+}
+
+// This protects the waiters that have missed the removal.
+func TestHolderThatLearnedOfItsRemovalLeavesNoTrace(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		c, operator := e.open(), e.newStore()
+		l := e.lockAndSubscribe(c, "k")
+		e.revoke(operator, e.inspect(operator, "k"), true)
+		e.waitLeaseEnd(l, holdfast.ErrRevoked)
+		e.Do("DEL", e.counterKey("k"))
+		_ = l.Unlock() // The hold is gone.
+		servertest.Check(e, c.Close(e.Context()))
+		if e.hasTrace("k") {
+			e.Error("the release has left a trace")
 		}
 	})
 }
