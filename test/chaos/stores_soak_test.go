@@ -60,8 +60,8 @@ type deployment struct {
 }
 
 func deploy(t *testing.T, s stores.Store, maxTTL time.Duration) *deployment {
-	// Defaults gives a quorum its quarantine, but would make an election outlast the short TTL.
-	o := stores.Options{Replicated: true, Durable: !s.Has(stores.Discovered), Defaults: s.Has(stores.Quorum), MaxTTL: maxTTL, Session: ttl}
+	// With Defaults, an election would outlast the short TTL.
+	o := stores.Options{Replicated: true, Durable: !s.Has(stores.Discovered), Quarantine: true, MaxTTL: maxTTL, Session: ttl}
 	d := &deployment{Deployment: s.StartWith(t, o), kv: s.Has(stores.Conditional)}
 	d.idleLimit = max(s.Bounds.DeadWaiter, 6*time.Second) // The faults also delay the live clients.
 	d.direct, d.local = s.Has(stores.Handoff) && !s.Has(stores.Embedded), s.Has(stores.Handoff|stores.Polling)

@@ -47,7 +47,7 @@ var limits = map[need]struct {
 }
 
 func (n need) options() stores.Options {
-	o := stores.Options{Defaults: true}
+	o := stores.Options{Quarantine: true}
 	if n&longTTL != 0 {
 		o.MaxTTL = 10 * 365 * 24 * time.Hour
 	}

@@ -14,7 +14,8 @@ import (
 
 const ensembleSize = 3
 
-// An Ensemble is a cluster of three servers that reach each other through proxies.
+// An Ensemble is a cluster of three servers that reach each other through proxies, unless
+// they have Options.Defaults.
 type Ensemble struct {
 	Servers []*Server
 
@@ -26,14 +27,22 @@ type Ensemble struct {
 func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 	tb.Helper()
 	o.Tick = cmp.Or(o.Tick, 50*time.Millisecond)
-	e := &Ensemble{tb: tb, proxies: startProxies(tb, ensembleSize)}
+	e := &Ensemble{tb: tb, proxies: newProxies(tb, ensembleSize)}
+	if !o.Defaults {
+		o.Args = append([]string{"--pre-vote"}, o.Args...)
+	}
 	var members []string
 	for i, p := range e.proxies {
+		if o.Defaults {
+			p.public = p.target
+		} else {
+			p.start(tb)
+		}
 		members = append(members, fmt.Sprintf("node%d=%s", i, p.public))
 	}
 	certs := certificates(tb, o)
 	for i, p := range e.proxies {
-		s := newServer(tb, o, certs, fmt.Sprint("--name=node", i), "--pre-vote", "--initial-cluster="+strings.Join(members, ","),
+		s := newServer(tb, o, certs, fmt.Sprint("--name=node", i), "--initial-cluster="+strings.Join(members, ","),
 			"--listen-peer-urls="+p.target.String(), "--initial-advertise-peer-urls="+p.public.String())
 		s.Restart()
 		e.Servers = append(e.Servers, s)

@@ -29,6 +29,10 @@ type Options struct {
 	TLS      bool     // require TLS and a client certificate
 	Password string   // of root and of User, who has access only to the paths that URL returns
 	Args     []string // extra arguments, such as "--max-txn-ops=16"
+
+	// Defaults keeps etcd's own settings, in place of Tick and Durable. An ensemble then has no
+	// proxies, and cannot isolate a server.
+	Defaults bool
 }
 
 // A Server is one etcd process.
@@ -76,12 +80,14 @@ func newServer(tb testing.TB, o Options, certs servertest.Certificates, args ...
 		endpoint = "https://" + s.addr
 		args = append(args, "--client-cert-auth", "--trusted-ca-file="+s.CAFile(), "--cert-file="+s.CertFile(), "--key-file="+s.KeyFile())
 	}
-	if !o.Durable {
+	if !o.Defaults {
+		args = append(args, fmt.Sprint("--heartbeat-interval=", o.Tick.Milliseconds()), fmt.Sprint("--election-timeout=", 10*o.Tick.Milliseconds()))
+	}
+	if !o.Durable && !o.Defaults {
 		args = append(args, "--unsafe-no-fsync")
 	}
 	args = append(args, "--data-dir=data", "--logger=zap", "--log-level=warn", "--bcrypt-cost=4",
-		"--listen-client-urls="+endpoint, "--advertise-client-urls="+endpoint, "--listen-metrics-urls=http://"+s.metricsAddr,
-		fmt.Sprint("--heartbeat-interval=", o.Tick.Milliseconds()), fmt.Sprint("--election-timeout=", 10*o.Tick.Milliseconds()))
+		"--listen-client-urls="+endpoint, "--advertise-client-urls="+endpoint, "--listen-metrics-urls=http://"+s.metricsAddr)
 	s.process = &servertest.Process{Path: program, Args: append(args, o.Args...), Dir: servertest.Dir(tb)}
 	tb.Cleanup(s.Kill)
 	return s
@@ -102,6 +108,9 @@ func (s *Server) Log() string { return s.process.Log() }
 
 // Kill simulates a crash and waits for the process to exit.
 func (s *Server) Kill() { s.process.Kill() }
+
+// Stop shuts the server down cleanly and waits for the process to exit.
+func (s *Server) Stop() { servertest.Check(s.tb, s.process.Stop()) }
 
 // Restart kills the server if it is running, and starts it with the same address and
 // data. For a member of an ensemble it does not wait for a quorum; see [Ensemble.Wait].

@@ -25,14 +25,11 @@ type peerProxy struct {
 	isolated       atomic.Bool
 }
 
-func startProxies(tb testing.TB, n int) []*peerProxy {
+func newProxies(tb testing.TB, n int) []*peerProxy {
 	all := make([]*peerProxy, n)
 	freeURL := func() *url.URL { return &url.URL{Scheme: "http", Host: servertest.Addr(tb)} }
 	for i := range all {
 		all[i] = &peerProxy{public: freeURL(), target: freeURL(), all: all}
-	}
-	for _, p := range all {
-		p.start(tb)
 	}
 	return all
 }

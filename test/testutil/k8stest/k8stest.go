@@ -21,6 +21,7 @@ const User = "app"
 // Options configures a server. With the zero value, URLs have an administrator's token.
 type Options struct {
 	Durable  bool   // etcd syncs each write to disk; the data survives Kill either way
+	Defaults bool // etcd keeps its own settings, as the API server always does
 	Password string // the token of User, who may use only the Leases of the namespaces that URL returns
 }
 
@@ -42,7 +43,7 @@ func Start(tb testing.TB, o Options) *Server {
 	dir, addr := servertest.Dir(tb), servertest.Addr(tb)
 	s := &Server{
 		Certificates: servertest.NewCertificates(tb, dir),
-		Etcd:         etcdtest.Start(tb, etcdtest.Options{Durable: o.Durable}),
+		Etcd:         etcdtest.Start(tb, etcdtest.Options{Durable: o.Durable, Defaults: o.Defaults}),
 		adminToken:   rand.Text(),
 	}
 	config, err := s.TLSConfig()

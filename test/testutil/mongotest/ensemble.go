@@ -14,7 +14,8 @@ import (
 
 const ensembleSize = 3
 
-// An Ensemble is a replica set of three servers that reach each other through proxies.
+// An Ensemble is a replica set of three servers that reach each other through proxies, unless
+// they have Options.Defaults.
 type Ensemble struct {
 	Servers []*Server
 
@@ -25,7 +26,9 @@ type Ensemble struct {
 // StartEnsemble starts a replica set and waits until it has a primary and two secondaries.
 func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 	tb.Helper()
-	o.Args = append(slices.Clip(o.Args), "--setParameter=enableTestCommands=true") // see peerProxy
+	if !o.Defaults {
+		o.Args = append(slices.Clip(o.Args), "--setParameter=enableTestCommands=true") // see peerProxy
+	}
 	e := &Ensemble{tb: tb, proxies: make([]*peerProxy, ensembleSize)}
 	for i := range e.proxies {
 		s := newServer(tb, o)
@@ -33,7 +36,9 @@ func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 		e.Servers = append(e.Servers, s)
 	}
 	for i, s := range e.Servers {
-		s.addr = e.proxies[i].start(tb)
+		if !o.Defaults {
+			s.addr = e.proxies[i].start(tb)
+		}
 		s.Restart()
 	}
 	e.Servers[0].initiate(e.Servers...)

@@ -28,6 +28,10 @@ type Options struct {
 	Arbiter    bool          // the last server of an ensemble has no data
 	Election   time.Duration // the election timeout; the default is 2 s, and MongoDB's own is 10 s
 	Args       []string      // extra arguments
+
+	// Defaults keeps MongoDB's own settings for replication, in place of Election. An ensemble then
+	// has no proxies, and cannot isolate a server.
+	Defaults bool
 }
 
 // A Server is one MongoDB process.
@@ -100,7 +104,10 @@ func newServer(tb testing.TB, o Options) *Server {
 	s := &Server{tb: tb, options: o, addr: addr}
 	args := append(commonArgs(addr), "--dbpath=.", "--wiredTigerCacheSizeGB=0.25")
 	if !o.Standalone {
-		args = append(args, "--replSet="+setName, "--oplogSize=128")
+		args = append(args, "--replSet="+setName)
+		if !o.Defaults {
+			args = append(args, "--oplogSize=128")
+		}
 	}
 	if o.Password != "" {
 		keyFile := servertest.WriteFile(tb, dir, "members.key", "onlyfortests")
@@ -121,12 +128,15 @@ func (s *Server) initiate(members ...*Server) {
 	for i, m := range members {
 		list = append(list, bson.M{"_id": i, "host": m.addr, "arbiterOnly": s.options.Arbiter && i == ensembleSize-1})
 	}
-	election := cmp.Or(s.options.Election, 2*time.Second)
-	settings := bson.M{
-		"electionTimeoutMillis": election.Milliseconds(), "heartbeatIntervalMillis": 500,
-		"heartbeatTimeoutSecs": max(1, int(election.Seconds())), // A new primary waits this long for a silent member.
+	config := bson.M{"_id": setName, "members": list}
+	if !s.options.Defaults {
+		election := cmp.Or(s.options.Election, 2*time.Second)
+		config["settings"] = bson.M{
+			"electionTimeoutMillis": election.Milliseconds(), "heartbeatIntervalMillis": 500,
+			"heartbeatTimeoutSecs": max(1, int(election.Seconds())), // A new primary waits this long for a silent member.
+		}
 	}
-	_, err := s.runAnonymously(command("replSetInitiate", bson.M{"_id": setName, "members": list, "settings": settings}, nil))
+	_, err := s.runAnonymously(command("replSetInitiate", config, nil))
 	servertest.Check(s.tb, err)
 }
 
@@ -150,6 +160,9 @@ func (s *Server) Log() string { return s.process.Log() }
 
 // Kill simulates a crash and waits for the process to exit.
 func (s *Server) Kill() { s.process.Kill() }
+
+// Stop shuts the server down cleanly and waits for the process to exit.
+func (s *Server) Stop() { servertest.Check(s.tb, s.process.Stop()) }
 
 // Restart kills the server if it is running, and starts it with the same address and
 // data. For a member of an ensemble it does not wait for an election; see [Ensemble.Wait].

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
@@ -19,6 +18,7 @@ type Options struct {
 	// Durable syncs each commit to disk, as a default server does. Commits survive Kill
 	// without it.
 	Durable    bool
+	Defaults bool // keep the server's own settings for replication, persistence and connections
 	Password   string   // the password of the user app; root has none
 	TLS        bool     // require TLS of the user app
 	ClientCert bool     // like TLS, and require a client certificate
@@ -68,12 +68,7 @@ func (s *Server) Socket() string { return filepath.Join(s.dir, "socket") }
 // RestartWith shuts the server down cleanly, and starts it with further settings.
 func (s *Server) RestartWith(tb testing.TB, settings ...string) {
 	tb.Helper()
-	s.Exec(tb, "SHUTDOWN")
-	testutil.Eventually(tb, "the server has stopped", func() bool {
-		_, err := os.Stat(filepath.Join(s.dir, "pid"))
-		return err != nil
-	})
-	s.Kill()
+	s.Stop()
 	s.opts.Settings = append(s.opts.Settings, settings...)
 	s.run(tb, s.Addr(), installed(tb).args(s.dir))
 }
@@ -107,7 +102,7 @@ func (s *Server) run(tb testing.TB, addr string, args []string) {
 func (s *Server) settings(port string) []string {
 	list := []string{
 		"bind-address=127.0.0.1", "port=" + port, "server-id=" + port, "socket=" + s.Socket(), "skip-name-resolve",
-		"pid-file=" + filepath.Join(s.dir, "pid"), "max-connections=500", "relay-log=relay",
+		"pid-file=" + filepath.Join(s.dir, "pid"), "relay-log=relay",
 	}
 	if !s.mariaDB {
 		list = append(list, "mysqlx=OFF")
@@ -117,10 +112,12 @@ func (s *Server) settings(port string) []string {
 	} else {
 		list = append(list, "skip-log-bin")
 	}
-	if s.opts.Durable {
-		list = append(list, "sync-binlog=1")
-	} else {
-		list = append(list, "sync-binlog=0", "innodb-flush-log-at-trx-commit=2", "innodb-doublewrite=0", "loose-debug-no-sync")
+	switch {
+	case s.opts.Defaults:
+	case s.opts.Durable:
+		list = append(list, "max-connections=500", "sync-binlog=1")
+	default:
+		list = append(list, "max-connections=500", "sync-binlog=0", "innodb-flush-log-at-trx-commit=2", "innodb-doublewrite=0", "loose-debug-no-sync")
 	}
 	if s.opts.TLS {
 		list = append(list, "ssl-ca="+s.CAFile(), "ssl-cert="+s.CertFile(), "ssl-key="+s.KeyFile())

@@ -28,8 +28,11 @@ func (s *Server) StartReplica(tb testing.TB) *Replica {
 	}
 	r := &Replica{&Server{Certificates: s.Certificates, opts: s.opts}, servertest.NewLink(tb, s.Addr()), s}
 	r.start(tb)
-	r.Exec(tb, r.dialect("SET GLOBAL read_only = ON; CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_USER = 'root', "+
-		"SOURCE_CONNECT_RETRY = 1, SOURCE_PORT = "+servertest.Port(r.Link.Addr())+"; START REPLICA"))
+	source := "SOURCE_HOST = '127.0.0.1', SOURCE_USER = 'root', SOURCE_PORT = " + servertest.Port(r.Link.Addr())
+	if !s.opts.Defaults {
+		source += ", SOURCE_CONNECT_RETRY = 1"
+	}
+	r.Exec(tb, r.dialect("SET GLOBAL read_only = ON; CHANGE REPLICATION SOURCE TO "+source+"; START REPLICA"))
 	r.CatchUp(tb)
 	return r
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
@@ -20,6 +21,8 @@ import (
 type Options struct {
 	// Durable turns fsync on, for benchmarks. Synchronous commits survive Kill without it.
 	Durable bool
+	// Defaults keeps PostgreSQL's own settings for replication, persistence and limits.
+	Defaults bool
 	// Password is the password in the server's URLs. If it is set, all roles but the
 	// superuser postgres must log in with SCRAM.
 	Password   string
@@ -80,11 +83,13 @@ func (s *Server) start(tb testing.TB, dir string, extra ...string) {
 	// The settings are in a file so that ALTER SYSTEM can override them.
 	settings := []string{
 		"listen_addresses=127.0.0.1", "port=" + servertest.Port(addr), "unix_socket_directories=",
-		"max_connections=500", "shared_buffers=64MB", "fsync=" + strconv.FormatBool(s.opts.Durable),
-		"wal_retrieve_retry_interval=100ms", keepWAL,
 		"password_encryption=scram-sha-256", // not the default before version 14
 		// A crash must leave no files in /dev/shm.
 		"dynamic_shared_memory_type=mmap",
+	}
+	if !s.opts.Defaults {
+		settings = append(settings, "max_connections=500", "shared_buffers=64MB", "fsync="+strconv.FormatBool(s.opts.Durable),
+			"wal_retrieve_retry_interval=100ms", keepWAL)
 	}
 	if s.opts.TLS {
 		c := s.Copy(tb, filepath.Join(dir, "tls"))
@@ -100,6 +105,7 @@ func (s *Server) start(tb testing.TB, dir string, extra ...string) {
 	servertest.WriteFile(tb, data, "pg_hba.conf", s.opts.accessRules()...)
 	s.Node = servertest.StartNode(tb, addr, &servertest.Process{
 		Path: program(tb, "postgres"), Args: []string{"-D", data}, Dir: dir, Unprivileged: true, Forks: true,
+		StopSignal: syscall.SIGINT, // as from pg_ctl; after SIGTERM, the server waits for all clients to leave
 		Ready: func() error {
 			_, err := query(adminURL(addr), "SELECT 1")
 			return err

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -14,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// A Cluster is a local Redis Cluster of three masters with one replica each.
+// A Cluster is a local Redis Cluster of three masters with Spec.Replicas replicas each.
 // Each node is a [Server]. Do is safe for concurrent use; the other methods are
 // not.
 type Cluster struct {
@@ -106,7 +107,7 @@ func startCluster(spec Spec) (*Cluster, string, error) {
 func (c *Cluster) launch(spec Spec, dir string) error {
 	secret := newSecret()
 	var all []string // lines of nodes.conf
-	for i := range 2 * masters {
+	for i := range masters * (1 + cmp.Or(spec.Replicas, 1)) {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
 		var err error
 		if s.addr, s.busAddr, err = servertest.ReserveAddrPair(busOffset); err != nil {
@@ -131,7 +132,7 @@ func (c *Cluster) launch(spec Spec, dir string) error {
 // configLine returns the nodes.conf line for node i.
 func (c *Cluster) configLine(i int) string {
 	if i >= masters {
-		return fmt.Sprintf("%s %s slave %s 0 0 %d connected\n", nodeID(i), c.endpoint(i), nodeID(i-masters), i-masters+1)
+		return fmt.Sprintf("%s %s slave %s 0 0 %d connected\n", nodeID(i), c.endpoint(i), nodeID(i%masters), i%masters+1)
 	}
 	return fmt.Sprintf("%s %s master - 0 0 %d connected %d-%d\n", nodeID(i), c.endpoint(i), i+1, i*slots/masters, (i+1)*slots/masters-1)
 }
@@ -146,7 +147,7 @@ func (c *Cluster) endpoint(i int) string {
 		return s.addr + "@" + bus
 	}
 	// Without shard IDs in the file, Valkey 9.1 can fail an assertion in SPUBLISH.
-	return s.addr + "@" + bus + ",,shard-id=" + nodeID(2*masters+i%masters)
+	return s.addr + "@" + bus + ",,shard-id=" + nodeID(100+i%masters)
 }
 
 // each calls f for all nodes concurrently.

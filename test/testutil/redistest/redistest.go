@@ -42,6 +42,9 @@ type Spec struct {
 	// make tests quick, but also shorten the faults that users meet.
 	Defaults bool
 
+	// Replicas is the number of replicas of each master in a Cluster. The default is 1.
+	Replicas int
+
 	// SlowClock runs the wall clock at a twentieth of its speed, so that expiries of a few
 	// seconds outlast a test on a busy machine. It has no effect without Linux and gcc.
 	SlowClock bool

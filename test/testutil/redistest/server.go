@@ -77,6 +77,13 @@ func (s *Server) Pid() int { return s.proc.Pid() }
 // Kill simulates a crash and waits for the process to exit.
 func (s *Server) Kill() { s.proc.Kill() }
 
+// Stop shuts the server down cleanly and waits for the process to exit. With Spec.Defaults, the
+// server saves a snapshot first.
+func (s *Server) Stop() {
+	s.tb.Helper()
+	servertest.Check(s.tb, s.proc.Stop())
+}
+
 // Restart kills the server if it is running, and starts it again with the same
 // port and data directory.
 func (s *Server) Restart() {

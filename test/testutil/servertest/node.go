@@ -28,6 +28,12 @@ func (n Node) Log() string { return n.proc.Log() }
 // Kill simulates a crash and waits for the server to exit.
 func (n Node) Kill() { n.proc.Kill() }
 
+// Stop shuts the server down cleanly and waits for it to exit.
+func (n Node) Stop() {
+	n.tb.Helper()
+	Check(n.tb, n.proc.Stop())
+}
+
 // Restart kills the server if it is running, and starts it again with the same port
 // and data.
 func (n Node) Restart() {

@@ -1,11 +1,13 @@
 package servertest
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 
@@ -28,6 +30,8 @@ type Process struct {
 	// Forks is for a server that has child processes and removes its shared memory on
 	// SIGQUIT, as PostgreSQL does. Kill, Freeze and Thaw then include the children.
 	Forks bool
+	// StopSignal asks the server to shut down cleanly. The default is SIGTERM.
+	StopSignal syscall.Signal
 
 	cmd    *exec.Cmd
 	exited chan struct{} // closed when the process has exited
@@ -150,6 +154,20 @@ func (p *Process) Kill() {
 		_ = p.cmd.Process.Kill() // fails if the process has already exited
 	}
 	<-p.exited
+}
+
+// Stop shuts the server down cleanly and waits for the process to exit.
+func (p *Process) Stop() error {
+	if err := p.cmd.Process.Signal(cmp.Or(p.StopSignal, syscall.SIGTERM)); err != nil {
+		return err
+	}
+	const limit = 2 * testutil.Timeout // kube-apiserver gives its clients a minute
+	select {
+	case <-p.exited:
+		return nil
+	case <-time.After(limit):
+		return fmt.Errorf("%s did not stop within %v; log:\n%s", p.cmd, limit, p.Log())
+	}
 }
 
 // Freeze suspends the process with SIGSTOP. The kernel still accepts connections on

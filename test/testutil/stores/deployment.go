@@ -45,6 +45,7 @@ type Deployment struct {
 type Server interface {
 	Addr() string
 	Kill()
+	Stop()
 	Restart()
 	Freeze()
 	Thaw()

@@ -33,14 +33,12 @@ var etcd = Store{
 }
 
 func startEtcd(tb testing.TB, o Options) Deployment {
-	options := etcdtest.Options{Password: o.Password, TLS: o.TLS}
+	options := etcdtest.Options{Password: o.Password, TLS: o.TLS, Defaults: o.Defaults}
 	switch {
 	case !o.Replicated:
 		return oneServer(tb, etcdtest.Start(tb, options))
 	case o.lenient:
 		options.Tick = 500 * time.Millisecond
-	case o.Defaults:
-		options.Tick = 100 * time.Millisecond
 	}
 	e := etcdtest.StartEnsemble(tb, options)
 	return deployEnsemble(tb, e, e.Servers)

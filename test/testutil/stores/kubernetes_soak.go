@@ -40,7 +40,7 @@ var kubernetes = Store{
 }
 
 func startKubernetes(tb testing.TB, o Options) Deployment {
-	return oneServer(tb, k8stest.Start(tb, k8stest.Options{Password: o.Password}))
+	return oneServer(tb, k8stest.Start(tb, k8stest.Options{Password: o.Password, Defaults: o.Defaults}))
 }
 
 func deleteLeases(tb testing.TB, d Deployment) {

@@ -54,16 +54,15 @@ var replicaSet = Store{
 }
 
 func startMongoDB(tb testing.TB, o Options) Deployment {
-	args := []string{"--setParameter=enableTestCommands=true"}
-	return oneServer(tb, mongotest.Start(tb, mongotest.Options{Password: o.Password, TLS: o.TLS, Args: args}))
+	options := mongotest.Options{Password: o.Password, TLS: o.TLS, Defaults: o.Defaults}
+	if !o.Defaults {
+		options.Args = []string{"--setParameter=enableTestCommands=true"} // for failMongoCommands
+	}
+	return oneServer(tb, mongotest.Start(tb, options))
 }
 
 func startReplicaSet(tb testing.TB, o Options) Deployment {
-	options := mongotest.Options{Arbiter: o.arbiter}
-	if o.Defaults {
-		options.Election = 10 * time.Second
-	}
-	e := mongotest.StartEnsemble(tb, options)
+	e := mongotest.StartEnsemble(tb, mongotest.Options{Arbiter: o.arbiter, Defaults: o.Defaults})
 	return deployEnsemble(tb, e, e.Servers)
 }
 

@@ -41,7 +41,7 @@ var mysql = Store{
 }
 
 func startMySQL(tb testing.TB, o Options) Deployment {
-	s := mysqltest.Start(tb, mysqltest.Options{Password: o.Password, TLS: o.TLS, Durable: o.Durable, Binlog: o.Replicated})
+	s := mysqltest.Start(tb, mysqltest.Options{Password: o.Password, TLS: o.TLS, Durable: o.Durable, Defaults: o.Defaults, Binlog: o.Replicated})
 	d := oneServer(tb, s)
 	d.Replicate = func() Replication {
 		r := s.StartReplica(tb)

@@ -48,7 +48,7 @@ var postgres = Store{
 const dropTables = "DROP TABLE holdfast_locks, holdfast_locks_meta, holdfast_locks_queue, holdfast_locks_shared, holdfast_locks_values"
 
 func startPostgres(tb testing.TB, o Options) Deployment {
-	s := pgtest.Start(tb, pgtest.Options{Password: o.Password, TLS: o.TLS, Durable: o.fsync})
+	s := pgtest.Start(tb, pgtest.Options{Password: o.Password, TLS: o.TLS, Durable: o.fsync, Defaults: o.Defaults})
 	d := oneServer(tb, s)
 	d.another = s.DatabaseURL
 	d.Replicate = func() Replication {

@@ -40,7 +40,7 @@ var oneRedis = Store{
 var redisString = oneRedis.Variant("redis-string", "layout=string")
 
 func redisSpec(o Options) redistest.Spec {
-	return redistest.Spec{Password: o.Password, TLS: o.TLS, AOF: o.Durable, Args: o.redisArgs}
+	return redistest.Spec{Password: o.Password, TLS: o.TLS, AOF: o.Durable, Defaults: o.Defaults, Args: o.redisArgs}
 }
 
 func startRedis(tb testing.TB, o Options) Deployment {

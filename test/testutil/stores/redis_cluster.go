@@ -25,7 +25,11 @@ var RedisCluster = Store{
 }
 
 func startCluster(tb testing.TB, o Options) Deployment {
-	c := redistest.StartCluster(tb, redisSpec(o))
+	spec := redisSpec(o)
+	if o.Defaults {
+		spec.Replicas = 2
+	}
+	c := redistest.StartCluster(tb, spec)
 	d := deployRedis(o, url.URL{Scheme: "redis+cluster"}, c.Nodes...)
 	d.group = c
 	return d

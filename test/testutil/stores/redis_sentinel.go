@@ -33,11 +33,6 @@ var RedisSentinel = Store{
 
 func startSentinel(tb testing.TB, o Options) Deployment {
 	g := redistest.StartGroup(tb, redisSpec(o))
-	if o.Defaults {
-		for _, s := range g.Sentinels {
-			s.Do("SENTINEL", "SET", redistest.GroupName, "down-after-milliseconds", 30_000)
-		}
-	}
 	d := deployRedis(o, url.URL{Scheme: "redis+sentinel", Path: "/" + redistest.GroupName}, g.Sentinels...)
 	d.Servers, d.group = asServers(g.Servers), g
 	d.Replicate = func() Replication { return sentinelReplication(g) }

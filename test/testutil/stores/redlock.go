@@ -32,14 +32,14 @@ var redlock = Store{
 	lacks: because(map[string][]Fault{"the servers are independent of each other": {StaleServer, KilledLeader, FrozenLeader}}),
 }
 
-var quarantined = Options{Defaults: true, MaxTTL: time.Hour}
+var quarantined = Options{Quarantine: true, MaxTTL: time.Hour}
 
 func startRedlock(tb testing.TB, o Options) Deployment {
 	d := deployRedis(o, url.URL{Scheme: "redlock"}, redistest.StartSeveral(tb, redisSpec(o), 3)...)
 	if o.MaxTTL > 0 {
 		d = d.WithParam("max_ttl=" + o.MaxTTL.String())
 	}
-	if !o.Defaults {
+	if !o.Quarantine && !o.Defaults {
 		return d.WithParam("quarantine=off") // New servers would otherwise grant nothing.
 	}
 	d.initialize(tb, &holdfast.InitOptions{NewQuorum: true})

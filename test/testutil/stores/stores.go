@@ -96,9 +96,12 @@ type Options struct {
 	// Replicated starts an ensemble if the store is Elected, and allows a replica if it is Promoted.
 	Replicated bool
 
-	// Defaults keeps the slow settings of production: the timeouts of a failover, and the quarantine
-	// of a quorum, whose servers are then initialized.
+	// Defaults keeps the servers' own settings for replication, persistence and timeouts, in place
+	// of those that test/README.md lists. It implies Quarantine.
 	Defaults bool
+
+	// Quarantine keeps the quarantine of a quorum, whose servers are then initialized.
+	Quarantine bool
 
 	MaxTTL  time.Duration // of a quorum
 	Session time.Duration // the timeout of the session that holds end with

@@ -42,11 +42,9 @@ var zookeeper = Store{
 }
 
 func startZooKeeper(tb testing.TB, o Options) (d Deployment) {
-	options := zktest.Options{Password: o.Password, TLS: o.TLS}
+	options := zktest.Options{Password: o.Password, TLS: o.TLS, Defaults: o.Defaults}
 	if o.lenient {
 		options.Settings = []string{"syncLimit=100"}
-	} else if o.Replicated && o.Defaults {
-		options.Tick, options.Settings = 2*time.Second, []string{"initLimit=10", "syncLimit=5"}
 	}
 	if o.Replicated {
 		e := zktest.StartEnsemble(tb, options)

@@ -15,7 +15,7 @@ import (
 
 const ensembleSize = 3
 
-// An Ensemble is three servers that reach each other through proxies.
+// An Ensemble is three servers that reach each other through proxies, unless they have Options.Defaults.
 type Ensemble struct {
 	Servers []*Server
 
@@ -37,10 +37,10 @@ func StartEnsemble(tb testing.TB, o Options) *Ensemble {
 		var peers []string
 		for to := range ensembleSize {
 			data, votes := quorum[to], election[to]
-			if from != to {
+			if from != to && !o.Defaults {
 				data, votes = e.route(from, to, relayFollowers(tb, data)), e.route(from, to, votes)
 			}
-			if from < to {
+			if from < to && !o.Defaults {
 				votes = relayCallbacks(tb, from+1, votes)
 			}
 			peers = append(peers, fmt.Sprintf("server.%d=%s:%s", to+1, data, servertest.Port(votes)))

@@ -30,6 +30,10 @@ type Options struct {
 	Password string        // if set, only User has access to the paths that URL returns
 	Settings []string      // lines of zoo.cfg that override the defaults, such as "syncLimit=5"
 	JavaArgs []string      // such as "-Dznode.container.checkIntervalMs=100"
+
+	// Defaults keeps ZooKeeper's own settings and those of its sample configuration, such as its tick
+	// and its syncs. An ensemble then has no proxies, and cannot isolate a server.
+	Defaults bool
 }
 
 // A Server is one ZooKeeper process.
@@ -69,19 +73,26 @@ func newServer(tb testing.TB, o Options, certs servertest.Certificates, peers []
 	testutil.NeedCommand(tb, "java")
 	dir, addr := servertest.Dir(tb), servertest.Addr(tb)
 	s := &Server{Certificates: certs, tb: tb, options: o, addr: addr, plainAddr: addr}
-	tick := cmp.Or(o.Tick, 200*time.Millisecond)
 	settings := []string{
 		"dataDir=" + dir, "clientPortAddress=127.0.0.1", "clientPort=" + servertest.Port(addr),
-		fmt.Sprint("tickTime=", tick.Milliseconds()), "initLimit=50", "syncLimit=10",
-		"maxSessionTimeout=600000", "maxClientCnxns=0", "admin.enableServer=false", "4lw.commands.whitelist=*",
+		"admin.enableServer=false", "4lw.commands.whitelist=*",
 	}
 	args := []string{
 		"-Xmx512m", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", classPath(tb),
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Dzookeeper.jmx.log4j.disable=true",
-		"-Dzookeeper.fastleader.minNotificationInterval=50", "-Dzookeeper.fastleader.maxNotificationInterval=300",
+	}
+	if o.Defaults {
+		settings = append(settings, "tickTime=2000", "initLimit=10", "syncLimit=5")
+	} else {
+		tick := cmp.Or(o.Tick, 200*time.Millisecond)
+		settings = append(settings, fmt.Sprint("tickTime=", tick.Milliseconds()), "initLimit=50", "syncLimit=10", "maxSessionTimeout=600000", "maxClientCnxns=0")
+		args = append(args, "-Dzookeeper.fastleader.minNotificationInterval=50", "-Dzookeeper.fastleader.maxNotificationInterval=300")
 	}
 	if !o.Durable {
-		args = append(args, "-Xms32m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.forceSync=no", "-Dzookeeper.preAllocSize=1024")
+		args = append(args, "-Xms32m", "-XX:TieredStopAtLevel=1")
+	}
+	if !o.Durable && !o.Defaults {
+		args = append(args, "-Dzookeeper.forceSync=no", "-Dzookeeper.preAllocSize=1024")
 	}
 	if o.TLS {
 		s.addr = servertest.Addr(tb)
@@ -142,6 +153,9 @@ func (s *Server) Log() string { return s.process.Log() }
 
 // Kill simulates a crash and waits for the process to exit.
 func (s *Server) Kill() { s.process.Kill() }
+
+// Stop shuts the server down cleanly and waits for the process to exit.
+func (s *Server) Stop() { servertest.Check(s.tb, s.process.Stop()) }
 
 // Restart kills the server if it is running, and starts it with the same address and
 // data. For a member of an ensemble it does not wait for a quorum; see [Ensemble.Wait].
