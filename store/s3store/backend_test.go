@@ -192,6 +192,8 @@ func TestFailuresAreExplained(t *testing.T) {
 		{failing("PUT", "/locks/", 409, "ConditionalRequestConflict"), kvstore.ErrConflict, ""},
 		{failing("PUT", "/locks/", 429, "SlowDown"), driver.ErrTemporary, "throttling"},
 		{failing("PUT", "/locks/", 503, "SlowDown"), driver.ErrUnknown, "throttling"},
+		{failing("PUT", "/locks/", 499, "ClientDisconnected"), driver.ErrUnknown, "HTTP 499"},
+		{failing("GET", "", 499, "ClientDisconnected"), driver.ErrTemporary, "HTTP 499"},
 		{failing("PUT", "/locks/", 507, "XMinioStorageFull"), driver.ErrFull, "space"},
 	} {
 		b := backendAt(t, startFake(t, tt.hook).url())

@@ -30,13 +30,16 @@ func (r *Reply) OK() bool { return r.Status/100 == 2 }
 // message is the server's explanation, if any.
 func (r *Reply) Err(message string) error { return r.WithRetry(r.classify(message)) }
 
+// statusCanceled is MinIO's reply to a request that its shutdown has interrupted.
+const statusCanceled = 499
+
 // maxRetryAfter keeps a wrong header from stopping a client for long.
 const maxRetryAfter = time.Minute
 
 // WithRetry marks err as temporary if the status of r asks for a retry, and adds its Retry-After.
 func (r *Reply) WithRetry(err error) error {
 	switch r.Status {
-	case http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	case http.StatusTooManyRequests, statusCanceled, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 	default:
 		return err
 	}
@@ -66,7 +69,7 @@ func (r *Reply) classify(message string) error {
 		cause += "; the port serves TLS, so use https://"
 	case r.Status/100 == 3:
 		cause += "; redirects are not followed, so use the server's own address"
-	case r.Status/100 != 4:
+	case r.Status/100 != 4 || r.Status == statusCanceled:
 		// A gateway can give up on a write that the server still applies.
 		return fmt.Errorf("%w: %s", driver.ErrUnknown, cause)
 	}
