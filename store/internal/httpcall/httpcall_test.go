@@ -185,12 +185,22 @@ func checkPatientRequest(t *testing.T, open func(*http.Client) *Client) {
 	servertest.Check(t, errors.Join(err, <-patient))
 }
 
+// MinIO asks for a minute while it shuts down or starts, although that takes seconds.
+func TestFailingServerIsRetriedWithinTheTimeToRecover(t *testing.T) {
+	for _, status := range []int{500, 502, 503, 504} {
+		err := (&Reply{Status: status, Header: http.Header{"Retry-After": {"60"}}}).Err("")
+		if got := lockerr.RetryAfter(err); got != 2*time.Second {
+			t.Errorf("HTTP %d delays the next request by %v, want 2s", status, got)
+		}
+	}
+}
+
 func TestRetryAfterIsADelayOrADate(t *testing.T) {
 	date := time.Unix(1e9, 0).UTC()
 	for header, want := range map[string]time.Duration{
 		"": 0, "-1": 0, "2": 2 * time.Second, "86400": maxRetryAfter, date.Add(time.Second).Format(http.TimeFormat): time.Second,
 	} {
-		err := (&Reply{Status: 503, Header: http.Header{"Retry-After": {header}}, Date: date}).Err("")
+		err := (&Reply{Status: 429, Header: http.Header{"Retry-After": {header}}, Date: date}).Err("")
 		if got := lockerr.RetryAfter(err); got != want || !lockerr.AsksForRetry(err) {
 			t.Errorf("%q gives %v and %v, want %v", header, err, got, want)
 		}

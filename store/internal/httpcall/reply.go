@@ -33,13 +33,21 @@ func (r *Reply) Err(message string) error { return r.WithRetry(r.classify(messag
 // statusCanceled is MinIO's reply to a request that its shutdown has interrupted.
 const statusCanceled = 499
 
-// maxRetryAfter keeps a wrong header from stopping a client for long.
-const maxRetryAfter = time.Minute
+const (
+	// maxRetryAfter keeps a wrong header from stopping a client for long.
+	maxRetryAfter = time.Minute
+	// maxOutageDelay replaces it after a failure, whose end the server cannot know. MinIO asks
+	// for a minute during each restart.
+	maxOutageDelay = 2 * time.Second
+)
 
 // WithRetry marks err as temporary if the status of r asks for a retry, and adds its Retry-After.
 func (r *Reply) WithRetry(err error) error {
+	limit := maxOutageDelay
 	switch r.Status {
-	case http.StatusTooManyRequests, statusCanceled, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	case http.StatusTooManyRequests:
+		limit = maxRetryAfter
+	case statusCanceled, http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 	default:
 		return err
 	}
@@ -50,7 +58,7 @@ func (r *Reply) WithRetry(err error) error {
 	} else if at, err := http.ParseTime(header); err == nil {
 		delay = at.Sub(cmp.Or(r.Date, time.Now()))
 	}
-	return lockerr.WithRetryAfter(lockerr.Matching(err, driver.ErrTemporary), min(max(delay, 0), maxRetryAfter))
+	return lockerr.WithRetryAfter(lockerr.Matching(err, driver.ErrTemporary), min(max(delay, 0), limit))
 }
 
 func (r *Reply) classify(message string) error {
