@@ -68,7 +68,7 @@ func (e *Ensemble) Wait() {
 	}
 	// A former primary reports itself a secondary before it has rolled back and can confirm writes.
 	testutil.Eventually(e.tb, "all members confirm a write", func() bool {
-		concern := bson.M{"w": len(e.reachable()), "j": false, "wtimeout": 1000}
+		concern := bson.M{"w": len(e.reachable()), "j": false, "wtimeout": 10_000} // Under load, a member can stay a second behind.
 		_, err := e.Leader().runAnonymously(command("appendOplogNote", 1, bson.M{"data": bson.M{"wait": 1}, "writeConcern": concern}))
 		return err == nil
 	})
