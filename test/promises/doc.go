@@ -12,4 +12,8 @@
 // the slowest client's time to recover, and needs an idle machine:
 //
 //	go test -tags soak -v -timeout 30m -run TestRecoveryOnServers ./test/promises
+//
+// So does the maintenance scenario, whose table is the one in docs/reference/guarantees.md:
+//
+//	go test -tags soak -v -timeout 30m -run TestMaintenanceCostsNoLock ./test/promises
 package promises

@@ -21,7 +21,7 @@ const User = "app"
 // Options configures a server. With the zero value, URLs have an administrator's token.
 type Options struct {
 	Durable  bool   // etcd syncs each write to disk; the data survives Kill either way
-	Defaults bool // etcd keeps its own settings, as the API server always does
+	Defaults bool   // etcd keeps its own settings, as the API server always does
 	Password string // the token of User, who may use only the Leases of the namespaces that URL returns
 }
 

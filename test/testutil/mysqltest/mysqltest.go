@@ -18,7 +18,7 @@ type Options struct {
 	// Durable syncs each commit to disk, as a default server does. Commits survive Kill
 	// without it.
 	Durable    bool
-	Defaults bool // keep the server's own settings for replication, persistence and connections
+	Defaults   bool     // keep the server's own settings for replication, persistence and connections
 	Password   string   // the password of the user app; root has none
 	TLS        bool     // require TLS of the user app
 	ClientCert bool     // like TLS, and require a client certificate

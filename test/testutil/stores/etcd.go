@@ -22,13 +22,15 @@ var etcd = Store{
 
 	share: func(tb testing.TB) string { return etcdtest.Shared(tb).URL(tb) },
 	start: startEtcd, erase: deleteKeys, refuse: throttleEtcd, rotate: rotatePassword(changeEtcdPassword),
-	faults: serverFaults(single).with(faults{
-		Planned:      replaceLeader(production, moveLeader),
-		Unplanned:    replaceLeader(production, killLeader),
-		MissingPeers: Trial{Finding: "a member answers"}.on(replicated, killMajority),
-		StaleServer:  isolateFollower,
-		KilledLeader: on(production, killLeader),
-		FrozenLeader: on(production, freezeLeader),
+	faults: serverFaults(single).with(restarts()).with(faults{
+		Planned:        replaceLeader(production, moveLeader),
+		Unplanned:      replaceLeader(production, killLeader),
+		MissingPeers:   Trial{Finding: "a member answers"}.on(replicated, killMajority),
+		StaleServer:    isolateFollower,
+		KilledLeader:   on(production, killLeader),
+		FrozenLeader:   on(production, freezeLeader),
+		Switchover:     replaceLeader(production, moveLeader),
+		RollingRestart: on(production, restartEnsemble),
 	}),
 }
 

@@ -26,9 +26,9 @@ var mongodb = Store{
 
 	share: func(tb testing.TB) string { return mongotest.Shared(tb).URL(tb) },
 	start: startMongoDB, erase: dropDatabase, refuse: failMongoCommands, rotate: rotatePassword(replaceMongoUser),
-	faults: serverFaults(single),
+	faults: serverFaults(single).with(restarts()),
 	lacks: because(map[string][]Fault{
-		"it needs a replica set": {Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader},
+		"it needs a replica set": {Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader, Switchover, RollingRestart},
 	}),
 }
 
@@ -38,18 +38,18 @@ var replicaSet = Store{
 
 	start: startReplicaSet,
 	faults: faults{
-		Planned: replaceLeader(replicated, func(_ testing.TB, d Deployment) {
-			d.Ensemble.Leader().(*mongotest.Server).Admin("replSetStepDown", 60, nil)
-		}),
+		Planned:   replaceLeader(replicated, stepDown),
 		Unplanned: replaceLeader(replicated, killLeader),
 		MissingPeers: Trial{Finding: "a majority of the members with data", Symptom: "the primary answers"}.
 			on(Options{arbiter: true}, func(_ testing.TB, d Deployment) { d.Ensemble.Follower().Kill() }),
-		KilledLeader: on(production, killLeader),
-		FrozenLeader: Trial{TooSlow: true}.on(production, freezeLeader),
+		KilledLeader:   on(production, killLeader),
+		FrozenLeader:   Trial{TooSlow: true}.on(production, freezeLeader),
+		Switchover:     replaceLeader(production, stepDown),
+		RollingRestart: on(production, restartEnsemble),
 	},
 	lacks: because(map[string][]Fault{
 		"the clients find the primary themselves": {Network, StaleServer},
-		"it is tested on one server":              {Erasure, Throttling, Stall, LongStall, Cut, Refusal, Restart, EmptyRestart, Rotation},
+		"it is tested on one server":              {Erasure, Throttling, Stall, LongStall, Cut, Refusal, Restart, EmptyRestart, Rotation, CleanRestart, Downtime},
 	}),
 }
 
@@ -64,6 +64,10 @@ func startMongoDB(tb testing.TB, o Options) Deployment {
 func startReplicaSet(tb testing.TB, o Options) Deployment {
 	e := mongotest.StartEnsemble(tb, mongotest.Options{Arbiter: o.arbiter, Defaults: o.Defaults})
 	return deployEnsemble(tb, e, e.Servers)
+}
+
+func stepDown(_ testing.TB, d Deployment) {
+	d.Ensemble.Leader().(*mongotest.Server).Admin("replSetStepDown", 60, nil)
 }
 
 func dropDatabase(tb testing.TB, d Deployment) {

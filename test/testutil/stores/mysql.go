@@ -25,10 +25,14 @@ var mysql = Store{
 	share: func(tb testing.TB) string { return mysqltest.Shared(tb).URL(tb) },
 	erase: func(tb testing.TB, d Deployment) { mysqltest.Exec(tb, d.URL, dropTables) },
 	start: startMySQL, refuse: failMySQLWrites, rotate: rotatePassword(changeMySQLPassword),
-	faults: serverFaults(single).with(faults{
+	faults: serverFaults(single).with(restarts()).with(faults{
 		// The old primary keeps its connections.
 		Planned:   sqlFailover(func(tb testing.TB, d Deployment, _ *servertest.Link) { setGlobal(tb, d, "read_only = ON") }),
 		Unplanned: sqlFailover(nil),
+		Switchover: sqlSwitchover(func(tb testing.TB, d Deployment, r Replication) {
+			setGlobal(tb, d, "read_only = ON")
+			r.catchUp(tb)
+		}),
 		MissingPeers: Trial{Finding: "replica"}.on(replicated, func(tb testing.TB, d Deployment) {
 			d.initialize(tb, nil)
 			setGlobal(tb, d, "rpl_semi_sync_master_timeout = 3600000, GLOBAL rpl_semi_sync_master_enabled = ON")
@@ -37,6 +41,7 @@ var mysql = Store{
 	lacks: because(map[string][]Fault{
 		"the servers do not fail over by themselves": {KilledLeader, FrozenLeader},
 		"the store's own tests cover replicas":       {StaleServer},
+		oneWriter:                                    {RollingRestart},
 	}),
 }
 

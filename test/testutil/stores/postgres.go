@@ -29,9 +29,10 @@ var postgres = Store{
 	share: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
 	erase: func(tb testing.TB, d Deployment) { pgtest.Exec(tb, d.URL, dropTables) },
 	start: startPostgres, refuse: failPostgresWrites, rotate: rotatePassword(changePostgresPassword),
-	faults: serverFaults(single).with(faults{
-		Planned:   sqlFailover(func(_ testing.TB, _ Deployment, address *servertest.Link) { address.Refuse(); address.Reset() }),
-		Unplanned: sqlFailover(nil),
+	faults: serverFaults(single).with(restarts()).with(faults{
+		Planned:    sqlFailover(func(_ testing.TB, _ Deployment, address *servertest.Link) { address.Refuse(); address.Reset() }),
+		Unplanned:  sqlFailover(nil),
+		Switchover: sqlSwitchover(func(_ testing.TB, d Deployment, _ Replication) { d.Servers[0].Stop() }), // It sends all its commits first.
 		MissingPeers: Trial{Finding: "replica"}.on(Options{fsync: true}, func(tb testing.TB, d Deployment) {
 			d.initialize(tb, nil)
 			s := d.Servers[0].(*pgtest.Server)
@@ -42,6 +43,7 @@ var postgres = Store{
 	lacks: because(map[string][]Fault{
 		"the servers do not fail over by themselves": {KilledLeader, FrozenLeader},
 		"the store's own tests cover replicas":       {StaleServer},
+		oneWriter:                                    {RollingRestart},
 	}),
 }
 

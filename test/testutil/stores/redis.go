@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -23,7 +24,8 @@ var oneRedis = Store{
 	SecretFiles:    []SecretFile{passwordFile},
 
 	start: startRedis, erase: flush, refuse: demandReplica, rotate: rotatePassword(changeRedisPassword),
-	faults: redisFaults(single).with(faults{
+	faults: redisFaults(single).with(restarts()).with(faults{
+		Switchover: switchRedis,
 		MissingPeers: Trial{Finding: "min-replicas-to-write"}.on(single, func(_ testing.TB, d Deployment) {
 			onEachRedis(d, "CONFIG", "SET", "min-replicas-to-write", 1)
 		}),
@@ -34,7 +36,10 @@ var oneRedis = Store{
 			}}
 		},
 	}),
-	lacks: because(map[string][]Fault{"a failover needs Sentinel or Cluster": {Planned, Unplanned, KilledLeader, FrozenLeader}}),
+	lacks: because(map[string][]Fault{
+		"a failover needs Sentinel or Cluster": {Planned, Unplanned, KilledLeader, FrozenLeader},
+		oneWriter:                              {RollingRestart},
+	}),
 }
 
 var redisString = oneRedis.Variant("redis-string", "layout=string")
@@ -94,6 +99,33 @@ func redisFaults(o Options) faults {
 		}),
 		Restart:      on(logged, restartAfter(longOutage)),
 		EmptyRestart: Trial{Loses: true}.on(o, restartAfter(0)),
+	})
+}
+
+// switchRedis runs FAILOVER on a master with two replicas, and then moves its address. The old
+// master keeps its connections.
+func switchRedis(tb testing.TB, s Store) Trial {
+	d, replicas := s.StartWith(tb, untuned), redistest.StartSeveral(tb, redisSpec(untuned), 2)
+	master := d.Servers[0].(*redistest.Server)
+	for _, r := range replicas {
+		r.Do("REPLICAOF", "127.0.0.1", servertest.Port(master.Addr()))
+	}
+	testutil.Eventually(tb, "the replicas are in sync", func() bool {
+		return strings.Count(master.Do("INFO", "replication").(string), "state=online") == len(replicas)
+	})
+	address := servertest.NewLink(tb, master.Addr())
+	return Trial{Deployment: d.Via(address.Addr()), Inject: func() {
+		master.Do("FAILOVER")
+		awaitDemotion(tb, master)
+		address.Redirect(fmt.Sprintf("%v:%v", master.Do("ROLE").([]any)[1:3]...))
+	}}
+}
+
+// awaitDemotion waits until a master has become a replica that has its new master's data.
+func awaitDemotion(tb testing.TB, master *redistest.Server) {
+	testutil.Eventually(tb, "the master is a replica", func() bool {
+		info, _ := master.TryDo("INFO", "replication") // A sentinel closes the connections of a server that it demotes.
+		return strings.Contains(fmt.Sprint(info), "master_link_status:up")
 	})
 }
 

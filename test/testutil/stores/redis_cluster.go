@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
@@ -16,10 +15,16 @@ var RedisCluster = Store{
 
 	start: startCluster, refuse: demandReplica,
 	// Each master is replaced in turn, so that every name is affected.
-	faults: redisFaults(single).with(faults{Planned: on(single, switchMasters), Unplanned: Trial{Loses: true}.on(single, killMasters)}),
+	faults: redisFaults(single).with(faults{
+		Planned:      on(single, switchMasters),
+		Unplanned:    Trial{Loses: true}.on(single, killMasters),
+		CleanRestart: on(production, restartMasters),
+		Switchover:   on(production, switchMasters),
+	}),
 	lacks: because(map[string][]Fault{
-		"the clients would bypass a link":                             {Network},
-		"it is tested on one server":                                  {Erasure, MissingPeers, StaleServer, Rotation},
+		"the clients would bypass a link": {Network},
+		"it is tested on one server":      {Erasure, MissingPeers, StaleServer, Rotation, Downtime},
+		oneWriter:                         {RollingRestart},
 		"it is tested with Sentinel, whose default timeout is longer": {KilledLeader, FrozenLeader},
 	}),
 }
@@ -39,8 +44,15 @@ func switchMasters(tb testing.TB, d Deployment) {
 	c := d.group.(*redistest.Cluster)
 	for _, master := range c.Nodes[:3] {
 		c.Replica(master).Do("CLUSTER", "FAILOVER")
-		testutil.Eventually(tb, "the master is a replica", func() bool { return master.Do("ROLE").([]any)[0] == "slave" })
+		awaitDemotion(tb, master)
 		c.WaitReady()
+	}
+}
+
+func restartMasters(_ testing.TB, d Deployment) {
+	for _, master := range d.Servers[:3] {
+		restart(master, 0)
+		d.group.WaitReady()
 	}
 }
 

@@ -15,19 +15,25 @@ var RedisSentinel = Store{
 
 	start: startSentinel, refuse: demandReplica,
 	faults: redisFaults(single).with(faults{
-		// Even here, the old master takes writes after its replica has been promoted.
-		Planned: Trial{Loses: true}.on(single, func(_ testing.TB, d Deployment) { d.group.(*redistest.Group).Failover() }),
+		Planned: on(single, func(_ testing.TB, d Deployment) { d.group.(*redistest.Group).Failover() }),
 		Unplanned: Trial{Loses: true}.on(single, func(_ testing.TB, d Deployment) {
 			g := d.group.(*redistest.Group)
 			g.Servers[0].Kill()
 			g.WaitFailover(g.Servers[0])
+		}),
+		CleanRestart: on(production, func(_ testing.TB, d Deployment) { restart(d.Servers[0], 0); d.group.WaitReady() }),
+		Switchover: on(production, func(tb testing.TB, d Deployment) {
+			g := d.group.(*redistest.Group)
+			g.Failover()
+			awaitDemotion(tb, g.Servers[0])
 		}),
 		KilledLeader: Trial{TooSlow: true}.on(production, func(_ testing.TB, d Deployment) { d.Servers[0].Kill() }),
 		FrozenLeader: Trial{TooSlow: true}.on(production, func(_ testing.TB, d Deployment) { d.Servers[0].Freeze() }),
 	}),
 	lacks: because(map[string][]Fault{
 		"the clients would bypass a link": {Network},
-		"it is tested on one server":      {Erasure, MissingPeers, StaleServer, Rotation},
+		"it is tested on one server":      {Erasure, MissingPeers, StaleServer, Rotation, Downtime},
+		oneWriter:                         {RollingRestart},
 	}),
 }
 

@@ -42,6 +42,20 @@ func sqlReplication(tb testing.TB, d Deployment, replica sqlReplica, link *serve
 	}
 }
 
+// sqlSwitchover promotes one of two replicas and gives it the primary's address. Before that,
+// retire ends the primary's writes and lets the replica receive them all.
+func sqlSwitchover(retire func(testing.TB, Deployment, Replication)) func(testing.TB, Store) Trial {
+	return func(tb testing.TB, s Store) Trial {
+		d := s.StartWith(tb, production)
+		d.Replicate()
+		r, address := d.Replicate(), servertest.NewLink(tb, d.Servers[0].Addr())
+		return Trial{Deployment: d.Via(address.Addr()), Inject: func() {
+			retire(tb, d, r)
+			address.Redirect(r.Promote().Addr())
+		}}
+	}
+}
+
 // sqlFailover moves the primary's address to a replica. Without stopWrites, it is unplanned.
 func sqlFailover(stopWrites func(tb testing.TB, d Deployment, address *servertest.Link)) func(testing.TB, Store) Trial {
 	return func(tb testing.TB, s Store) Trial {

@@ -30,9 +30,9 @@ var s3 = Store{
 	share: func(tb testing.TB) string { return s3test.Shared(tb).URL(tb) },
 	start: startS3, erase: deleteObjects, refuse: throttleS3,
 	rotate: rotatePassword(func(_ testing.TB, s *s3test.Server, _ *url.URL) { s.SetPassword(newSecret) }),
-	faults: serverFaults(single),
+	faults: serverFaults(single).with(restarts()),
 	lacks: because(map[string][]Fault{
-		"the API does not show its servers": {Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader},
+		"the API does not show its servers": {Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader, Switchover, RollingRestart},
 	}),
 }
 

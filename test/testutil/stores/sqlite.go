@@ -21,7 +21,7 @@ var sqlite = Store{
 	lacks: because(map[string][]Fault{
 		"the store uses no network":        {Network, Cut},
 		"the store never asks for a retry": {Throttling, Refusal},
-		"the store has no server":          {Restart, Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader, Rotation},
+		"the store has no server":          append([]Fault{Restart}, ofRealServers...),
 	}),
 }
 

@@ -172,5 +172,6 @@ func (s Store) encrypted() Store {
 // These reasons apply to several stores.
 const (
 	textOwners      = "owners are stored as text"
+	oneWriter       = "it amounts to restarts of replicas and a switchover"
 	severalRequests = "an acquire takes several requests, so it has no effect on a link that drops all replies"
 )

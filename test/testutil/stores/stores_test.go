@@ -92,7 +92,7 @@ func TestEachFaultIsPresentOrHasAReason(t *testing.T) {
 			Throttling: simulated || s.refuse != nil,
 			Rotation:   s.rotate != nil && len(s.SecretFiles) > 0,
 		}
-		for _, f := range append([]Fault{MissingPeers, StaleServer, KilledLeader, FrozenLeader}, Outages...) {
+		for _, f := range slices.Concat([]Fault{MissingPeers, StaleServer, KilledLeader, FrozenLeader}, Outages, Maintenance) {
 			has[f] = s.faults[f] != nil
 		}
 		has[Refusal] = has[Refusal] && (s.refuse != nil || s.Has(InMemory))

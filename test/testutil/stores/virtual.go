@@ -18,7 +18,7 @@ type virtualServer struct {
 }
 
 // ofRealServers lists the faults that no virtualServer has.
-var ofRealServers = []Fault{Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader, Rotation}
+var ofRealServers = append([]Fault{Planned, Unplanned, MissingPeers, StaleServer, KilledLeader, FrozenLeader, Rotation}, Maintenance...)
 
 func virtualFaults() faults {
 	o := Options{faulty: true}

@@ -28,16 +28,17 @@ var zookeeper = Store{
 
 	share: func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
 	start: startZooKeeper, erase: deleteNodes, rotate: rotatePassword(changeACLs),
-	faults: serverFaults(single).with(faults{
-		Unplanned:    replaceLeader(replicated, killLeader),
-		MissingPeers: Trial{Finding: "quorum"}.on(replicated, killMajority),
-		StaleServer:  isolateFollower,
-		KilledLeader: on(production, killLeader),
-		FrozenLeader: on(production, freezeLeader),
+	faults: serverFaults(single).with(restarts()).with(faults{
+		Unplanned:      replaceLeader(replicated, killLeader),
+		MissingPeers:   Trial{Finding: "quorum"}.on(replicated, killMajority),
+		StaleServer:    isolateFollower,
+		KilledLeader:   on(production, killLeader),
+		FrozenLeader:   on(production, freezeLeader),
+		RollingRestart: on(production, restartEnsemble),
 	}),
 	lacks: because(map[string][]Fault{
 		"the store never asks for a retry":       {Throttling, Refusal},
-		"the leader has no command to step down": {Planned},
+		"the leader has no command to step down": {Planned, Switchover},
 	}),
 }
 

@@ -1,0 +1,107 @@
+//go:build soak && unix
+
+package promises
+
+import (
+	"cmp"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+)
+
+const longestInterruption = defaultTTL / 3
+
+// A planned change of master, or a restart that keeps its data, ends no lease, strands no lock and
+// admits no second holder. The servers and the clients have their default settings.
+func TestMaintenanceCostsNoLock(t *testing.T) {
+	var group stores.Group
+	var costs sync.Map
+	list := slices.DeleteFunc(stores.Topologies(), func(s stores.Store) bool { return s.Has(stores.Encrypted | stores.Embedded) })
+	processors := semaphore.NewWeighted(100 * int64(runtime.GOMAXPROCS(0)))
+	for _, c := range maintenanceCells(t, list) {
+		group.Run(t, c.String(), func(t *testing.T, started func()) {
+			load := c.load() * 2 / 3 // These clients rest more than those of the recovery.
+			servertest.Check(t, processors.Acquire(t.Context(), load))
+			defer processors.Release(load)
+			trial := c.Prepare(t, c.fault)
+			started()
+			costs.Store(c.String(), maintain(t, trial))
+		})
+	}
+	group.Wait()
+	t.Log(maintenanceTable(list, &costs))
+}
+
+// maintenanceCells returns the longest operations first. A sample has all that involve replicas,
+// and one of each store's two restarts.
+func maintenanceCells(t *testing.T, list []stores.Store) []cell {
+	of := func(operations ...stores.Fault) (cells []cell) {
+		for _, operation := range operations {
+			for _, store := range list {
+				if store.Can(operation) {
+					cells = append(cells, cell{store, operation})
+				}
+			}
+		}
+		return cells
+	}
+	restarts := sample.Cover(t.Name(), of(stores.Downtime, stores.CleanRestart), func(c cell) string { return c.Name })
+	return append(of(stores.RollingRestart, stores.Switchover), restarts...)
+}
+
+// maintain runs the operation among working clients, and returns its cost.
+func maintain(t *testing.T, trial stores.Trial) string {
+	w := startWorkload(newSite(t, trial.Deployment))
+	defer w.abort()
+	// By then, renewals are due at all times, and a session has no more time to spare than an old one.
+	time.Sleep(defaultTTL / 2)
+	began := time.Now()
+	trial.Inject()
+	ended := time.Now()
+	w.finish()
+
+	w.ledger.checkExclusion(t, began)
+	if took := ended.Sub(began); len(trial.Servers) == 1 && took >= longestInterruption {
+		t.Skipf("inconclusive: the only server needed %v, which is more than the promise allows", took)
+	}
+	w.ledger.checkProgress(t, began, ended)
+	pause, failed := w.ledger.cost(began)
+	t.Logf("the operation took %v; %d leases; failed calls: %q", ended.Sub(began).Round(time.Millisecond), len(w.ledger.tenures), failed[:min(len(failed), 3)])
+	cost := fmt.Sprintf("%.1f s, %d", pause.Seconds(), len(failed))
+	if t.Failed() {
+		return "**" + cost + "**"
+	}
+	return cost
+}
+
+func maintenanceTable(list []stores.Store, costs *sync.Map) string {
+	var b strings.Builder
+	b.WriteString("The slowest client's pause, and the number of calls that failed.\n")
+	b.WriteString("Failures are bold, and a dash marks an operation that does not apply.\n\n| store |")
+	for _, operation := range stores.Maintenance {
+		fmt.Fprintf(&b, " %s |", operation)
+	}
+	fmt.Fprintf(&b, "\n|%s\n", strings.Repeat(" --- |", len(stores.Maintenance)+1))
+	for _, store := range list {
+		fmt.Fprintf(&b, "| %s |", store.Name)
+		for _, operation := range stores.Maintenance {
+			cost, _ := costs.Load(cell{store, operation}.String())
+			if !store.Can(operation) {
+				cost = "–"
+			}
+			fmt.Fprintf(&b, " %s |", cmp.Or[any](cost, "not run"))
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}
