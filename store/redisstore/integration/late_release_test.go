@@ -89,8 +89,10 @@ func TestOverdueReleaseOfTheErasedHoldEndsStayingOut(t *testing.T) {
 		l.holder.Proof = nil // Its expiry is now unknown.
 		l.waiter = l.wait(kind)
 		l.erase()
-		if !l.staysOut(&l.waiter) || !l.staysOut(&l.waiter) {
-			l.Fatal("the waiter did not notice the loss")
+		for _, request := range []string{"first request", "recheck"} {
+			if !l.staysOut(&l.waiter) {
+				l.Fatalf("the waiter's %s was admitted", request)
+			}
 		}
 		if l.release(l.holder); l.staysOut(&l.waiter) {
 			l.Error("the waiter still stays out")

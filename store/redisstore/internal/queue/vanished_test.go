@@ -16,7 +16,7 @@ func TestHandOffIsEvidenceOnlyUntilItExpires(t *testing.T) {
 		if time.Sleep(FirstTerm - 1); !c.WasGrantedMutex("o") {
 			t.Error("the reservation does not count")
 		}
-		if time.Sleep(1); c.WasGrantedMutex("o") {
+		if time.Sleep(time.Nanosecond); c.WasGrantedMutex("o") {
 			t.Error("the reservation counts after its expiry")
 		}
 	})
