@@ -95,7 +95,7 @@ var redisMutants = []mutant{
 		{transport + "merge.go", "p.call.sends.add(c.sends.count())", "_ = p"},
 	}},
 	{"the Redis transport fails a batch for one key", test{redisTests, "TestDeniedOperationFailsAlone"}, []edit{
-		{transport + "merge.go", "refused := isReply(res.Err)", "refused := false"},
+		{transport + "merge.go", "refused := rediserr.IsReply(res.Err)", "refused := false"},
 	}},
 	{"the Redis transport loads the pinned script for a release", test{redisTests, "TestReleaseDoesNotLoadPinnedScript"}, []edit{
 		{transport + "op.go", "batch.PinnedTo(\"any server\")", "batch"},
