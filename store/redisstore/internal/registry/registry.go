@@ -160,7 +160,7 @@ func (r *Registry) Confirmed() (holds []driver.Hold) {
 	defer r.mu.Unlock()
 	for owner, h := range r.holds {
 		if !h.resting {
-			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, TTL: max(time.Until(h.expires), 0)})
+			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, TTL: max(time.Until(h.expires), 0), Proof: h})
 		}
 	}
 	return holds
