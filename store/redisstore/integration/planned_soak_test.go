@@ -30,7 +30,16 @@ func newPlanned(t *testing.T, spec redistest.Spec) planned {
 	t.Parallel()
 	spec.Defaults = true
 	g := redistest.StartGroup(t, spec)
-	return planned{t, g, g.Servers[0], g.Sentinels[2]}
+	p := planned{t, g, g.Servers[0], g.Sentinels[2]}
+	p.awaitLeader()
+	return p
+}
+
+// awaitLeader waits until the leader would accept a failover.
+func (p planned) awaitLeader() {
+	testutil.Eventually(p, "the leader has examined the replicas", func() bool {
+		return strings.Count(fmt.Sprint(p.leader.Do("SENTINEL", "REPLICAS", redistest.GroupName)), "master-link-status ok") == 2
+	})
 }
 
 // open returns a client with default options, whose URL lists only the given sentinels.
@@ -42,33 +51,26 @@ func (p planned) open(query string, addrs ...string) *holdfast.Client {
 
 func (p planned) openFirst() *holdfast.Client { return p.open("", p.Sentinels[0].Addr()) }
 
-// announce starts the failover, and returns when the clients have heard of it.
+// announce starts the failover, and returns when the leader has told a replica to take over.
 func (p planned) announce() {
-	testutil.Eventually(p, "the leader accepts the failover", func() bool {
-		_, err := p.leader.TryDo("SENTINEL", "FAILOVER", redistest.GroupName)
-		return err == nil
-	})
-	time.Sleep(50 * time.Millisecond)
-}
-
-// awaitLeader waits until the leader knows its replicas, so that announce returns at once.
-func (p planned) awaitLeader() {
-	testutil.Eventually(p, "the leader has examined the replicas", func() bool {
-		return strings.Count(fmt.Sprint(p.leader.Do("SENTINEL", "REPLICAS", redistest.GroupName)), "master-link-status ok") == 2
+	p.leader.Do("SENTINEL", "FAILOVER", redistest.GroupName)
+	testutil.Eventually(p, "the leader waits for the promotion", func() bool {
+		return strings.Contains(fmt.Sprint(p.leader.Do("SENTINEL", "MASTER", redistest.GroupName)), "wait_promotion")
 	})
 }
 
-// promoted waits for a replica to become a master.
-func (p planned) promoted() (s *redistest.Server) {
-	testutil.Eventually(p, "a replica is promoted", func() bool {
-		for _, s = range p.Servers[1:] {
-			if role, _ := s.TryDo("ROLE"); strings.HasPrefix(fmt.Sprint(role), "[master") {
-				return true
+// promoteByHand carries out the order that blockPromotion has held up, and returns the new master.
+func (p planned) promoteByHand() *redistest.Server {
+	for _, replica := range p.leader.Do("SENTINEL", "REPLICAS", redistest.GroupName).([]any) {
+		for _, s := range p.Servers[1:] {
+			if text := fmt.Sprint(replica); strings.Contains(text, "promoted") && strings.Contains(text, " port "+servertest.Port(s.Addr())+" ") {
+				s.Do("REPLICAOF", "NO", "ONE")
+				return s
 			}
 		}
-		return false
-	})
-	return s
+	}
+	p.Fatal("the leader has chosen no replica")
+	return nil
 }
 
 // blockPromotion makes the replicas refuse the leader's order.
@@ -92,18 +94,33 @@ func (p planned) wantKeys(s *redistest.Server, want int64, keys ...any) {
 	}
 }
 
-// checkNothingIsLost acquires and releases while both the old and the new master take writes.
+// checkNothingIsLost acquires and releases during a failover.
 func (p planned) checkNothingIsLost(c *holdfast.Client) {
 	released := p.tryLock(c, "released")
-	p.announce()
-	next := p.promoted()
-	unlocked := async(released.Unlock)
-	acquired := p.tryLock(c, "acquired")
-	servertest.Check(p, <-unlocked)
+	next := p.during(released.Unlock, func() error { return errorOf(c.Mutex("acquired", nil).TryLock(p.Context())) })
 	p.wantKeys(next, 1, "acquired")
 	p.wantKeys(next, 0, "released")
-	servertest.Check(p, acquired.Unlock())
 }
+
+// during makes calls while the old master takes writes that no replica gets. It then completes
+// the failover, and returns the new master once all calls have succeeded.
+func (p planned) during(calls ...func() error) *redistest.Server {
+	p.blockPromotion()
+	p.announce()
+	p.DisconnectReplicas(p.old)
+	var results []<-chan error
+	for _, call := range calls {
+		results = append(results, async(call))
+	}
+	time.Sleep(500 * time.Millisecond) // A client that does not pause would send them now.
+	next := p.promoteByHand()
+	for _, result := range results {
+		servertest.Check(p, <-result)
+	}
+	return next
+}
+
+func errorOf[T any](_ T, err error) error { return err }
 
 func TestPlannedFailoverWithPasswordsTLSAndHostNames(t *testing.T) {
 	p := newPlanned(t, redistest.Spec{TLS: true, Password: "secret", HostNames: true})
@@ -135,6 +152,7 @@ func TestPlannedFailoverAfterTheLeaderHasRestarted(t *testing.T) {
 	p := newPlanned(t, redistest.Spec{})
 	c := p.openFirst()
 	p.leader.Restart()
+	p.awaitLeader()
 	testutil.Eventually(t, "the client listens again", func() bool {
 		return strings.Contains(p.leader.Do("CLIENT", "LIST", "TYPE", "pubsub").(string), "user=default")
 	})
@@ -143,13 +161,18 @@ func TestPlannedFailoverAfterTheLeaderHasRestarted(t *testing.T) {
 
 func TestClientThatStartsDuringAPlannedFailoverWaits(t *testing.T) {
 	p := newPlanned(t, redistest.Spec{})
-	p.announce()
-	next := p.promoted()
-	p.tryLock(p.openFirst(), "k")
+	next := p.during(func() error {
+		c, err := holdfast.Open(t.Context(), p.URL(), nil)
+		if err != nil {
+			return err
+		}
+		t.Cleanup(func() { _ = c.Close(canceledContext()) })
+		return errorOf(c.Mutex("k", nil).TryLock(t.Context()))
+	})
 	p.wantKeys(next, 1, "k")
 }
 
-// The old master is made slow, so that it confirms the requests after the promotion.
+// The old master is made slow, so that it confirms the requests during the pause.
 func TestRequestsInFlightAreRepeatedOnTheNewMaster(t *testing.T) {
 	p := newPlanned(t, redistest.Spec{})
 	clients := []*holdfast.Client{p.openFirst(), p.openFirst(), p.openFirst(), p.openFirst()}
@@ -157,27 +180,32 @@ func TestRequestsInFlightAreRepeatedOnTheNewMaster(t *testing.T) {
 	latch := clients[3].Latch("latch", nil)
 	_, err := latch.Set(t.Context(), 1)
 	servertest.Check(t, err)
-	p.awaitLeader()
 	for i, c := range clients { // The next requests then need no handshake.
 		servertest.Check(t, p.tryLock(c, fmt.Sprint(i)).Unlock())
 	}
-	p.old.Do("CLIENT", "PAUSE", 700, "WRITE")
+	p.blockPromotion()
+	p.old.Do("CLIENT", "PAUSE", 60_000, "WRITE")
 	results := []<-chan error{
 		async(released.Unlock),
 		async(func() error { return extended.Extend(t.Context(), time.Hour) }),
-		async(func() error { _, err := clients[2].Mutex("acquired", nil).TryLock(t.Context()); return err }),
-		async(func() error { _, err := latch.CountDown(t.Context()); return err }),
+		async(func() error { return errorOf(clients[2].Mutex("acquired", nil).TryLock(t.Context())) }),
+		async(func() error { return errorOf(latch.CountDown(t.Context())) }),
 	}
-	time.Sleep(50 * time.Millisecond)
+	testutil.Eventually(t, "the requests have arrived", func() bool {
+		return strings.Count(p.old.Do("CLIENT", "LIST").(string), " flags=b ") >= len(results)
+	})
 	p.announce()
+	p.DisconnectReplicas(p.old)
+	p.old.Do("CLIENT", "UNPAUSE")
+	testutil.Eventually(t, "the old master has run them", func() bool {
+		return p.old.Do("EXISTS", "acquired") == int64(1) && p.old.Do("EXISTS", "released", "latch") == int64(0)
+	})
+	next := p.promoteByHand()
 	for _, result := range results {
 		servertest.Check(t, <-result)
 	}
-	next := p.promoted()
-	for _, s := range []*redistest.Server{p.old, next} {
-		p.wantKeys(s, 1, "acquired")
-		p.wantKeys(s, 0, "released", "latch")
-	}
+	p.wantKeys(next, 1, "acquired")
+	p.wantKeys(next, 0, "released", "latch")
 	if left := next.Do("TTL", "extended").(int64); left < 3000 {
 		t.Errorf("the extended lock has %d s left on the new master, want about an hour", left)
 	}
@@ -187,7 +215,6 @@ func TestRequestsInFlightAreRepeatedOnTheNewMaster(t *testing.T) {
 func TestHandOffOnTheOldMasterIsNotBelieved(t *testing.T) {
 	p := newPlanned(t, redistest.Spec{})
 	holder, waiter := p.tryLock(openURL(t, p.old.URL()), "k"), p.openFirst()
-	p.awaitLeader()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
 	defer cancel()
 	granted := async(func() error {
@@ -197,9 +224,7 @@ func TestHandOffOnTheOldMasterIsNotBelieved(t *testing.T) {
 	testutil.Eventually(t, "the waiter has a ticket", func() bool {
 		return strings.Contains(fmt.Sprint(p.old.Do("ZRANGE", "{k}:hf:queue", 0, -1)), " sg")
 	})
-	p.announce()
-	p.promoted()
-	servertest.Check(t, holder.Unlock())
+	p.during(holder.Unlock)
 	if err := <-granted; !errors.Is(err, holdfast.ErrHeld) {
 		t.Errorf("Lock: %v, want ErrHeld, because the new master still has the first holder", err)
 	}
@@ -241,11 +266,9 @@ func TestLatePromotionIsFollowedAndRenewalsAreRestored(t *testing.T) {
 	p.DisconnectReplicas(p.old)
 	servertest.Check(t, held.Extend(t.Context(), time.Hour))
 	lost := p.tryLock(c, "lost")
-	for _, s := range p.Servers[1:] {
-		s.Do("REPLICAOF", "NO", "ONE") // The leader notices the one that it has chosen.
-	}
+	next := p.promoteByHand()
 	testutil.Receive(t, "the end of the lease that was not replicated", lost.Context().Done())
-	if left := p.Master().Do("TTL", "held").(int64); left < 3000 {
+	if left := next.Do("TTL", "held").(int64); left < 3000 {
 		t.Errorf("the extended lock has %d s left on the new master, want about an hour", left)
 	}
 }
