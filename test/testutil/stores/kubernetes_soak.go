@@ -31,13 +31,12 @@ var kubernetes = Store{
 	share: func(tb testing.TB) string { return k8stest.Shared(tb).URL(tb) },
 	start: startKubernetes, erase: deleteLeases, refuse: throttleKubernetes, rotate: rotateToken,
 	faults: serverFaults(single).with(faults{
-		CleanRestart: restarts()[CleanRestart],
 		EmptyRestart: Trial{Loses: true}.on(single, wipeKubernetes),
 		MissingPeers: Trial{Finding: "etcd"}.on(single, func(_ testing.TB, d Deployment) { d.Servers[0].(*k8stest.Server).Etcd.Kill() }),
 	}),
 	lacks: because(map[string][]Fault{
-		"API servers have no data and no leader": {Planned, Unplanned, StaleServer, KilledLeader, FrozenLeader, Switchover, RollingRestart},
-		"a restart alone takes that long":        {Downtime},
+		"API servers have no data and no leader":             {Planned, Unplanned, StaleServer, KilledLeader, FrozenLeader, Switchover, RollingRestart},
+		"a restart under load takes over a third of the TTL": {CleanRestart, Downtime},
 	}),
 }
 
