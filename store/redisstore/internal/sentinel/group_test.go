@@ -145,10 +145,11 @@ type fakeClient struct {
 	addr string
 }
 
-func (c fakeClient) Addr() string                                { return c.addr }
-func (c fakeClient) Close()                                      {}
+func (c fakeClient) Addr() string { return c.addr }
+func (c fakeClient) Close()       {}
 func (c fakeClient) CheckQuorum(context.Context) (string, error) { return "", errors.ErrUnsupported }
-func (c fakeClient) Ask(ctx context.Context) (Report, error)     { return c.report(ctx, func(*fake) {}) }
+
+func (c fakeClient) Ask(ctx context.Context) (Report, error) { return c.report(ctx, func(*fake) {}) }
 
 func (c fakeClient) host() string {
 	return strings.TrimPrefix(strings.TrimSuffix(c.addr, ":1"), "name-")
