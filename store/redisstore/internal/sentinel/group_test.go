@@ -146,7 +146,9 @@ type fakeClient struct {
 }
 
 func (c fakeClient) Addr() string { return c.addr }
-func (c fakeClient) Close()       {}
+
+func (c fakeClient) Close() {}
+
 func (c fakeClient) CheckQuorum(context.Context) (string, error) { return "", errors.ErrUnsupported }
 
 func (c fakeClient) Ask(ctx context.Context) (Report, error) { return c.report(ctx, func(*fake) {}) }
