@@ -3,11 +3,9 @@
 package promises
 
 import (
-	"cmp"
 	"fmt"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -39,7 +37,7 @@ func TestMaintenanceCostsNoLock(t *testing.T) {
 		})
 	}
 	group.Wait()
-	t.Log(maintenanceTable(list, &costs))
+	t.Log("The slowest client's pause, and the number of calls that failed.\n" + cellTable(list, stores.Maintenance, &costs))
 }
 
 // maintenanceCells returns the longest operations first. A sample has all that involve replicas,
@@ -82,26 +80,4 @@ func maintain(t *testing.T, trial stores.Trial) string {
 		return "**" + cost + "**"
 	}
 	return cost
-}
-
-func maintenanceTable(list []stores.Store, costs *sync.Map) string {
-	var b strings.Builder
-	b.WriteString("The slowest client's pause, and the number of calls that failed.\n")
-	b.WriteString("Failures are bold, and a dash marks an operation that does not apply.\n\n| store |")
-	for _, operation := range stores.Maintenance {
-		fmt.Fprintf(&b, " %s |", operation)
-	}
-	fmt.Fprintf(&b, "\n|%s\n", strings.Repeat(" --- |", len(stores.Maintenance)+1))
-	for _, store := range list {
-		fmt.Fprintf(&b, "| %s |", store.Name)
-		for _, operation := range stores.Maintenance {
-			cost, _ := costs.Load(cell{store, operation}.String())
-			if !store.Can(operation) {
-				cost = "–"
-			}
-			fmt.Fprintf(&b, " %s |", cmp.Or[any](cost, "not run"))
-		}
-		b.WriteString("\n")
-	}
-	return b.String()
 }

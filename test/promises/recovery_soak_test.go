@@ -72,21 +72,21 @@ func TestRecoveryOnServers(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	t.Log(recoveryTable(&results))
+	t.Log("Seconds until the slowest client recovered, and the excuses of any that are not counted.\n" +
+		cellTable(stores.Topologies(), stores.Outages, &results))
 }
 
-func recoveryTable(results *sync.Map) string {
+func cellTable(list []stores.Store, faults []stores.Fault, results *sync.Map) string {
 	var b strings.Builder
-	b.WriteString("Seconds until the slowest client recovered, and the excuses of any that are not counted.\n")
 	b.WriteString("Failures are bold, and a dash marks a fault that does not apply.\n\n")
 	b.WriteString("| store |")
-	for _, fault := range stores.Outages {
+	for _, fault := range faults {
 		fmt.Fprintf(&b, " %s |", fault)
 	}
-	fmt.Fprintf(&b, "\n|%s\n", strings.Repeat(" --- |", len(stores.Outages)+1))
-	for _, r := range stores.Topologies() {
+	fmt.Fprintf(&b, "\n|%s\n", strings.Repeat(" --- |", len(faults)+1))
+	for _, r := range list {
 		fmt.Fprintf(&b, "| %s |", r.Name)
-		for _, fault := range stores.Outages {
+		for _, fault := range faults {
 			result, _ := results.Load(cell{r, fault}.String())
 			if !r.Can(fault) {
 				result = "–"
