@@ -55,7 +55,9 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 	moves, preferred := m.moves, m.preferred
 	var all []string
 	for _, s := range m.members {
-		all = append(all, s.addr)
+		if s.mayBeAsked() {
+			all = append(all, s.addr)
+		}
 	}
 	m.mu.Unlock()
 

@@ -118,10 +118,11 @@ func (m *Master) applyReportLocked(sentinel string, r Report, trusted bool) {
 
 // switchedLocked handles the announcement that one master has replaced another. Each sentinel
 // makes it, and the leader repeats it seconds later, perhaps during the next failover.
-func (m *Master) switchedLocked(sentinel, from, to string) {
+func (m *Master) switchedLocked(s *member, from, to string) {
+	s.master = to
 	outdated := to == m.previous && from != m.addr
 	if to != m.addr && !outdated {
-		m.moveLocked(sentinel, to, unknownEpoch, trustAnnouncement)
+		m.moveLocked(s.addr, to, unknownEpoch, trustAnnouncement)
 	} else if m.pause != nil && m.pause.master == from {
 		m.endPauseLocked()
 	}

@@ -48,6 +48,29 @@ func TestAnotherMastersFailoverIsIgnored(t *testing.T) {
 	})
 }
 
+func TestSentinelThatHasJoinedAnotherGroupIsIgnored(t *testing.T) {
+	inGroup(t, func(g *group) {
+		g.open("s1")
+		g.tryFailover("s3", "x")
+		g.wantPaused(false)
+		g.promote("s3", "x", "y")
+		g.announce("s3", switchMaster, "m x 1 y 1")
+		g.wantMaster("a", 0)
+	})
+}
+
+func TestStrangerAtTheAddressOfASentinelIsIgnored(t *testing.T) {
+	inGroup(t, func(g *group) {
+		g.open("s1")
+		g.change("s3", func(s *fake) { s.id, s.master, s.epoch = "stranger", "x:1", 9 })
+		g.restart("s3")
+		g.promote("s3", "x", "y")
+		g.change("s1", func(s *fake) { s.down = true })
+		g.change("s2", func(s *fake) { s.delay = time.Millisecond })
+		g.wantMaster("a", 0)
+	})
+}
+
 func TestAbortEndsThePause(t *testing.T) {
 	for _, abort := range []string{abortNoReplica, abortTimeout} {
 		inGroup(t, func(g *group) {

@@ -25,12 +25,15 @@ const (
 // A member is a sentinel to which a Master listens.
 type member struct {
 	addr   string
-	listed bool // in Config.Addrs; the others were discovered
+	listed bool   // in Config.Addrs; the others were discovered
+	peerID string // under which it was discovered
 	stop   context.CancelFunc
 
-	tried   bool   // it has reported or failed at least once
-	id      string // empty unless it is connected and has said who it is
-	omitted bool   // the latest list of sentinels lacks it
+	master   string // the address that it has last named; empty for a stranger
+	stranger bool   // another group's sentinel has taken its address
+	tried    bool   // it has reported or failed at least once
+	id       string // empty unless it is connected and has said who it is
+	omitted  bool   // the latest list of sentinels lacks it
 }
 
 // begin starts to listen to the sentinels.
@@ -100,8 +103,10 @@ func retryDelay(err error, failures int) time.Duration {
 func (m *Master) subscribed(s *member, r Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.tried, s.id = true, r.ID
-	if r.Master != "" {
+	s.tried, s.id, s.master = true, r.ID, ""
+	s.stranger = !s.listed && r.ID != s.peerID && r.Master != m.addr
+	if r.Master != "" && !s.stranger {
+		s.master = r.Master
 		if r.FailingOver && len(r.Refused) == 0 {
 			m.beginPauseLocked(r.Master)
 		}
@@ -125,20 +130,24 @@ func (m *Master) disconnected(s *member) {
 func (m *Master) announced(s *member, channel string, words []string) {
 	// Most messages are "TYPE NAME HOST PORT", followed by "@ NAME HOST PORT" of the master
 	// unless they are about that. A switch is "NAME HOST PORT HOST PORT".
-	named := func(i int) bool { return len(words) > i+2 && words[i] == m.config.Name }
 	addr := func(i int) string { return net.JoinHostPort(words[i], words[i+1]) }
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	// The name is not enough. Many groups use the same one, and s may have joined another.
+	ours := func(i int) bool {
+		named := len(words) > i+2 && words[i] == m.config.Name
+		return named && (addr(i+1) == m.addr || addr(i+1) == s.master)
+	}
 	switch {
-	case channel == tryFailover && named(1):
+	case channel == tryFailover && ours(1):
 		m.beginPauseLocked(addr(2))
-	case channel == promoted && named(5):
-		m.switchedLocked(s.addr, addr(6), addr(2))
-	case channel == switchMaster && named(0) && len(words) > 4:
-		m.switchedLocked(s.addr, addr(1), addr(3))
-	case (channel == abortNoReplica || channel == abortTimeout) && named(1):
+	case channel == promoted && ours(5):
+		m.switchedLocked(s, addr(6), addr(2))
+	case channel == switchMaster && ours(0) && len(words) > 4:
+		m.switchedLocked(s, addr(1), addr(3))
+	case (channel == abortNoReplica || channel == abortTimeout) && ours(1):
 		m.endPauseLocked()
-	case channel == newSentinel && named(5):
+	case channel == newSentinel && ours(5):
 		m.addPeerLocked(Peer{ID: words[1], Addr: addr(2)})
 	}
 }
@@ -150,7 +159,8 @@ func (m *Master) setPeersLocked(sentinel string, r Report) {
 	}
 	m.peers = r.Peers
 	for _, s := range m.members {
-		s.omitted = s.addr != sentinel && !slices.ContainsFunc(r.Peers, s.is)
+		reporter := s.is(Peer{ID: r.ID, Addr: sentinel})
+		s.omitted = !reporter && !slices.ContainsFunc(r.Peers, s.is)
 	}
 }
 
@@ -178,9 +188,20 @@ func (m *Master) discoverLocked() {
 }
 
 func (m *Master) addPeerLocked(p Peer) {
-	if !slices.ContainsFunc(m.members, func(s *member) bool { return s.is(p) }) {
-		m.addMemberLocked(&member{addr: p.Addr})
+	if i := slices.IndexFunc(m.members, func(s *member) bool { return s.is(p) }); i >= 0 {
+		m.members[i].peerID, m.members[i].omitted = p.ID, false
+		return
 	}
+	m.addMemberLocked(&member{addr: p.Addr, peerID: p.ID})
 }
 
-func (s *member) is(p Peer) bool { return s.addr == p.Addr || s.id == p.ID }
+// mayBeAsked reports whether s still belongs to the group, as far as is known.
+func (s *member) mayBeAsked() bool {
+	left := s.omitted || s.stranger
+	return s.listed || !left
+}
+
+func (s *member) is(p Peer) bool {
+	sameID := s.id != "" && s.id == p.ID
+	return sameID || s.addr == p.Addr
+}
