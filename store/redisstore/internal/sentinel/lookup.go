@@ -3,7 +3,6 @@ package sentinel
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/task"
@@ -52,7 +51,7 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 		return nil
 	}
 	m.mu.Lock()
-	moves, preferred := m.moves, m.preferred
+	moves, preferred, epoch := m.moves, m.preferred, m.epoch
 	var all []string
 	for _, s := range m.members {
 		if s.mayBeAsked() {
@@ -63,7 +62,7 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 
 	r, err := m.askPreferred(ctx, preferred)
 	if err != nil {
-		r, err = m.askAll(ctx, all)
+		r, err = m.askAll(ctx, all, epoch)
 	}
 
 	m.mu.Lock()
@@ -97,32 +96,44 @@ func (m *Master) askPreferred(ctx context.Context, addr string) (Report, error) 
 	return m.asker.Ask(ctx)
 }
 
-// askAll returns the first report of any sentinel, and keeps the connection to it.
-func (m *Master) askAll(ctx context.Context, addrs []string) (first Report, err error) {
+// askAll returns the first report that is not behind the given epoch, or else any, and keeps the
+// connection to its sentinel.
+func (m *Master) askAll(ctx context.Context, addrs []string, epoch int64) (chosen Report, err error) {
 	m.setAsker(nil)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var wg sync.WaitGroup
-	var once sync.Once
-	errs := make([]error, len(addrs))
-	for i, addr := range addrs {
-		wg.Go(func() {
+	type answer struct {
+		client Client
+		report Report
+		err    error
+	}
+	answers := make(chan answer)
+	for _, addr := range addrs {
+		go func() {
 			c := m.config.Connect(addr)
 			r, err := c.Ask(ctx)
-			if errs[i] = err; err == nil {
-				once.Do(func() { first, m.asker, c = r, c, nil })
-				cancel()
-			}
-			if c != nil {
-				c.Close()
-			}
-		})
+			answers <- answer{c, r, err}
+		}()
 	}
-	wg.Wait()
+	var errs []error
+	for range addrs {
+		a := <-answers
+		better := m.asker == nil || a.report.Epoch > chosen.Epoch
+		if a.err != nil || !better {
+			errs = append(errs, a.err)
+			a.client.Close()
+			continue
+		}
+		chosen = a.report
+		m.setAsker(a.client)
+		if chosen.Epoch >= epoch {
+			cancel()
+		}
+	}
 	if m.asker == nil {
 		return Report{}, rediserr.NoSentinel(errs...)
 	}
-	return first, nil
+	return chosen, nil
 }
 
 func (m *Master) setAsker(c Client) {

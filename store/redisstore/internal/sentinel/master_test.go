@@ -135,6 +135,18 @@ func TestSentinelsThatAreBehindAreNotFollowed(t *testing.T) {
 	})
 }
 
+func TestDialPassesASentinelThatIsBehind(t *testing.T) {
+	inGroup(t, func(g *group) {
+		g.changeAll(func(s *fake) { s.master, s.epoch = "b:1", 1 })
+		g.open("s1")
+		g.change("s1", func(s *fake) { s.down = true })
+		g.change("s2", func(s *fake) { s.master, s.epoch = "a:1", 0 })
+		g.change("s3", func(s *fake) { s.delay = time.Millisecond })
+		time.Sleep(trustReport)
+		g.wantMaster("b", 0)
+	})
+}
+
 func TestMissedFailoverIsFound(t *testing.T) {
 	inGroup(t, func(g *group) {
 		g.open("s1")
