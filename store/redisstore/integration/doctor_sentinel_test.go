@@ -66,4 +66,5 @@ func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 	check(fromURL, "warning "+unlisted.Addr(), "ACL SETUSER default +subscribe")
 	unlisted.Kill()
 	check(fromURL, "warning "+unlisted.Addr(), "cannot listen")
+	check(openURL(t, g.URL()), "warning "+unlisted.Addr(), "cannot listen")
 }

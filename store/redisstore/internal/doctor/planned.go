@@ -34,7 +34,7 @@ func (d *Doctor) checkAnnouncements(surveys []survey, master *snapshot) (finding
 		}
 		findings = append(findings, f)
 	}
-	if len(findings) > 0 || len(surveys) == 0 {
+	if len(findings) > 0 {
 		return findings
 	}
 	found := "this client pauses for SENTINEL FAILOVER; for those that do not, " + procedure

@@ -23,11 +23,14 @@ func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.
 	const noFailoverRisk = "If the master fails, no replica is promoted, and no lock can be acquired until it recovers."
 	var findings []driver.Finding
 	var responsive []string
+	var silent []survey
 	for _, addr := range d.Sentinels.Addrs {
 		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: addr, Risk: noFailoverRisk}
 		value, err := request(ctx, d, d.Sentinels.Connect(addr).CheckQuorum)
 		if err == nil || errors.Is(err, driver.ErrRefused) {
 			responsive = append(responsive, addr)
+		} else {
+			silent = append(silent, survey{addr: addr, err: err})
 		}
 		var usable int64
 		_, _ = fmt.Sscanf(value, "OK %d usable", &usable)
@@ -55,7 +58,7 @@ func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.
 	if len(findings) == 0 {
 		findings = append(findings, driver.Finding{Check: "sentinels", Severity: driver.Fine, Found: "all respond, and there are enough for a failover"})
 	}
-	surveys := d.surveySentinels(ctx, responsive)
+	surveys := append(silent, d.surveySentinels(ctx, responsive)...)
 	findings = append(findings, checkFailoverTime(surveys))
 	return append(findings, d.checkAnnouncements(surveys, master)...)
 }
