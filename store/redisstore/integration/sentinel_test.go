@@ -39,6 +39,8 @@ func TestSentinelErrors(t *testing.T) {
 	}
 	checkError(address+"/nobody?sentinel_password_file="+password, holdfast.ErrRefused, "no master of that name")
 	checkError("redis+sentinel://"+g.Servers[0].Addr()+"/any?sentinel_password_file="+password, holdfast.ErrUnavailable, "list the sentinels")
+	g.Sentinels[0].Do("ACL", "SETUSER", "app", "on", ">right")
+	checkError("redis+sentinel://"+g.Sentinels[0].Addr()+"/any?sentinel_user=app&sentinel_password_file="+password, holdfast.ErrUnavailable, "grant the sentinels' user")
 	for _, s := range g.Sentinels {
 		s.Kill()
 	}

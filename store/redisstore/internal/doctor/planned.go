@@ -28,7 +28,7 @@ func (d *Doctor) checkAnnouncements(surveys []survey, master *snapshot) (finding
 			f.Remedy = "Make the sentinel reachable with the URL's settings, or send SENTINEL FAILOVER to another one."
 		case len(missing) > 0:
 			f.Found = "the sentinel's ACL hides a part of its failovers from user " + d.Sentinels.User
-			f.Remedy, f.Settings = "Grant the permissions on the sentinel:", aclGrant(d.Sentinels.User, missing)
+			f.Remedy, f.Settings = sentinelGrantRemedy, aclGrant(d.Sentinels.User, missing)
 		default:
 			continue
 		}

@@ -14,6 +14,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 )
 
+// sentinelGrantRemedy mentions the file because a sentinel forgets ACL SETUSER in a restart.
+const sentinelGrantRemedy = "Add this to the user in the sentinel's configuration file, and apply it now:"
+
 // checkSentinels asks each sentinel whether enough sentinels are available for a
 // failover.
 func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.Finding {
@@ -47,7 +50,10 @@ func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.
 		case strings.Contains(err.Error(), "NOPERM"):
 			f.Severity, f.Risk = driver.Unchecked, ""
 			f.Found = "cannot check the sentinel quorum: SENTINEL CKQUORUM is refused"
-			f.Remedy, f.Settings = "Grant the permission:", aclGrant(d.Sentinels.User, []string{"+sentinel|ckquorum"})
+			f.Remedy, f.Settings = sentinelGrantRemedy, aclGrant(d.Sentinels.User, []string{"+sentinel|ckquorum"})
+		case errors.Is(err, driver.ErrRefused):
+			f.Found, f.Risk = "the sentinel refuses the client: "+err.Error(), "If the other sentinels fail, the client cannot find the master."
+			f.Remedy = "Give all sentinels the same users and passwords, and let them monitor the master under the same name."
 		default:
 			f.Found = "the sentinel does not respond: " + err.Error()
 			f.Risk = "If too few sentinels remain, a failed master is not replaced."

@@ -114,6 +114,8 @@ func classifySentinels(err error, src Source) error {
 			"set HOLDFAST_SENTINEL_USER and HOLDFAST_SENTINEL_PASSWORD to the sentinels' credentials",
 			"set SentinelUsername and SentinelPassword to the sentinels' credentials",
 		})
+	case strings.Contains(text, "NOPERM "):
+		return src.wrap(driver.ErrUnavailable, cause, remedy{text: "grant the sentinels' user +sentinel|get-master-addr-by-name"})
 	case strings.Contains(text, "unknown command"):
 		return src.wrap(driver.ErrUnavailable, cause, remedy{text: "list the sentinels, not the servers that they monitor"})
 	case hosts.IsClosed(err):
