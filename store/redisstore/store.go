@@ -279,10 +279,11 @@ func (s *Store) endRequests(ctx context.Context) error {
 }
 
 // followMaster moves to the master that the sentinels have promoted. That one lacks any renewals
-// that were not held back or not replicated, so the holds get their confirmed time again.
+// that were not held back or not replicated, so each hold is renewed up to the expiry
+// that was already confirmed.
 func (s *Store) followMaster() {
 	s.transport.LeaveMaster()
-	s.verifyHolds(driver.Lost, s.registry.Confirmed)
+	s.verifyHolds(driver.Lost, s.registry.HoldsWithTimeLeft)
 }
 
 func (s *Store) onSubscriptionState(err error) {

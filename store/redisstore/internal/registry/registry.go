@@ -153,9 +153,9 @@ func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
 	return holds
 }
 
-// Confirmed returns the unreleased holds with the TTL that each has left. Renewing them changes
+// HoldsWithTimeLeft returns the unreleased holds with the TTL that each has left. Renewing them changes
 // nothing unless the server has lost a renewal.
-func (r *Registry) Confirmed() (holds []driver.Hold) {
+func (r *Registry) HoldsWithTimeLeft() (holds []driver.Hold) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for owner, h := range r.holds {

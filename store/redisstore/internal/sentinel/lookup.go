@@ -15,16 +15,16 @@ const pollInterval = 10 * time.Second
 
 // lookUpForDial asks the sentinels for the master, unless its address has just been learned.
 func (m *Master) lookUpForDial(ctx context.Context) error {
-	if m.isTrusted() {
+	if m.isFresh() {
 		return nil
 	}
 	return m.lookUp(ctx, true)
 }
 
-func (m *Master) isTrusted() bool {
+func (m *Master) isFresh() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return time.Now().Before(m.trustedUntil)
+	return time.Now().Before(m.freshUntil)
 }
 
 func (m *Master) poll() {
@@ -47,7 +47,7 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 	case <-ctx.Done():
 		return rediserr.NoSentinel(ctx.Err())
 	}
-	if forDial && m.isTrusted() {
+	if forDial && m.isFresh() {
 		return nil
 	}
 	m.mu.Lock()

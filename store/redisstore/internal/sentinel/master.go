@@ -20,8 +20,8 @@ import (
 const (
 	// For these times after an address was learned, a dial does not ask for it again. After an
 	// announcement, the other sentinels may still report the old master.
-	trustReport       = time.Second
-	trustAnnouncement = 10 * time.Second
+	reportLife       = time.Second
+	announcementLife = 10 * time.Second
 
 	unknownEpoch = -1
 )
@@ -49,18 +49,18 @@ type Master struct {
 	lookingUp chan struct{} // semaphore that guards asker, and lets concurrent dials share a lookup
 	asker     Client        // connects to the preferred sentinel; may be nil
 
-	mu           sync.Mutex // guards the fields below and those of all members
-	addr         string     // empty until a sentinel has named it
-	previous     string     // the address before the latest move
-	epoch        int64      // the sentinels' config-epoch for addr, or unknownEpoch
-	moves        uint64
-	trustedUntil time.Time
-	preferred    string // the sentinel from which addr was learned
-	members      []*member
-	starting     bool   // some members have not reported yet, and may know of a failover
-	discovering  bool   // the listed sentinels have had their time to say who they are
-	peers        []Peer // the latest list of sentinels
-	pause        *pause // nil unless a failover has been announced
+	mu          sync.Mutex // guards the fields below and those of all members
+	addr        string     // empty until a sentinel has named it
+	previous    string     // the address before the latest move
+	epoch       int64      // the sentinels' config-epoch for addr, or unknownEpoch
+	moves       uint64
+	freshUntil  time.Time
+	preferred   string // the sentinel from which addr was learned
+	members     []*member
+	starting    bool   // some members have not reported yet, and may know of a failover
+	discovering bool   // the listed sentinels have had their time to say who they are
+	peers       []Peer // the latest list of sentinels
+	pause       *pause // nil unless a failover has been announced
 }
 
 // New returns a Master, which the caller must close.
@@ -100,19 +100,19 @@ func (m *Master) Close() {
 
 // applyReportLocked takes the master's address from the report of a sentinel. One that has
 // just restarted or is cut off may be behind, so another address needs a later epoch. A
-// report that is trusted needs none, because operators can reset the epochs.
-func (m *Master) applyReportLocked(sentinel string, r Report, trusted bool) {
+// report for a dial needs none, because operators can reset the epochs.
+func (m *Master) applyReportLocked(sentinel string, r Report, forDial bool) {
 	later := m.epoch != unknownEpoch && r.Epoch > m.epoch
 	switch {
 	case r.Master == m.addr:
 		m.epoch = max(m.epoch, r.Epoch)
 	case m.addr == "":
 		m.addr, m.epoch, m.preferred = r.Master, r.Epoch, sentinel
-		m.trustedUntil = time.Now().Add(trustReport)
+		m.freshUntil = time.Now().Add(reportLife)
 	case later:
-		m.moveLocked(sentinel, r.Master, r.Epoch, trustAnnouncement)
-	case trusted:
-		m.moveLocked(sentinel, r.Master, r.Epoch, trustReport)
+		m.moveLocked(sentinel, r.Master, r.Epoch, announcementLife)
+	case forDial:
+		m.moveLocked(sentinel, r.Master, r.Epoch, reportLife)
 	}
 }
 
@@ -122,15 +122,15 @@ func (m *Master) switchedLocked(s *member, from, to string) {
 	s.master = to
 	outdated := to == m.previous && from != m.addr
 	if to != m.addr && !outdated {
-		m.moveLocked(s.addr, to, unknownEpoch, trustAnnouncement)
+		m.moveLocked(s.addr, to, unknownEpoch, announcementLife)
 	} else if m.pause != nil && m.pause.master == from {
 		m.endPauseLocked()
 	}
 }
 
-func (m *Master) moveLocked(sentinel, addr string, epoch int64, trust time.Duration) {
+func (m *Master) moveLocked(sentinel, addr string, epoch int64, life time.Duration) {
 	m.previous, m.addr, m.epoch = m.addr, addr, epoch
-	m.preferred, m.trustedUntil = sentinel, time.Now().Add(trust)
+	m.preferred, m.freshUntil = sentinel, time.Now().Add(life)
 	m.setPeriodLocked(true) // A request that loses its connection must see the move.
 	m.onMove()
 	m.moves++

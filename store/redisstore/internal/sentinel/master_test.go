@@ -142,7 +142,7 @@ func TestDialPassesASentinelThatIsBehind(t *testing.T) {
 		g.change("s1", func(s *fake) { s.down = true })
 		g.change("s2", func(s *fake) { s.master, s.epoch = "a:1", 0 })
 		g.change("s3", func(s *fake) { s.delay = time.Millisecond })
-		time.Sleep(trustReport)
+		time.Sleep(reportLife)
 		g.wantMaster("b", 0)
 	})
 }
@@ -165,7 +165,7 @@ func TestDialFollowsSentinelsThatWereReset(t *testing.T) {
 	inGroup(t, func(g *group) {
 		g.changeAll(func(s *fake) { s.epoch = 7 })
 		g.open("s1")
-		time.Sleep(trustReport)
+		time.Sleep(reportLife)
 		g.changeAll(func(s *fake) { s.master, s.epoch = "b:1", 0 })
 		g.wantMaster("b", 1)
 	})
@@ -208,7 +208,7 @@ func TestDialPassesASentinelThatHasGoneSilent(t *testing.T) {
 	inGroup(t, func(g *group) {
 		g.open("s1")
 		g.change("s1", func(s *fake) { s.delay = time.Hour })
-		time.Sleep(trustReport)
+		time.Sleep(reportLife)
 		start := time.Now()
 		g.wantMaster("a", 0)
 		if took := time.Since(start); took >= timeout/2 {

@@ -27,7 +27,7 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 	var m *masterState
 	n, err := t.locate(ctx, key)
 	if err == nil {
-		err = t.repeatable(ctx, func() (err error) {
+		err = t.repeatOnNewMaster(ctx, func() (err error) {
 			m, err = t.handshake(ctx, n, key)
 			return err
 		})

@@ -59,7 +59,7 @@ const (
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
 // result of op alone. After a failover, the caller must prepare the request again.
 func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (reply script.Reply, err error) {
-	err = t.outsideFailover(ctx, func() (err error) {
+	err = t.sendUnlessPaused(ctx, func() (err error) {
 		reply, err = t.acquire(ctx, n, op, piggyback)
 		return err
 	})
@@ -81,11 +81,11 @@ func (t *Transport) acquire(ctx context.Context, n *Node, op *Op, piggyback *Cal
 // Release is like Acquire, but needs no handshake. Without one the token epoch is unknown,
 // so the script cannot grant the lock to a waiter.
 //
-// A release that a failover interrupts is repeated on the new master. It returns the old
-// master's reply, because the new one may already have passed the lock on.
+// A release that a failover interrupts is repeated on the new master. It returns the first
+// reply, because the new master may already have passed the lock on.
 func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (first script.Reply, err error) {
 	replied, resent := false, false
-	err = t.acrossFailover(ctx, func() error {
+	err = t.repeatWriteOnNewMaster(ctx, func() error {
 		reply, err := t.release(ctx, n, op)
 		if err == nil && !replied {
 			first, replied = reply, true

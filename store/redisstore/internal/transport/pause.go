@@ -34,9 +34,9 @@ func (t *Transport) SteadySince(since time.Time) bool {
 	return t.config.Failover == nil || t.config.Failover.SteadySince(since)
 }
 
-// outsideFailover calls send unless a failover is under way. If one begins before the reply, it
+// sendUnlessPaused calls send unless a failover is under way. If one begins before the reply, it
 // waits for the outcome, and returns errSuperseded if there is a new master.
-func (t *Transport) outsideFailover(ctx context.Context, send func() error) error {
+func (t *Transport) sendUnlessPaused(ctx context.Context, send func() error) error {
 	f := t.config.Failover
 	if f == nil {
 		return send()
@@ -55,22 +55,22 @@ func (t *Transport) outsideFailover(ctx context.Context, send func() error) erro
 	return result
 }
 
-// repeatable is like outsideFailover, but repeats the request on the new master.
-func (t *Transport) repeatable(ctx context.Context, send func() error) error {
+// repeatOnNewMaster is like sendUnlessPaused, but repeats the request on the new master.
+func (t *Transport) repeatOnNewMaster(ctx context.Context, send func() error) error {
 	for {
-		if err := t.outsideFailover(ctx, send); err != errSuperseded {
+		if err := t.sendUnlessPaused(ctx, send); err != errSuperseded {
 			return err
 		}
 	}
 }
 
-// acrossFailover is like repeatable, for a request whose error must say whether it may have run.
-func (t *Transport) acrossFailover(ctx context.Context, send func() error) error {
-	err := t.outsideFailover(ctx, send)
+// repeatWriteOnNewMaster is like repeatOnNewMaster, for a request whose error must say whether it may have run.
+func (t *Transport) repeatWriteOnNewMaster(ctx context.Context, send func() error) error {
+	err := t.sendUnlessPaused(ctx, send)
 	if err != errSuperseded {
 		return err
 	}
-	err = t.repeatable(ctx, send)
+	err = t.repeatOnNewMaster(ctx, send)
 	if !errors.Is(err, driver.ErrUnavailable) && !errors.Is(err, driver.ErrRefused) {
 		return err
 	}

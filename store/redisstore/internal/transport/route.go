@@ -50,7 +50,7 @@ func (t *Transport) Prepare(ctx context.Context, n *Node, key string, need Need)
 	if need != NeedOwnHandshake && t.handshakeValid(n) {
 		return nil
 	}
-	err := t.repeatable(ctx, func() (err error) {
+	err := t.repeatOnNewMaster(ctx, func() (err error) {
 		if need != NeedOwnHandshake {
 			return t.ensureHandshake(ctx, n, key)
 		}

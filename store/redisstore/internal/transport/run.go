@@ -19,7 +19,7 @@ import (
 // Run runs c on the node of its first key, without batching. It returns when ctx ends.
 // The call must be safe to repeat.
 func (t *Transport) Run(ctx context.Context, c Call) (reply *script.Reply, err error) {
-	err = t.acrossFailover(ctx, func() (err error) {
+	err = t.repeatWriteOnNewMaster(ctx, func() (err error) {
 		reply, err = t.run(ctx, c)
 		return err
 	})
@@ -141,7 +141,7 @@ func (t *Transport) newReply(ctx context.Context, n *Node, c *Call, res Result) 
 // RunPipeline runs calls on n in one round trip. It returns when ctx ends. The calls
 // must be safe to repeat, because all are sent again if one reaches a replica.
 func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) (results []Result) {
-	err := t.repeatable(ctx, func() error {
+	err := t.repeatOnNewMaster(ctx, func() error {
 		results = t.runPipeline(ctx, n, calls)
 		return nil
 	})
@@ -196,7 +196,7 @@ func (n *Node) clientFor(ctx context.Context) dial.Client {
 // Query sends a plain read to n and follows a redirect. Unlike Do, it counts toward
 // the node's limit of requests in flight.
 func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (value any, err error) {
-	err = t.repeatable(ctx, func() (err error) {
+	err = t.repeatOnNewMaster(ctx, func() (err error) {
 		value, err = t.query(ctx, n, f)
 		return err
 	})

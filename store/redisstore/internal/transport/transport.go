@@ -11,7 +11,7 @@
 //   - [Transport.Run] for infrequent scripts. It does its own routing.
 //   - [Transport.Query] and [Transport.Do] for plain commands.
 //
-// All but RunBatched and Do wait while Sentinel fails over; see outsideFailover.
+// All but RunBatched and Do wait while Sentinel fails over; see sendUnlessPaused.
 //
 // No mutex of this package is held while another is acquired or a callback runs.
 package transport
