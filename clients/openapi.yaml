@@ -171,6 +171,7 @@ components:
       type: object
       required: [token, valid]
       properties:
+        id: { type: string, description: The ID of the request. A batch has it in the Result instead. }
         token: { type: string, description: The fencing token. It is a 64-bit integer that can exceed 2^53. }
         valid: { type: number, description: How long after the request was sent the lease is valid }
         tick: { type: string, format: date-time }
@@ -254,6 +255,7 @@ components:
       type: object
       required: [status]
       properties:
+        id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
         body: { type: object, description: A Grant or a Problem }
     Poll:

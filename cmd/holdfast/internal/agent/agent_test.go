@@ -316,3 +316,11 @@ func TestLimitedWaitOutlastsAnOutageAtTheStart(t *testing.T) {
 		}
 	})
 }
+
+func TestGrantNamesItsRequest(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		if first, renewal := r.put(7, mutex), r.renew(7); first.ID != idOf(7) || renewal.ID != idOf(7) {
+			t.Errorf("got the IDs %q and %q, want %q", first.ID, renewal.ID, idOf(7))
+		}
+	})
+}

@@ -40,8 +40,9 @@ type batchReply struct {
 
 // A result is the reply to an operation.
 type result struct {
-	Status int `json:"status"`
-	Body   any `json:"body,omitempty"`
+	ID     string `json:"id"`
+	Status int    `json:"status"`
+	Body   any    `json:"body,omitempty"`
 }
 
 func (b *batch) check() *problem {
@@ -72,15 +73,16 @@ func (a *Agent) batch(r *http.Request) (int, any, *problem) {
 	replies := make([]result, len(b.Requests))
 	for i, o := range b.Requests {
 		replies[i] = resultOf(a.perform(r.Context(), &b, o, patience))
+		replies[i].ID = o.ID
 	}
 	return http.StatusOK, batchReply{replies}, nil
 }
 
 func resultOf(status int, body any, p *problem) result {
 	if p != nil {
-		return result{p.status, p}
+		return result{Status: p.status, Body: p}
 	}
-	return result{status, body}
+	return result{Status: status, Body: body}
 }
 
 func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience time.Duration) (int, any, *problem) {

@@ -54,6 +54,7 @@ func (c *caller) send(want string, requests ...operation) (replies []response) {
 	c.Helper()
 	var got struct {
 		Replies []struct {
+			ID     string
 			Status int
 			Body   response
 		}
@@ -61,6 +62,9 @@ func (c *caller) send(want string, requests ...operation) (replies []response) {
 	c.post("/v1/batch", batch{Caller: idOf(c.pid), Program: "app.py", PID: c.pid, Linger: true, Requests: requests}, &got)
 	wants := strings.Split(want, ", ")
 	for i, reply := range got.Replies {
+		if reply.ID != requests[i].ID {
+			c.Errorf("the reply to %q names %q", requests[i].ID, reply.ID)
+		}
 		reply.Body.status = reply.Status
 		replies = append(replies, c.want(wants[min(i, len(wants)-1)], reply.Body))
 	}

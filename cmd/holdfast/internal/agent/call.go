@@ -59,6 +59,7 @@ type call struct {
 
 // A grant is the reply that promises a lease.
 type grant struct {
+	ID       string    `json:"id,omitempty"` // A batch has it in the result instead.
 	Token    int64     `json:"token,string"`
 	Valid    float64   `json:"valid"`
 	Tick     time.Time `json:"tick,omitzero"`

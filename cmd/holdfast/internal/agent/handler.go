@@ -37,6 +37,9 @@ func (a *Agent) Handler(token string) http.Handler {
 			if p != nil {
 				status, body = p.status, p
 			}
+			if g, ok := body.(*grant); ok {
+				g.ID = r.PathValue("id")
+			}
 			reply(w, status, body)
 		})
 	}
