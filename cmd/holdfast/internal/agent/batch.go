@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -47,9 +48,6 @@ type result struct {
 
 func (b *batch) check() *problem {
 	b.Program = record.Cut(b.Program, record.MaxProgram)
-	if len(b.Requests) > maxLive {
-		return invalid("the batch has %d requests; send at most %d", len(b.Requests), maxLive)
-	}
 	for _, o := range b.Requests {
 		if o.Op == "acquire" || o.Op == "release" {
 			return checkID("caller", b.Caller)
@@ -58,9 +56,40 @@ func (b *batch) check() *problem {
 	return nil
 }
 
+// An ignored value takes no memory, whatever its JSON text is.
+type ignored struct{}
+
+func (*ignored) UnmarshalJSON([]byte) error { return nil }
+
+// A length is the number of items in a JSON array.
+type length int
+
+func (n *length) UnmarshalJSON(text []byte) error {
+	var items []ignored
+	_ = json.Unmarshal(text, &items) // Another type has no items.
+	*n = max(*n, length(len(items))) // An object can have a field twice.
+	return nil
+}
+
+// read counts the requests before it decodes them, because each takes much more memory than its text.
+func (b *batch) read(r *http.Request) *problem {
+	text, p := readText(r, maxBatchBytes)
+	if p != nil {
+		return p
+	}
+	if bytes.Count(text, []byte(",")) >= maxLive {
+		var counted struct{ Requests length }
+		_ = json.NewDecoder(bytes.NewReader(text)).Decode(&counted) // decode reports the error.
+		if counted.Requests > maxLive {
+			return invalid("the batch has %d requests; send at most %d", counted.Requests, maxLive)
+		}
+	}
+	return decode(text, b)
+}
+
 func (a *Agent) batch(r *http.Request) (int, any, *problem) {
 	var b batch
-	if p := readBody(r, maxBatchBytes, &b); p != nil {
+	if p := b.read(r); p != nil {
 		return 0, nil, p
 	}
 	if peer, err := netip.ParseAddrPort(r.RemoteAddr); err == nil && !peer.Addr().IsLoopback() {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -276,6 +277,24 @@ func TestLossesAreLoggedWithTheirCaller(t *testing.T) {
 			}
 			if got := <-r.warnings; !strings.Contains(got, want) || !strings.Contains(got, `"app.py" (pid 42) on "k"`) {
 				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestBatchOfTooManyRequestsIsRefusedWithLittleMemory(t *testing.T) {
+	items := strings.Repeat("{},", maxBatchBytes/3-20) + "{}"
+	for _, body := range []string{`{"requests": [` + items + `]}`, `{"requests": [` + items + `], "requests": []} x`} {
+		inBubble(t, func(r *rig) {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			got := r.want("400 invalid", r.sendAs(secret, "POST", "/v1/batch", body))
+			runtime.ReadMemStats(&after)
+			if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 15*maxBatchBytes {
+				t.Errorf("the agent has allocated %d MiB", allocated>>20)
+			}
+			if !strings.Contains(got.Message, "send at most 10000") {
+				t.Errorf("got %q", got.Message)
 			}
 		})
 	}

@@ -29,7 +29,7 @@ func (noFields) check() *problem { return nil }
 // readRequest decodes and checks a request for a lease.
 func readRequest(r *http.Request, body requestBody) (id string, p *problem) {
 	id = r.PathValue("id")
-	return id, cmp.Or(checkID("ID", id), readBody(r, maxBodyBytes, body))
+	return id, cmp.Or(checkID("ID", id), readBody(r, body))
 }
 
 func checkID(what, id string) *problem {
@@ -39,19 +39,27 @@ func checkID(what, id string) *problem {
 	return nil
 }
 
-func readBody(r *http.Request, limit int64, body requestBody) *problem {
+func readBody(r *http.Request, body requestBody) *problem {
+	text, p := readText(r, maxBodyBytes)
+	if p != nil {
+		return p
+	}
+	return decode(text, body)
+}
+
+func readText(r *http.Request, limit int64) ([]byte, *problem) {
 	text, err := io.ReadAll(io.LimitReader(r.Body, limit+1))
 	switch {
 	case int64(len(text)) > limit:
-		return errTooLarge
+		return nil, errTooLarge
 	case err != nil:
-		return invalid("the body is incomplete")
+		return nil, invalid("the body is incomplete")
 	case r.URL.RawQuery != "":
-		return invalid("this request has no query parameters; put the fields into a JSON body")
+		return nil, invalid("this request has no query parameters; put the fields into a JSON body")
 	case !utf8.Valid(text): // The decoder would replace such bytes, and so change a name.
-		return invalid("the body is not UTF-8")
+		return nil, invalid("the body is not UTF-8")
 	}
-	return decode(bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), body)
+	return bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), nil
 }
 
 var typeNames = map[reflect.Kind]string{

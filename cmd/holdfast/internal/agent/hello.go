@@ -21,7 +21,7 @@ var errOtherStore = newProblem(http.StatusConflict, "other_store", "this program
 
 func (a *Agent) hello(r *http.Request) (int, any, *problem) {
 	var body helloRequest
-	if p := readBody(r, maxBodyBytes, &body); p != nil {
+	if p := readBody(r, &body); p != nil {
 		return 0, nil, p
 	}
 	if body.Store != "" && a.config.Overlooks != nil && a.config.Overlooks(body.Store) {

@@ -40,7 +40,7 @@ type pollReply struct {
 
 func (a *Agent) poll(r *http.Request) (int, any, *problem) {
 	var body pollRequest
-	if p := readBody(r, maxBodyBytes, &body); p != nil {
+	if p := readBody(r, &body); p != nil {
 		return 0, nil, p
 	}
 	poller, p := a.pollerOf(body.Caller)
