@@ -33,7 +33,10 @@ paths:
           application/json:
             schema: { $ref: "#/components/schemas/Report" }
       responses:
-        "204": { description: The lease was valid until now. The agent retries a release that the store has not confirmed. }
+        "204":
+          description: >-
+            The lease was valid until now. The agent retries a release that the store has not confirmed.
+            It records a run's outcome first, for up to two TTLs, so repeat that request after the code unavailable.
         default: { $ref: "#/components/responses/Problem" }
   /v1/leases/{id}/renew:
     parameters:
@@ -257,7 +260,7 @@ components:
       properties:
         id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
-        body: { type: object, description: A Grant or a Problem }
+        body: { type: object, description: "A Grant or a Problem. A release has warnings here if its outcome was not recorded." }
     Poll:
       type: object
       required: [caller]

@@ -73,9 +73,7 @@ func (a *Agent) Accepting() context.Context { return a.accepting }
 
 // Leases returns the number of calls that have not ended, and of those that a caller may rely on.
 func (a *Agent) Leases() (live, promised int) {
-	a.mu.Lock()
-	calls := slices.Collect(maps.Values(a.live))
-	a.mu.Unlock()
+	calls := a.liveCalls()
 	for _, c := range calls {
 		if c.isPromised() {
 			promised++
@@ -84,12 +82,26 @@ func (a *Agent) Leases() (live, promised int) {
 	return len(calls), promised
 }
 
+// Outcomes returns the number of runs whose outcomes are being recorded. The agent must not exit
+// meanwhile, or they could run again. [holdfast.Run.Report] limits that time.
+func (a *Agent) Outcomes() (n int) {
+	for _, c := range a.liveCalls() {
+		if c.recording.Load() {
+			n++
+		}
+	}
+	return n
+}
+
+func (a *Agent) liveCalls() []*call {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Values(a.live))
+}
+
 // ReleaseAll ends all calls without waiting for their promises. Every caller must be known to be dead.
 func (a *Agent) ReleaseAll() {
-	a.mu.Lock()
-	calls := slices.Collect(maps.Values(a.live))
-	a.mu.Unlock()
-	for _, c := range calls {
+	for _, c := range a.liveCalls() {
 		c.end(errStopping, report{Details: "the caller has exited"})
 	}
 }

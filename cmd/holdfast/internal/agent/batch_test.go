@@ -299,3 +299,32 @@ func TestBatchOfTooManyRequestsIsRefusedWithLittleMemory(t *testing.T) {
 		})
 	}
 }
+
+func TestOutcomeIsAwaitedThroughAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		outage  time.Duration
+		warning string
+	}{
+		{40 * time.Second, ""},
+		{70 * time.Second, `the outcome of "k" was not recorded, so it may run again`},
+	} {
+		inBubble(t, func(r *rig) {
+			caller, success := r.caller(1), operation{Op: "release", ID: idOf(1), Body: []byte(`{"outcome": "succeeded"}`)}
+			caller.send("200", acquire(1, yearly))
+			caller.send("200", acquire(2, `{"name": "other"}`))
+			r.client.Partition()
+			time.AfterFunc(c.outage, r.client.Heal)
+			caller.send("202", success, release(2))
+			time.Sleep(35 * time.Second)
+			if live, _ := r.agent.Leases(); live != 1 || r.agent.Outcomes() != 1 {
+				t.Errorf("%d calls and %d outcomes are left, want only the tick", live, r.agent.Outcomes())
+			}
+			time.Sleep(40 * time.Second)
+			got := strings.Join(caller.send("204", success)[0].Warnings, "\n")
+			if !strings.Contains(got, c.warning) || (got == "") != (c.warning == "") || r.agent.Outcomes() != 0 {
+				t.Errorf("after %v: got the warning %q with %d outcomes left, want %q", c.outage, got, r.agent.Outcomes(), c.warning)
+			}
+			r.want("204", r.delete(1, ""))
+		})
+	}
+}

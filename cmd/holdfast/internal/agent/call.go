@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -45,7 +44,8 @@ type call struct {
 	retired chan struct{} // closed when result is set
 	result  *problem
 
-	silent atomic.Bool // the caller has stopped renewing
+	silent    atomic.Bool // the caller has stopped renewing
+	recording atomic.Bool // it has an outcome that matters, and the store has not got that yet
 
 	mu        sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
 	polls     int        // the open requests
@@ -249,61 +249,4 @@ func (c *call) expire() {
 	case c.polls == 0:
 		c.endLocked(errAbandoned, report{})
 	}
-}
-
-// release serves a DELETE. Its result is errReleased if the lease was valid to the end, and nil
-// if the store has not replied within patience.
-func (c *call) release(ctx context.Context, r report, patience time.Duration) *problem {
-	c.end(errReleased, r)
-	if !await(ctx, c.retired, patience) {
-		return nil
-	}
-	return c.result
-}
-
-func (c *call) end(reason *problem, r report) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.endLocked(reason, r)
-}
-
-func (c *call) endLocked(reason *problem, r report) {
-	if c.ending != nil {
-		return
-	}
-	c.ending = reason
-	if !c.promised {
-		r.Outcome = notStarted
-	}
-	c.timer.Stop()
-	c.cancel()
-	go func() {
-		<-c.decided
-		c.result = reason
-		if c.lease != nil {
-			c.result = cmp.Or(c.unlock(r), reason)
-		}
-		c.agent.retire(c.id, c.result)
-		close(c.retired)
-		c.notify()
-	}()
-}
-
-// unlock returns why the lease had ended before, if it had. As in Mutex.Do, an unconfirmed release
-// or outcome is not an error, which might make the caller repeat finished work.
-func (c *call) unlock(r report) *problem {
-	loss := c.lease.Check()
-	if c.run != nil {
-		if err := r.record(c.run, loss); err != nil {
-			c.agent.config.Warn("the outcome of a run was not recorded: " + err.Error())
-		}
-	}
-	expiredDuringReport := c.run != nil && !time.Now().Before(c.lease.Deadline())
-	if err := c.lease.Unlock(); errors.Is(err, holdfast.ErrLost) && !expiredDuringReport {
-		loss = cmp.Or(loss, err)
-	}
-	if loss == nil {
-		return nil
-	}
-	return problemOf(loss)
 }

@@ -56,7 +56,7 @@ func (a *Agent) Handler(token string) http.Handler {
 }
 
 func reply(w http.ResponseWriter, status int, body any) {
-	if body == nil {
+	if body == nil || status == http.StatusNoContent {
 		w.WriteHeader(status)
 		return
 	}
@@ -114,10 +114,18 @@ func (a *Agent) release(r *http.Request) (int, any, *problem) {
 
 // released returns the reply to a release, given how the lease has ended.
 func released(p *problem) (int, any, *problem) {
-	if p == errReleased {
-		return http.StatusNoContent, nil, nil
+	switch {
+	case p.Code != codeReleased:
+		return 0, nil, p
+	case len(p.Warnings) > 0:
+		return http.StatusNoContent, releaseReply{p.Warnings}, nil
 	}
-	return 0, nil, p
+	return http.StatusNoContent, nil, nil
+}
+
+// A releaseReply can be sent only in a batch, because its status allows no body.
+type releaseReply struct {
+	Warnings []string `json:"warnings"`
 }
 
 // asGone returns the reply for an ID that has ended, which includes one whose PUT was refused.

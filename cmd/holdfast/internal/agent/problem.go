@@ -21,10 +21,20 @@ func newProblem(status int, code, message string) *problem {
 	return &problem{status: status, Code: code, Message: message}
 }
 
-const codeInvalid, codeUnavailable = "invalid", "unavailable"
+// withWarnings leaves p alone, because many calls may share it.
+func (p *problem) withWarnings(warnings []string) *problem {
+	if len(warnings) == 0 {
+		return p
+	}
+	warned := *p
+	warned.Warnings = warnings
+	return &warned
+}
+
+const codeInvalid, codeUnavailable, codeReleased = "invalid", "unavailable", "released"
 
 var (
-	errReleased    = newProblem(http.StatusGone, "released", "the lease was released; draw a new ID for each acquisition")
+	errReleased    = newProblem(http.StatusGone, codeReleased, "the lease was released; draw a new ID for each acquisition")
 	errExpired     = newProblem(http.StatusGone, "expired", "the lease was not renewed in time")
 	errAbandoned   = newProblem(http.StatusGone, "abandoned", "the request was not repeated within 3 s; try again with a new ID")
 	errUnknown     = newProblem(http.StatusGone, "unknown", "the agent does not know this lease; it may have been restarted")

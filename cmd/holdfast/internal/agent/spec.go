@@ -143,6 +143,10 @@ func (r report) check() *problem {
 	return nil
 }
 
+// matters reports whether the loss of r could repeat or skip work, or hide a failure. A run
+// without an outcome counts as interrupted.
+func (r report) matters() bool { return r.Outcome != "" && r.Outcome != holdfast.RunInterrupted }
+
 // record stores the outcome. As in Run.Do, a run whose lease has ended is no success.
 func (r report) record(run *holdfast.Run, loss error) error {
 	switch {

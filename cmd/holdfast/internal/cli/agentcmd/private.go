@@ -27,6 +27,8 @@ const (
 
 	// exitDelay is how long after closing its descriptors a dying process may still seem to run.
 	exitDelay = time.Second
+
+	endPoll = 5 * time.Millisecond
 )
 
 // An order is the line with which a program starts its private agent. Unlike arguments, it is not
@@ -67,6 +69,9 @@ func (s *agentServer) runPrivate() error {
 	// process's locks at once, so only there does the end of the program release them.
 	if _, promised := s.agent.Leases(); promised > 0 && storeurl.Lookup(o.Store).Embedded && becomes(exitDelay, func() bool { return !runs() }) {
 		s.agent.ReleaseAll()
+	}
+	for s.agent.Outcomes() > 0 {
+		time.Sleep(endPoll)
 	}
 	becomes(connect.CloseTimeout, func() bool { live, promised := s.agent.Leases(); return live == promised })
 	stop()
@@ -122,7 +127,7 @@ func awaitEnd(in io.Reader, runs func() bool) {
 
 // becomes reports whether cond is true within d.
 func becomes(d time.Duration, cond func() bool) bool {
-	for end := time.Now().Add(d); !cond(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(d); !cond(); time.Sleep(endPoll) {
 		if time.Now().After(end) {
 			return false
 		}

@@ -16,7 +16,7 @@ const (
 	acceptFor     = 30 * time.Second // the usual time for a graceful shutdown
 )
 
-// releaseFor limits the wait for the store once no caller is left.
+// releaseFor limits the wait for the store once no caller is left, except for the outcomes of runs.
 const releaseFor = 5 * time.Second
 
 // A supervisor passes signals to the command, and decides when the agent has no callers left.
@@ -31,10 +31,13 @@ type supervisor struct {
 	code       int
 	exitedAt   time.Time
 	goneAt     time.Time // when all descendants were found to have exited
+	releaseBy  time.Time // when the wait for releases ends
 	poll       <-chan time.Time
 	interrupts <-chan os.Signal // Ctrl-C at the terminal, after the command's exit
 
 	announced, refusing bool
+	awaitsOutcomes      bool // it has said that it stays for the outcomes of runs
+	impatient           bool // a signal has ended that wait
 }
 
 // run returns the command's exit code when there is nothing left to serve. The agent is then stopped.
@@ -52,6 +55,7 @@ func (v *supervisor) run() int {
 				v.forward(syscall.SIGTERM)
 			}
 		case <-v.interrupts:
+			v.impatient = v.awaitsOutcomes
 			v.refuse()
 		case <-v.child.Changes():
 			v.child.Reap()
@@ -99,6 +103,7 @@ func (v *supervisor) forward(sig os.Signal) {
 	if _, terminating := proc.Terminating(sig); !v.exited {
 		v.child.Forward(sig)
 	} else if terminating {
+		v.impatient = v.awaitsOutcomes
 		v.child.Terminate(proc.All)
 	}
 }
@@ -124,11 +129,17 @@ func (v *supervisor) finished() bool {
 }
 
 func (v *supervisor) announce() {
-	v.announced, v.interrupts = true, v.child.Interrupts()
+	v.announced = true
+	v.watchInterrupts()
+	v.Out.Infof("stopping", "the command has exited; serving its remaining processes for %v", duration.Format(acceptFor))
+}
+
+// watchInterrupts ignores those that came before.
+func (v *supervisor) watchInterrupts() {
+	v.interrupts = v.child.Interrupts()
 	for len(v.interrupts) > 0 {
 		<-v.interrupts
 	}
-	v.Out.Infof("stopping", "the command has exited; serving its remaining processes for %v", duration.Format(acceptFor))
 }
 
 func (v *supervisor) refuse() {
@@ -141,7 +152,7 @@ func (v *supervisor) refuse() {
 // finishWithoutCallers releases the leases if no descendant can be left. Otherwise they expire; see closeStore.
 func (v *supervisor) finishWithoutCallers(proven bool) bool {
 	if v.goneAt.IsZero() {
-		v.goneAt = time.Now()
+		v.goneAt, v.releaseBy = time.Now(), time.Now().Add(releaseFor)
 		if v.agent.Stop(); proven {
 			v.agent.ReleaseAll()
 			v.poll = time.Tick(time.Millisecond)
@@ -149,6 +160,24 @@ func (v *supervisor) finishWithoutCallers(proven bool) bool {
 			v.refuse()
 		}
 	}
+	if left := v.agent.Outcomes(); left > 0 {
+		return v.finishWithOutcomes(left)
+	}
 	live, promised := v.agent.Leases()
-	return live == promised || time.Since(v.goneAt) >= releaseFor
+	return live == promised || time.Now().After(v.releaseBy)
+}
+
+// finishWithOutcomes reports whether to exit although the outcomes of some runs are not recorded yet.
+func (v *supervisor) finishWithOutcomes(left int) bool {
+	if v.impatient {
+		v.Out.Warnf("stopped before the store had all outcomes; runs that may run again: %d", left)
+		return true
+	}
+	v.releaseBy = time.Now().Add(releaseFor) // Their releases follow.
+	if !v.awaitsOutcomes && time.Since(v.goneAt) >= announceAfter {
+		v.awaitsOutcomes, v.poll = true, time.Tick(drainPoll)
+		v.watchInterrupts()
+		v.Out.Warnf("waiting for the store, for up to two TTLs; runs whose outcomes are not recorded yet: %d", left)
+	}
+	return false
 }
