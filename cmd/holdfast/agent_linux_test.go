@@ -66,6 +66,38 @@ func TestAgentServesDescendantsAndThenReleasesTheirLeases(t *testing.T) {
 	e.holdfast(store, "--wait", "1m", "job", "--", "true").start().wantExit(0)
 }
 
+// The test is the caller here. It may share a pid with a descendant, as in another PID namespace.
+func TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant(t *testing.T) {
+	t.Parallel()
+	const id = "0123456789abcdef"
+	for _, store := range []string{"sqlite", "redis"} {
+		for _, claim := range []string{"own pid", "no pid", "the command's pid"} {
+			t.Run(store+"/"+claim, func(t *testing.T) {
+				t.Parallel()
+				e, url := newTestEnv(t), stores.Named(store).URL(t)
+				r := e.agent(`echo $HOLDFAST_AGENT $HOLDFAST_AGENT_TOKEN >agent; exec hold up stop`)
+				r.Env = append(r.Env, "HOLDFAST_STORE="+url)
+				r.start()
+				pid := map[string]int{"own pid": os.Getpid(), "the command's pid": e.awaitPID("up")}[claim]
+				agent := strings.Fields(e.read("agent"))
+				testutil.Eventually(t, "the lock is granted", func() bool {
+					return strings.Contains(askAgent(t, agent[0], agent[1], "POST /v1/batch "+batchOf(pid, id, "job")), `"token"`)
+				})
+				e.write("stop", "")
+				r.awaitStderr("leases that stay until their release or their TTL: 1")
+				if store != "sqlite" {
+					r.wantExit(0)
+				}
+				e.holdfast("--store", url, "--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+				if store == "sqlite" { // Its exit would free the lock.
+					askAgent(t, agent[0], agent[1], "DELETE /v1/leases/"+id)
+					r.wantExit(0)
+				}
+			})
+		}
+	}
+}
+
 func TestKilledAgentsLockOutlastsADetachedWorker(t *testing.T) {
 	t.Parallel()
 	testutil.NeedCommand(t, "bash")

@@ -3,10 +3,12 @@
 package main
 
 import (
+	"bytes"
 	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -126,22 +128,28 @@ func catch(args []string) error {
 
 // take implements "take NAME". It acquires a lock for an hour from the agent, and does not release it.
 func take(args []string) error {
-	url := os.Getenv("HOLDFAST_AGENT") + "/v1/leases/" + rand.Text()
+	batch := batchOf(os.Getpid(), rand.Text(), args[0])
 	for {
-		request, _ := http.NewRequest(http.MethodPut, url, strings.NewReader(`{"ttl": 3600, "name": "`+args[0]+`"}`))
+		request, _ := http.NewRequest(http.MethodPost, os.Getenv("HOLDFAST_AGENT")+"/v1/batch", strings.NewReader(batch))
 		request.Header.Set("Authorization", "Bearer "+os.Getenv("HOLDFAST_AGENT_TOKEN"))
 		reply, err := http.DefaultClient.Do(request)
 		if err != nil {
 			return err
 		}
-		switch reply.Body.Close(); reply.StatusCode {
-		case http.StatusOK:
+		body, _ := io.ReadAll(reply.Body)
+		switch reply.Body.Close(); {
+		case bytes.Contains(body, []byte(`"status":200`)):
 			return nil
-		case http.StatusAccepted:
-		default:
-			return errors.New(reply.Status)
+		case !bytes.Contains(body, []byte(`"status":202`)):
+			return fmt.Errorf("%s: %s", reply.Status, body)
 		}
 	}
+}
+
+// batchOf returns a request for a lock of an hour, from a caller that claims to have the given pid.
+func batchOf(pid int, id, name string) string {
+	const format = `{"caller": %[2]q, "pid": %[1]d, "linger": true, "requests": [{"op": "acquire", "id": %[2]q, "body": {"ttl": 3600, "name": %[3]q}}]}`
+	return fmt.Sprintf(format, pid, id, name)
 }
 
 // notify implements "notify TEXT STOP". It sends TEXT with its standard input to NOTIFY_SOCKET, and

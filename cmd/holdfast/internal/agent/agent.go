@@ -36,6 +36,10 @@ type Config struct {
 
 	// Overlooks reports whether a caller whose HOLDFAST_STORE has this value must be refused. It may be nil.
 	Overlooks func(store string) bool
+
+	// IsDescendant reports whether the caller with this pid, which is connected from one local port
+	// to another, descends from the agent's command. It may be nil.
+	IsDescendant func(pid int, from, to uint16) bool
 }
 
 // An Agent has the calls of all its callers, by the IDs that they have drawn.
@@ -50,7 +54,8 @@ type Agent struct {
 	ended  map[string]*problem // why each lease ended or was refused
 	oldest []endedID           // the keys of ended, in order
 
-	pollers map[string]*poller // by the IDs of their callers
+	pollers     map[string]*poller // by the IDs of their callers
+	descendants map[process]bool
 }
 
 type endedID struct {
@@ -60,7 +65,10 @@ type endedID struct {
 
 // New returns an agent without leases.
 func New(c Config) *Agent {
-	a := &Agent{config: c, live: make(map[string]*call), ended: make(map[string]*problem), pollers: make(map[string]*poller)}
+	a := &Agent{
+		config: c, live: make(map[string]*call), ended: make(map[string]*problem),
+		pollers: make(map[string]*poller), descendants: make(map[process]bool),
+	}
 	a.accepting, a.stop = context.WithCancel(context.Background())
 	return a
 }
@@ -99,12 +107,34 @@ func (a *Agent) liveCalls() []*call {
 	return slices.Collect(maps.Values(a.live))
 }
 
-// ReleaseAll ends all calls without waiting for their promises. Every caller must be known to be dead.
-func (a *Agent) ReleaseAll() {
+// A Lease describes a lease that a caller may rely on.
+type Lease struct {
+	OfDescendant bool // see Config.IsDescendant
+}
+
+// Promised returns the leases that a caller may rely on.
+func (a *Agent) Promised() (leases []Lease) {
 	for _, c := range a.liveCalls() {
-		c.end(errStopping, report{Details: "the caller has exited"})
+		if c.isPromised() {
+			leases = append(leases, c.describe())
+		}
+	}
+	return leases
+}
+
+// Release ends the calls that nobody may rely on, and the leases for which dead returns true.
+// Their callers must be known to be dead, because it does not wait for the end of their promises.
+func (a *Agent) Release(dead func(Lease) bool) {
+	for _, c := range a.liveCalls() {
+		c.mu.Lock()
+		if !c.promised || dead(c.describe()) {
+			c.endLocked(errStopping, report{Details: "the caller has exited"})
+		}
+		c.mu.Unlock()
 	}
 }
+
+func (c *call) describe() Lease { return Lease{OfDescendant: c.origin.descendant} }
 
 // Calls implements [holdfast.AgentOptions.Calls].
 func (a *Agent) Calls() (calls []holdfast.AgentCall) {
@@ -147,14 +177,6 @@ func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 	c := a.startCall(a.contextLocked(s.Name, o), strings.Clone(id), s, o) // The ID would keep its request in memory.
 	a.live[c.id] = c
 	return c, nil
-}
-
-// An origin says where a call comes from.
-type origin struct {
-	host    string // empty for this machine
-	program string
-	pid     int
-	within  []string // the IDs of the leases that its code holds
 }
 
 // contextLocked returns a context that carries the enclosing leases, so that the library finds

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"net/netip"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -24,7 +23,7 @@ type batch struct {
 	Linger   bool        `json:"linger"`
 	Requests []operation `json:"requests"`
 
-	host string // the caller's address, if that is another machine
+	origin origin
 }
 
 // An operation stands for the PUT, POST or DELETE of one lease.
@@ -92,9 +91,7 @@ func (a *Agent) batch(r *http.Request) (int, any, *problem) {
 	if p := b.read(r); p != nil {
 		return 0, nil, p
 	}
-	if peer, err := netip.ParseAddrPort(r.RemoteAddr); err == nil && !peer.Addr().IsLoopback() {
-		b.host = peer.Addr().String()
-	}
+	b.origin = a.originOf(r, &b)
 	var patience time.Duration
 	if b.Linger && len(b.Requests) == 1 { // Otherwise a wait would delay the other replies.
 		patience = freshLimit
@@ -136,7 +133,9 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if len(o.Within) > maxWithin {
 			return 0, nil, invalid("within has %d IDs; give at most %d", len(o.Within), maxWithin)
 		}
-		c, p := a.join(o.ID, s, origin{b.host, b.Program, b.PID, o.Within})
+		from := b.origin
+		from.within = o.Within
+		c, p := a.join(o.ID, s, from)
 		if p != nil {
 			return 0, nil, p
 		}

@@ -36,13 +36,6 @@ func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
 	}
 }
 
-func (o origin) describe() string {
-	if o.pid == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" of %q (pid %d)", o.program, o.pid)
-}
-
 // quoteName shortens a name that seems to contain a secret.
 func quoteName(name string) string {
 	if argtext.HasPassword(name) || argtext.HasHandle(name) {

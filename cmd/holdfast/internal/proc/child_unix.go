@@ -257,6 +257,12 @@ func (c *Child) AllGone() (gone, proven bool) {
 // Contains reports whether pid is a running process that Kill(All) would reach.
 func (c *Child) Contains(pid int) bool { return c.tree(All).Contains(pid) }
 
+// IsDescendant reports whether pid is a running process that AllGone waits for. Unlike the other
+// methods, it is safe for concurrent use.
+func (c *Child) IsDescendant(pid int) bool {
+	return tree.Tree{Command: c.pid, OwnGroup: !c.nested, Unrelated: c.preexisting}.Contains(pid)
+}
+
 func (c *Child) tree(s Scope) tree.Tree {
 	return tree.Tree{
 		Command: c.pid, OwnGroup: !c.nested, SkipDaemons: s == ExceptDaemons,

@@ -151,6 +151,21 @@ func (c *Child) AllGone() (gone, proven bool) {
 	return err != nil || info.active == 0, err == nil && info.active == 0
 }
 
+var isProcessInJob = windows.NewLazySystemDLL("kernel32.dll").NewProc("IsProcessInJob")
+
+// IsDescendant reports whether pid is a process that AllGone waits for. Unlike the other methods,
+// it is safe for concurrent use.
+func (c *Child) IsDescendant(pid int) bool {
+	process, err := windows.OpenProcess(windows.PROCESS_QUERY_LIMITED_INFORMATION, false, uint32(pid))
+	if err != nil {
+		return false
+	}
+	defer windows.CloseHandle(process)
+	var inJob int32
+	ok, _, _ := isProcessInJob.Call(uintptr(process), uintptr(c.job), uintptr(unsafe.Pointer(&inJob)))
+	return ok != 0 && inJob != 0
+}
+
 // Contains returns false, so a nested run supervises its own command.
 func (c *Child) Contains(int) bool { return false }
 

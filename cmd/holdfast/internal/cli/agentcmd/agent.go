@@ -44,11 +44,14 @@ type agentServer struct {
 	store *daemon.Store
 	agent *agent.Agent
 	sigs  chan os.Signal
+
+	child   *proc.Child   // nil if the command could not be started
+	started chan struct{} // closed when child is set
 }
 
 // NewAgent returns the subcommand agent.
 func NewAgent(out *output.Printer) *cobra.Command {
-	s := &agentServer{Command: connect.Command{Out: out}}
+	s := &agentServer{Command: connect.Command{Out: out}, started: make(chan struct{})}
 	c := &cobra.Command{
 		Use:     "agent [flags] [-- COMMAND [ARG...]]",
 		Short:   "Keep locks for programs in Python, Node and other languages",

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -68,7 +69,7 @@ func (s *agentServer) runPrivate() error {
 	// The end of the input does not prove that the work has stopped. SQLite frees a dead
 	// process's locks at once, so only there does the end of the program release them.
 	if _, promised := s.agent.Leases(); promised > 0 && storeurl.Lookup(o.Store).Embedded && becomes(exitDelay, func() bool { return !runs() }) {
-		s.agent.ReleaseAll()
+		s.agent.Release(func(agent.Lease) bool { return true })
 	}
 	for s.agent.Outcomes() > 0 {
 		time.Sleep(endPoll)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -15,6 +16,8 @@ const envNotify = "NOTIFY_SOCKET"
 
 // runProgram runs the command as a caller of the agent at url, and returns its exit code.
 func (s *agentServer) runProgram(url string) error {
+	announceStart := sync.OnceFunc(func() { close(s.started) })
+	defer announceStart()
 	outer, err := nesting.Outer()
 	if err != nil {
 		return err
@@ -34,17 +37,23 @@ func (s *agentServer) runProgram(url string) error {
 	}
 	p.Nested, p.Server = len(outer) > 0, true
 	p.NoGroupSignals = true // A server stops or reloads its workers itself.
-	child, err := proc.Start(p, s.sigs)
-	if err != nil {
+	if s.child, err = proc.Start(p, s.sigs); err != nil {
 		return err
 	}
-	code := (&supervisor{agentServer: s, child: child}).run()
+	announceStart()
+	code := (&supervisor{agentServer: s}).run()
 	if live, _ := s.agent.Leases(); live > 0 {
-		child.Leave(proc.Signaled(code))
+		s.child.Leave(proc.Signaled(code))
 	} else {
-		child.Close(proc.Signaled(code))
+		s.child.Close(proc.Signaled(code))
 	}
 	return exit.Silent(code)
+}
+
+// isDescendant implements [agent.Config.IsDescendant]. The command may call before Start has returned.
+func (s *agentServer) isDescendant(pid int, from, to uint16) bool {
+	<-s.started
+	return s.child != nil && s.child.IsDescendant(pid) && proc.MayOwnConnection(pid, from, to)
 }
 
 func setEnv(env []string, name, value string) []string {

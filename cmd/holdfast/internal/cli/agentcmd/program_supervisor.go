@@ -2,11 +2,14 @@ package agentcmd
 
 import (
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 // These times count from the command's exit, and apply while some of its descendants run. Their
@@ -16,13 +19,12 @@ const (
 	acceptFor     = 30 * time.Second // the usual time for a graceful shutdown
 )
 
-// releaseFor limits the wait for the store once no caller is left, except for the outcomes of runs.
+// releaseFor limits the wait for the store once no descendant is left, except for the outcomes of runs.
 const releaseFor = 5 * time.Second
 
 // A supervisor passes signals to the command, and decides when the agent has no callers left.
 type supervisor struct {
 	*agentServer
-	child    *proc.Child
 	statuses <-chan proc.Status // nil once the watchdog has died
 	term     proc.TermFilter
 
@@ -111,7 +113,7 @@ func (v *supervisor) forward(sig os.Signal) {
 // finished is called after each event once the command has exited.
 func (v *supervisor) finished() bool {
 	if gone, proven := v.child.AllGone(); gone {
-		return v.finishWithoutCallers(proven)
+		return v.finishWithoutDescendants(proven)
 	}
 	switch waited := time.Since(v.exitedAt); {
 	case v.refusing:
@@ -149,22 +151,32 @@ func (v *supervisor) refuse() {
 	}
 }
 
-// finishWithoutCallers releases the leases if no descendant can be left. Otherwise they expire; see closeStore.
-func (v *supervisor) finishWithoutCallers(proven bool) bool {
+// finishWithoutDescendants releases their leases if none of them can be left. All other leases
+// expire; see closeStore. The command may have passed the agent's address to any process.
+func (v *supervisor) finishWithoutDescendants(proven bool) bool {
 	if v.goneAt.IsZero() {
 		v.goneAt, v.releaseBy = time.Now(), time.Now().Add(releaseFor)
-		if v.agent.Stop(); proven {
-			v.agent.ReleaseAll()
-			v.poll = time.Tick(time.Millisecond)
-		} else {
-			v.refuse()
-		}
+		v.agent.Stop()
+		v.agent.Release(func(l agent.Lease) bool { return proven && l.OfDescendant })
+		v.refuse()
+		v.poll = time.Tick(time.Millisecond)
+	}
+	if v.exitWouldFreeLeases() {
+		v.releaseBy, v.poll = time.Now().Add(releaseFor), time.Tick(drainPoll)
+		return false
 	}
 	if left := v.agent.Outcomes(); left > 0 {
 		return v.finishWithOutcomes(left)
 	}
 	live, promised := v.agent.Leases()
 	return live == promised || time.Now().After(v.releaseBy)
+}
+
+// exitWouldFreeLeases reports whether the agent must stay for its callers. SQLite keeps its locks
+// after its exit only for descendants.
+func (v *supervisor) exitWouldFreeLeases() bool {
+	ofOthers := slices.ContainsFunc(v.agent.Promised(), func(l agent.Lease) bool { return !l.OfDescendant })
+	return ofOthers && storeurl.Lookup(v.URL()).Embedded
 }
 
 // finishWithOutcomes reports whether to exit although the outcomes of some runs are not recorded yet.

@@ -62,6 +62,8 @@ func (s *agentServer) newAgent() {
 	}
 	if s.program.Args == nil { // A command shares the agent's standard error, which has them already.
 		c.Warnings = warnings
+	} else {
+		c.IsDescendant = s.isDescendant
 	}
 	s.agent = agent.New(c)
 }
