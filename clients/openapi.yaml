@@ -168,8 +168,9 @@ components:
         limit: { type: integer, minimum: 1, maximum: 10000, description: The limit of a semaphore. The kind permit requires it. }
         permits: { type: integer, minimum: 1, maximum: 1000, default: 1 }
         value: { type: string, maxLength: 4096, description: What the leader of an election publishes. The limit is in bytes. }
-        schedule: { type: string, description: A cron expression. The kind once requires it and takes its current tick. }
-        attempts: { type: integer, minimum: 1, maximum: 100, default: 1 }
+        schedule: { type: string, description: "A cron expression. The kind once takes its current tick, and requires either this or every." }
+        every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
+        attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
     Grant:
       type: object
       required: [token, valid]
@@ -183,7 +184,7 @@ components:
         warnings: { type: array, items: { type: string }, description: Likely mistakes. Show each text once. }
     Report:
       type: object
-      description: How the run of a tick has ended. Other kinds ignore it.
+      description: How the run of a tick or a period has ended. Other kinds ignore it.
       additionalProperties: false
       properties:
         outcome:
@@ -230,6 +231,7 @@ components:
       required: [version, warnings]
       properties:
         version: { type: string }
+        features: { type: array, items: { type: string, enum: [every] }, description: Agents up to v0.5.0 have none. }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object

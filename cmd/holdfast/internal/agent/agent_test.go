@@ -222,6 +222,22 @@ func TestOutcomeOfATickIsRecorded(t *testing.T) {
 	}
 }
 
+func TestJobRunsOncePerPeriod(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		const period = `{"name": "k", "kind": "once", "every": 5400, "attempts": 2}`
+		r.want("200", r.put(1, period))
+		r.want("204", r.delete(1, `{"outcome": "failed"}`))
+		if got := r.want("200", r.put(2, period)); got.Attempt != 2 || !got.Tick.IsZero() {
+			t.Errorf("got %+v, want attempt 2 without a tick", got)
+		}
+		r.want("204", r.delete(2, `{"outcome": "succeeded"}`))
+		time.Sleep(80 * time.Minute)
+		r.want("409 not_due", r.put(3, period))
+		time.Sleep(10 * time.Minute)
+		r.want("200", r.put(4, period))
+	})
+}
+
 func TestLeaderRequestWaitsForAChange(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		start := time.Now()
@@ -254,6 +270,9 @@ func TestBadRequestsChangeNothing(t *testing.T) {
 			`{"name": "k", "kind": "latch"}`:  "unknown kind",
 			`{"name": "k", "kind": "permit"}`: "limit",
 			`{"name": "k", "kind": "once"}`:   "schedule",
+			`{"name": "k", "every": 60}`: "kind once",
+			`{"name": "k", "kind": "once", "every": 1e300}`: "366 days",
+			`{"name": "k", "kind": "once", "every": 60, "schedule": "@daily"}`: "together",
 		} {
 			if got := r.want("400 invalid", r.put(1, body)); !strings.Contains(got.Message, want) {
 				t.Errorf("%s: got %q, want %q", body, got.Message, want)

@@ -37,7 +37,7 @@ type call struct {
 
 	decided  chan struct{} // closed when the wait is over, and the next four fields are set
 	lease    *holdfast.Lease
-	run      *holdfast.Run // for a tick
+	run      *holdfast.Run // for a tick or a period
 	refusal  *problem      // if there is no lease
 	warnings []string
 

@@ -14,6 +14,12 @@ func (helloRequest) check() *problem { return nil }
 type helloReply struct {
 	Version  string   `json:"version"`
 	Warnings []string `json:"warnings"`
+	Features []string `json:"features"`
+}
+
+// features returns what the agent has gained since v0.5.0, which refuses unknown fields.
+func (a *Agent) features() []string {
+	return []string{"every"}
 }
 
 var errOtherStore = newProblem(http.StatusConflict, "other_store", "this program's HOLDFAST_STORE names a store that its agent "+
@@ -27,5 +33,5 @@ func (a *Agent) hello(r *http.Request) (int, any, *problem) {
 	if body.Store != "" && a.config.Overlooks != nil && a.config.Overlooks(body.Store) {
 		return 0, nil, errOtherStore
 	}
-	return http.StatusOK, helloReply{a.config.Version, append([]string{}, a.config.Warnings...)}, nil
+	return http.StatusOK, helloReply{a.config.Version, append([]string{}, a.config.Warnings...), a.features()}, nil
 }

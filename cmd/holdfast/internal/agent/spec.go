@@ -26,6 +26,9 @@ const (
 	maxTTL     seconds = 3600
 	maxSeconds seconds = 1e9
 	unlimited  seconds = maxSeconds // the default of wait
+
+	minEvery = seconds(holdfast.MinPeriod / time.Second)
+	maxEvery = seconds(holdfast.MaxPeriod / time.Second)
 )
 
 func (s seconds) duration() time.Duration {
@@ -47,6 +50,7 @@ type spec struct {
 	Permits  int     `json:"permits"`
 	Value    string  `json:"value"`
 	Schedule string  `json:"schedule"`
+	Every    seconds `json:"every"`
 	Attempts int     `json:"attempts"`
 }
 
@@ -72,13 +76,17 @@ func (s spec) check() *problem {
 		return invalid("limit and permits need the kind permit")
 	case s.Value != "" && s.Kind != kindElection:
 		return invalid("value needs the kind election")
-	case (s.Schedule != "" || s.Attempts != 0) && s.Kind != kindOnce:
-		return invalid("schedule and attempts need the kind once")
+	case (s.Schedule != "" || s.Every != 0 || s.Attempts != 0) && s.Kind != kindOnce:
+		return invalid("schedule, every and attempts need the kind once")
+	case s.Schedule != "" && s.Every != 0:
+		return invalid("schedule and every cannot be used together")
+	case s.Every != 0 && (s.Every < minEvery || s.Every > maxEvery):
+		return invalid("every %v is out of range; give it in seconds, from 1 to 366 days", s.Every)
 	}
 	return nil
 }
 
-// acquire returns the lease, and its run if it is for a tick.
+// acquire returns the lease, and its run if it is for a tick or a period.
 func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
 	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
 	if s.Wait == unlimited {
@@ -100,19 +108,29 @@ func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Ti
 		e := locks.Election(s.Name, &holdfast.ElectionOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
 		lease, err = waitOrTry(s, e.Campaign, e.TryCampaign)(ctx, s.Value)
 	case kindOnce:
-		var ticks *schedule.Schedule
-		if ticks, err = schedule.Parse(s.Schedule); err != nil {
+		// Other callers must not skip a run that is undone because nobody collects it.
+		options := &holdfast.OnceOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Setup: 2 * abandonAfter}
+		var o *holdfast.Once
+		if o, err = s.once(locks, start, options); err != nil {
 			return nil, nil, err
 		}
-		// Other callers must not skip a run that is undone because nobody collects it.
-		o := locks.OnceAt(s.Name, ticks.Tick(start), &holdfast.OnceOptions{
-			TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Setup: 2 * abandonAfter,
-		})
 		if run, err = waitOrTry(s, o.Start, o.TryStart)(ctx); err == nil {
 			lease = run.Lease
 		}
 	}
 	return lease, run, err
+}
+
+// once returns the job of a period, or the tick of a schedule at the given time.
+func (s spec) once(locks *holdfast.Client, start time.Time, o *holdfast.OnceOptions) (*holdfast.Once, error) {
+	if s.Every != 0 {
+		return locks.Once(s.Name, s.Every.duration(), o), nil
+	}
+	ticks, err := schedule.Parse(s.Schedule)
+	if err != nil {
+		return nil, err
+	}
+	return locks.OnceAt(s.Name, ticks.Tick(start), o), nil
 }
 
 func waitOrTry[F any](s spec, wait, try F) F {
@@ -122,7 +140,7 @@ func waitOrTry[F any](s spec, wait, try F) F {
 	return wait
 }
 
-// A report is the body of a DELETE. It matters only for a tick.
+// A report is the body of a DELETE. It matters only for a run.
 type report struct {
 	Outcome holdfast.Outcome `json:"outcome"`
 	Details string           `json:"details"`
