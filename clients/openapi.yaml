@@ -47,6 +47,35 @@ paths:
       responses:
         "200": { $ref: "#/components/responses/Grant" }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/leases/{id}/detach:
+    parameters:
+      - $ref: "#/components/parameters/id"
+    post:
+      operationId: detach
+      summary: End a detachable lease but keep its lock for one TTL. Stop relying on the lease before you ask.
+      responses:
+        "200":
+          description: A repeated request gets the same handle for two minutes.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Detached" }
+        "202": { description: Repeat the request. }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/leases/{id}/adopt:
+    parameters:
+      - $ref: "#/components/parameters/id"
+    put:
+      operationId: adopt
+      summary: Take over a detached lock, which uses up its handle. If nobody collects the lease, the lock is left to expire.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Adoption" }
+      responses:
+        "200": { $ref: "#/components/responses/Grant" }
+        "202": { description: Repeat the request within 3 s. }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/leader:
     get:
       operationId: leader
@@ -145,7 +174,7 @@ components:
         | 401 | The token is missing or wrong. | `unauthorized` |
         | 404 | There is no such method and path. | `not_found` |
         | 409 | The lease cannot be granted. | `held`, `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (the agent does not use the program's store) |
-        | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `unknown`, or the code with which its PUT failed |
+        | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `detached`, `unknown`, or the code with which its PUT failed |
         | 413 | The body is too large. | `too_large` |
         | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
 
@@ -171,6 +200,19 @@ components:
         schedule: { type: string, description: "A cron expression. The kind once takes its current tick, and requires either this or every." }
         every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
+    Adoption:
+      type: object
+      required: [handle]
+      additionalProperties: false
+      properties:
+        handle: { type: string, description: "One from detach, from Go's Lease.Detach or from holdfast acquire" }
+        ttl: { type: number, minimum: 0, maximum: 3600, description: The default is that of the lease that was detached. }
+        max_hold: { type: number, minimum: 0.1, maximum: 1000000000 }
+    Detached:
+      type: object
+      required: [handle]
+      properties:
+        handle: { type: string, description: "Whoever has it can release the lock, so keep it out of logs." }
     Grant:
       type: object
       required: [token, valid]
@@ -181,6 +223,8 @@ components:
         tick: { type: string, format: date-time }
         attempt: { type: integer }
         final: { type: boolean, description: The lease reaches max_hold at this deadline. }
+        name: { type: string, description: The name of an adopted lock }
+        detachable: { type: boolean, description: "It is a mutex, and the store can detach locks. Renewals leave this out." }
         warnings: { type: array, items: { type: string }, description: Likely mistakes. Show each text once. }
     Report:
       type: object
@@ -191,7 +235,7 @@ components:
           type: string
           enum: [succeeded, failed, interrupted, not_started]
           default: interrupted
-          description: not_started uses up no attempt.
+          description: not_started uses up no attempt, and leaves an adopted lock to expire.
         details: { type: string, description: Up to 4096 bytes for operators }
     Leader:
       type: object
@@ -231,7 +275,7 @@ components:
       required: [version, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every] }, description: Agents up to v0.5.0 have none. }
+        features: { type: array, items: { type: string, enum: [every, handles] }, description: Agents up to v0.5.0 have none. }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object
@@ -247,9 +291,9 @@ components:
       required: [op, id]
       additionalProperties: false
       properties:
-        op: { type: string, enum: [acquire, renew, release] }
+        op: { type: string, enum: [acquire, renew, release, detach, adopt] }
         id: { type: string, pattern: '^[\w-]{16,64}$' }
-        body: { type: object, description: A Spec for acquire and a Report for release }
+        body: { type: object, description: "A Spec for acquire, an Adoption for adopt, and a Report for release" }
         within: { type: array, maxItems: 100, items: { type: string }, description: The IDs of the leases that the calling code holds. Deadlocks are found with them. }
     BatchReply:
       type: object
@@ -262,7 +306,7 @@ components:
       properties:
         id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
-        body: { type: object, description: "A Grant or a Problem. A release has warnings here if its outcome was not recorded." }
+        body: { type: object, description: "A Grant, a Detached or a Problem. A release has warnings here if its outcome was not recorded." }
     Poll:
       type: object
       required: [caller]

@@ -60,6 +60,7 @@ type response struct {
 	grant
 	status      int
 	Code, Value string
+	Handle      holdfast.Handle
 	Message     string `json:"error"`
 }
 
@@ -257,20 +258,20 @@ func TestLeaderRequestWaitsForAChange(t *testing.T) {
 func TestBadRequestsChangeNothing(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		for body, want := range map[string]string{
-			``:                                "name",
-			`name=k`:                          "not a JSON object",
-			`{"name": "k"`:                    "invalid JSON",
-			`{"name": "k"}}`:                  "text after",
-			"{\"name\": \"\xff\"}":            "UTF-8",
-			`{"name": "k", "tll": 1}`:         `unknown field "tll"`,
-			`{"name": "k", "ttl": "5s"}`:      "ttl must be a number of seconds",
-			`{"name": "k", "ttl": 30000}`:     "up to 3600",
-			`{"name": "k", "wait": 1e300}`:    "wait",
-			`{"name": "k", "limit": 3}`:       "kind permit",
-			`{"name": "k", "kind": "latch"}`:  "unknown kind",
-			`{"name": "k", "kind": "permit"}`: "limit",
-			`{"name": "k", "kind": "once"}`:   "schedule",
-			`{"name": "k", "every": 60}`: "kind once",
+			``:                                              "name",
+			`name=k`:                                        "not a JSON object",
+			`{"name": "k"`:                                  "invalid JSON",
+			`{"name": "k"}}`:                                "text after",
+			"{\"name\": \"\xff\"}":                          "UTF-8",
+			`{"name": "k", "tll": 1}`:                       `unknown field "tll"`,
+			`{"name": "k", "ttl": "5s"}`:                    "ttl must be a number of seconds",
+			`{"name": "k", "ttl": 30000}`:                   "up to 3600",
+			`{"name": "k", "wait": 1e300}`:                  "wait",
+			`{"name": "k", "limit": 3}`:                     "kind permit",
+			`{"name": "k", "kind": "latch"}`:                "unknown kind",
+			`{"name": "k", "kind": "permit"}`:               "limit",
+			`{"name": "k", "kind": "once"}`:                 "schedule",
+			`{"name": "k", "every": 60}`:                    "kind once",
 			`{"name": "k", "kind": "once", "every": 1e300}`: "366 days",
 			`{"name": "k", "kind": "once", "every": 60, "schedule": "@daily"}`: "together",
 		} {

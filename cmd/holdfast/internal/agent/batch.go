@@ -26,7 +26,7 @@ type batch struct {
 	origin origin
 }
 
-// An operation stands for the PUT, POST or DELETE of one lease.
+// An operation stands for a single request for one lease.
 type operation struct {
 	Op     string          `json:"op"`
 	ID     string          `json:"id"`
@@ -48,7 +48,8 @@ type result struct {
 func (b *batch) check() *problem {
 	b.Program = record.Cut(b.Program, record.MaxProgram)
 	for _, o := range b.Requests {
-		if o.Op == "acquire" || o.Op == "release" {
+		switch o.Op {
+		case "acquire", "adopt", "release", "detach": // These may be postponed.
 			return checkID("caller", b.Caller)
 		}
 	}
@@ -111,46 +112,45 @@ func resultOf(status int, body any, p *problem) result {
 	return result{Status: status, Body: body}
 }
 
-func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience time.Duration) (int, any, *problem) {
-	decodeBody := func(body requestBody) *problem {
-		if p := checkID("ID", o.ID); p != nil {
-			return p
-		}
-		if len(o.Body) > maxBodyBytes {
-			return errTooLarge
-		}
-		if string(o.Body) == "null" {
-			return body.check()
-		}
-		return decode(o.Body, body)
+// read decodes and checks the operation's body.
+func (o operation) read(body requestBody) *problem {
+	if p := checkID("ID", o.ID); p != nil {
+		return p
 	}
+	if len(o.Body) > maxBodyBytes {
+		return errTooLarge
+	}
+	if len(o.Within) > maxWithin {
+		return invalid("within has %d IDs; give at most %d", len(o.Within), maxWithin)
+	}
+	if string(o.Body) == "null" {
+		return body.check()
+	}
+	return decode(o.Body, body)
+}
+
+func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience time.Duration) (int, any, *problem) {
 	switch o.Op {
 	case "acquire":
 		s := defaultSpec
-		if p := decodeBody(&s); p != nil {
+		if p := o.read(&s); p != nil {
 			return 0, nil, p
 		}
-		if len(o.Within) > maxWithin {
-			return 0, nil, invalid("within has %d IDs; give at most %d", len(o.Within), maxWithin)
-		}
-		from := b.origin
-		from.within = o.Within
-		c, p := a.join(o.ID, s, from)
-		if p != nil {
+		return a.grantOrPostpone(ctx, b, o, s, patience)
+	case "adopt":
+		var body adoption
+		if p := o.read(&body); p != nil {
 			return 0, nil, p
 		}
-		if g, p := c.poll(ctx, patience); g != nil || p != nil {
-			return http.StatusOK, g, p
-		}
-		return a.postpone(b.Caller, c, c.decided)
+		return a.grantOrPostpone(ctx, b, o, body.spec(), patience)
 	case "renew":
-		if p := decodeBody(&noFields{}); p != nil {
+		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
 		}
 		return a.renewID(o.ID)
 	case "release":
 		var outcome report
-		if p := decodeBody(&outcome); p != nil {
+		if p := o.read(&outcome); p != nil {
 			return 0, nil, p
 		}
 		c, p := a.find(o.ID, true)
@@ -161,8 +161,33 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 			return released(p)
 		}
 		return a.postpone(b.Caller, c, c.retired)
+	case "detach":
+		if p := o.read(&noFields{}); p != nil {
+			return 0, nil, p
+		}
+		c, p := a.find(o.ID, false)
+		if c == nil {
+			return detached(p)
+		}
+		if p := c.detach(ctx, patience); p != nil {
+			return detached(p)
+		}
+		return a.postpone(b.Caller, c, c.retired)
 	}
-	return 0, nil, invalid("unknown op %.40q; use acquire, renew or release", o.Op)
+	return 0, nil, invalid("unknown op %.40q; use acquire, renew, release, detach or adopt", o.Op)
+}
+
+func (a *Agent) grantOrPostpone(ctx context.Context, b *batch, o operation, s spec, patience time.Duration) (int, any, *problem) {
+	from := b.origin
+	from.within = o.Within
+	c, p := a.join(o.ID, s, from)
+	if p != nil {
+		return 0, nil, p
+	}
+	if g, p := c.poll(ctx, patience); g != nil || p != nil {
+		return http.StatusOK, g, p
+	}
+	return a.postpone(b.Caller, c, c.decided)
 }
 
 // postpone answers an operation whose call will be reported to the caller once done is closed.

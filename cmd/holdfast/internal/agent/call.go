@@ -25,7 +25,7 @@ const (
 //	waiting ──► granted ──► promised ──► ending ──► retired
 //
 // It can begin to end in each state. It is promised once a reply has told the caller how long the
-// lease is valid. From then on, only a DELETE or the end of that time unlocks it. In particular,
+// lease is valid. From then on, only its caller or the end of that time unlocks it. In particular,
 // the end of the lease does not, because the caller may not have heard of that.
 type call struct {
 	agent   *Agent
@@ -35,11 +35,12 @@ type call struct {
 	started time.Time
 	cancel  context.CancelFunc
 
-	decided  chan struct{} // closed when the wait is over, and the next four fields are set
-	lease    *holdfast.Lease
-	run      *holdfast.Run // for a tick or a period
-	refusal  *problem      // if there is no lease
-	warnings []string
+	decided    chan struct{} // closed when the wait is over, and the next five fields are set
+	lease      *holdfast.Lease
+	run        *holdfast.Run // for a tick or a period
+	refusal    *problem      // if there is no lease
+	warnings   []string
+	detachable bool
 
 	retired chan struct{} // closed when result is set
 	result  *problem
@@ -59,13 +60,17 @@ type call struct {
 
 // A grant is the reply that promises a lease.
 type grant struct {
-	ID       string    `json:"id,omitempty"` // A batch has it in the result instead.
-	Token    int64     `json:"token,string"`
-	Valid    float64   `json:"valid"`
-	Tick     time.Time `json:"tick,omitzero"`
-	Attempt  int       `json:"attempt,omitzero"`
-	Final    bool      `json:"final,omitzero"`
-	Warnings []string  `json:"warnings,omitempty"`
+	ID      string    `json:"id,omitempty"` // A batch has it in the result instead.
+	Token   int64     `json:"token,string"`
+	Valid   float64   `json:"valid"`
+	Tick    time.Time `json:"tick,omitzero"`
+	Attempt int       `json:"attempt,omitzero"`
+	Final   bool      `json:"final,omitzero"`
+
+	// Renewals leave these out.
+	Name       string   `json:"name,omitempty"` // for an adoption
+	Detachable bool     `json:"detachable,omitzero"`
+	Warnings   []string `json:"warnings,omitempty"`
 }
 
 // startCall waits for the lock outside any request, so that it keeps its place between polls.
@@ -87,6 +92,7 @@ func (c *call) decide(ctx context.Context) {
 	locks, s, err := c.awaitStore(ctx)
 	if err == nil {
 		c.lease, c.run, err = s.acquire(ctx, locks, c.started)
+		c.detachable = s.Kind == kindMutex && locks.CanDetach()
 	}
 	granted := time.Now()
 	if !errors.Is(err, holdfast.ErrInvalid) {
@@ -207,7 +213,7 @@ func (c *call) promise(mayBeFirst bool) (*grant, *problem) {
 	case c.ending != nil:
 		return nil, c.ending
 	case !c.promised && !mayBeFirst:
-		return nil, invalid("the lease was not granted yet; repeat the PUT until it returns 200")
+		return nil, errNotGranted
 	}
 	deadline := c.lease.Deadline()
 	if err := c.lease.Check(); err != nil {
@@ -224,7 +230,7 @@ func (c *call) promise(mayBeFirst bool) (*grant, *problem) {
 	// The library's limit began a moment before holdsFrom.
 	g.Final = c.spec.MaxHold > 0 && deadline.Sub(c.holdsFrom) > c.spec.MaxHold.duration()-freshLimit
 	if mayBeFirst {
-		g.Warnings = c.warnings
+		g.Name, g.Detachable, g.Warnings = c.spec.handle.Name(), c.detachable, c.warnings
 	}
 	return g, nil
 }

@@ -14,6 +14,10 @@ import (
 // if the store has not replied within patience.
 func (c *call) release(ctx context.Context, r report, patience time.Duration) *problem {
 	c.end(errReleased, r)
+	return c.awaitResult(ctx, patience)
+}
+
+func (c *call) awaitResult(ctx context.Context, patience time.Duration) *problem {
 	if !await(ctx, c.retired, patience) {
 		return nil
 	}
@@ -39,14 +43,26 @@ func (c *call) endLocked(reason *problem, r report) {
 	c.cancel()
 	go func() {
 		<-c.decided
-		c.result = reason
-		if c.lease != nil {
-			c.result = c.unlock(reason, r)
-		}
+		c.result = c.endLease(reason, r)
 		c.agent.retire(c.id, c.result)
 		close(c.retired)
 		c.notify()
 	}()
+}
+
+// endLease returns the result of a call that is ending.
+func (c *call) endLease(reason *problem, r report) *problem {
+	switch {
+	case c.lease == nil:
+		return reason
+	case reason == errDetached:
+		return c.handOver()
+	case c.spec.handle != "" && r.Outcome == notStarted:
+		// The work that the lock stands for has not been done, so it is left to expire.
+		c.handOver()
+		return reason
+	}
+	return c.unlock(reason, r)
 }
 
 // unlock returns why the lease had ended before, or else the given reason. As in Mutex.Do, an unconfirmed release

@@ -18,14 +18,16 @@ import (
 type endpoint func(*Agent, *http.Request) (status int, body any, p *problem)
 
 var routes = map[string]endpoint{
-	"PUT /v1/leases/{id}":        (*Agent).acquire,
-	"POST /v1/leases/{id}/renew": (*Agent).renew,
-	"DELETE /v1/leases/{id}":     (*Agent).release,
-	"GET /v1/leader":             (*Agent).leader,
-	"GET /v1/holders":            (*Agent).holders,
-	"POST /v1/batch":             (*Agent).batch,
-	"POST /v1/poll":              (*Agent).poll,
-	"POST /v1/hello":             (*Agent).hello,
+	"PUT /v1/leases/{id}":         (*Agent).acquire,
+	"POST /v1/leases/{id}/renew":  (*Agent).renew,
+	"POST /v1/leases/{id}/detach": (*Agent).detach,
+	"PUT /v1/leases/{id}/adopt":   (*Agent).adopt,
+	"DELETE /v1/leases/{id}":      (*Agent).release,
+	"GET /v1/leader":              (*Agent).leader,
+	"GET /v1/holders":             (*Agent).holders,
+	"POST /v1/batch":              (*Agent).batch,
+	"POST /v1/poll":               (*Agent).poll,
+	"POST /v1/hello":              (*Agent).hello,
 }
 
 // Handler returns the HTTP API, which requires the given bearer token.
@@ -71,11 +73,15 @@ func (a *Agent) acquire(r *http.Request) (int, any, *problem) {
 	if p != nil {
 		return 0, nil, p
 	}
+	return a.awaitGrant(r.Context(), id, s)
+}
+
+func (a *Agent) awaitGrant(ctx context.Context, id string, s spec) (int, any, *problem) {
 	c, p := a.join(id, s, origin{})
 	if p != nil {
 		return 0, nil, p
 	}
-	g, p := c.poll(r.Context(), pollLimit)
+	g, p := c.poll(ctx, pollLimit)
 	if g == nil {
 		return http.StatusAccepted, nil, p
 	}

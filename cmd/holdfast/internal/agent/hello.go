@@ -19,7 +19,7 @@ type helloReply struct {
 
 // features returns what the agent has gained since v0.5.0, which refuses unknown fields.
 func (a *Agent) features() []string {
-	return []string{"every"}
+	return []string{"every", "handles"}
 }
 
 var errOtherStore = newProblem(http.StatusConflict, "other_store", "this program's HOLDFAST_STORE names a store that its agent "+

@@ -58,6 +58,7 @@ func TestOpenAPIFileMatchesHandler(t *testing.T) {
 		"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{},
 		"Hello": helloRequest{}, "HelloReply": helloReply{}, "Batch": batch{}, "Operation": operation{}, "BatchReply": batchReply{}, "Result": result{},
 		"Poll": pollRequest{}, "PollReply": pollReply{}, "Holders": holdersReply{}, "Holder": holder{},
+		"Adoption": adoption{}, "Detached": detachReply{},
 	} {
 		for f := range reflect.TypeOf(body).Fields() {
 			if field, _, _ := strings.Cut(f.Tag.Get("json"), ","); field != "" {

@@ -12,9 +12,10 @@ import (
 // A problem is the reply to a request that has failed.
 type problem struct {
 	status   int
-	Code     string   `json:"code"`
-	Message  string   `json:"error"`
-	Warnings []string `json:"warnings,omitempty"`
+	handle   holdfast.Handle // for a lease that was detached
+	Code     string          `json:"code"`
+	Message  string          `json:"error"`
+	Warnings []string        `json:"warnings,omitempty"`
 }
 
 func newProblem(status int, code, message string) *problem {
@@ -35,6 +36,8 @@ const codeInvalid, codeUnavailable, codeReleased = "invalid", "unavailable", "re
 
 var (
 	errReleased    = newProblem(http.StatusGone, codeReleased, "the lease was released; draw a new ID for each acquisition")
+	errDetached    = newProblem(http.StatusGone, "detached", "the lease was detached; only its handle can renew or release the lock")
+	errNotGranted  = invalid("the lease was not granted yet; repeat the PUT until it returns 200")
 	errExpired     = newProblem(http.StatusGone, "expired", "the lease was not renewed in time")
 	errAbandoned   = newProblem(http.StatusGone, "abandoned", "the request was not repeated within 3 s; try again with a new ID")
 	errUnknown     = newProblem(http.StatusGone, "unknown", "the agent does not know this lease; it may have been restarted")

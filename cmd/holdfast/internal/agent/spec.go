@@ -52,6 +52,8 @@ type spec struct {
 	Schedule string  `json:"schedule"`
 	Every    seconds `json:"every"`
 	Attempts int     `json:"attempts"`
+
+	handle holdfast.Handle // for an adoption
 }
 
 var defaultSpec = spec{Kind: kindMutex, TTL: 30, Wait: unlimited, Permits: 1}
@@ -88,6 +90,10 @@ func (s spec) check() *problem {
 
 // acquire returns the lease, and its run if it is for a tick or a period.
 func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
+	if s.handle != "" {
+		lease, err = s.adopt(ctx, locks)
+		return lease, nil, err
+	}
 	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
 	if s.Wait == unlimited {
 		wait = 0

@@ -1,0 +1,116 @@
+package agent
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// adoptWait is how long an adoption waits for a store that has never replied. Adopt itself retries as long.
+const adoptWait seconds = 30
+
+// An adoption is the body of a request that takes over a detached lock.
+type adoption struct {
+	Handle  holdfast.Handle `json:"handle"`
+	TTL     seconds         `json:"ttl"` // 0 keeps the TTL of the lease that was detached
+	MaxHold seconds         `json:"max_hold"`
+}
+
+func (a adoption) check() *problem {
+	if a.Handle.Name() == "" {
+		return invalid("the handle is malformed or incomplete; pass exactly what detach or `holdfast acquire` returned")
+	}
+	s := a.spec()
+	if s.TTL == 0 {
+		s.TTL = defaultSpec.TTL
+	}
+	return s.check()
+}
+
+func (a adoption) spec() spec {
+	s := defaultSpec
+	s.Name, s.handle, s.Wait = a.Handle.Name(), a.Handle, adoptWait
+	s.TTL, s.MaxHold = a.TTL, a.MaxHold
+	return s
+}
+
+// adopt goes on after the caller has left, because a canceled Adopt may release the lock.
+func (s spec) adopt(ctx context.Context, locks *holdfast.Client) (*holdfast.Lease, error) {
+	return locks.Adopt(context.WithoutCancel(ctx), s.handle, &holdfast.AdoptOptions{TTL: s.TTL.duration(), MaxHold: s.MaxHold.duration()})
+}
+
+func (a *Agent) adopt(r *http.Request) (int, any, *problem) {
+	var body adoption
+	id, p := readRequest(r, &body)
+	if p != nil {
+		return 0, nil, p
+	}
+	return a.awaitGrant(r.Context(), id, body.spec())
+}
+
+type detachReply struct {
+	Handle holdfast.Handle `json:"handle"`
+}
+
+func (a *Agent) detach(r *http.Request) (int, any, *problem) {
+	id, p := readRequest(r, &noFields{})
+	if p != nil {
+		return 0, nil, p
+	}
+	c, p := a.find(id, false)
+	if c != nil {
+		p = c.detach(r.Context(), pollLimit)
+	}
+	if p == nil {
+		return http.StatusAccepted, nil, nil
+	}
+	return detached(p)
+}
+
+// detached returns the reply to a request for a handle, given how the lease has ended.
+func detached(p *problem) (int, any, *problem) {
+	switch {
+	case p.handle != "":
+		return http.StatusOK, detachReply{p.handle}, nil
+	case p.Code == codeInvalid: // The lease goes on.
+		return 0, nil, p
+	}
+	return 0, nil, asGone(p)
+}
+
+// detach ends the call but keeps its lock. Its result has the handle if that has worked, and is
+// nil if the store has not replied within patience.
+func (c *call) detach(ctx context.Context, patience time.Duration) *problem {
+	if p := c.beginDetach(); p != nil {
+		return p
+	}
+	return c.awaitResult(ctx, patience)
+}
+
+func (c *call) beginDetach() *problem {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.ending != nil:
+	case !c.promised:
+		return errNotGranted
+	case !c.detachable:
+		return invalid("only a mutex can be detached, and not on ZooKeeper or Redlock")
+	default:
+		c.endLocked(errDetached, report{})
+	}
+	return nil
+}
+
+// handOver detaches the lease. After an error, the lock is released.
+func (c *call) handOver() *problem {
+	handle, err := c.lease.Detach(context.Background())
+	if err != nil {
+		return problemOf(err)
+	}
+	result := *errDetached
+	result.handle = handle
+	return &result
+}

@@ -1,0 +1,138 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+func (r *rig) detach(id int) response { return r.sendAs(secret, "POST", pathOf(id)+"/detach", "") }
+
+func adoptionOf(h holdfast.Handle) string { return fmt.Sprintf(`{"handle": %q}`, string(h)) }
+
+func (r *rig) adopt(id int, h holdfast.Handle) response {
+	return r.sendAs(secret, "PUT", pathOf(id)+"/adopt", adoptionOf(h))
+}
+
+// detachedByGo returns the handle of a lock with a TTL of five minutes.
+func (r *rig) detachedByGo() holdfast.Handle {
+	lease, err := r.lab.Client(nil).Mutex("k", &holdfast.MutexOptions{TTL: 5 * time.Minute}).Lock(r.Context())
+	if err != nil {
+		r.Fatal(err)
+	}
+	handle, err := lease.Detach(r.Context())
+	if err != nil {
+		r.Fatal(err)
+	}
+	return handle
+}
+
+func (r *rig) wantHeld(want bool, when string) {
+	r.Helper()
+	if _, err := r.lab.Client(nil).Holder(r.Context(), "k"); errors.Is(err, holdfast.ErrNotHeld) == want {
+		r.Errorf("%s: got the error %v, want the lock held: %v", when, err, want)
+	}
+}
+
+func TestDetachedLockIsAdoptedOnce(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		first := r.want("200", r.put(1, `{"name": "k", "ttl": 600}`))
+		handle := r.want("200", r.detach(1)).Handle
+		if again := r.want("200", r.detach(1)).Handle; !first.Detachable || again != handle {
+			t.Errorf("detachable: %v; the repeated request got the same handle: %v", first.Detachable, again == handle)
+		}
+		for _, got := range []response{r.renew(1), r.delete(1, ""), r.put(1, mutex)} {
+			if r.want("410 detached", got); got.Handle != "" {
+				t.Error("another request got the handle")
+			}
+		}
+		r.agent.Release(func(Lease) bool { return true })
+		time.Sleep(9 * time.Minute)
+		r.want("200", r.adopt(2, handle))
+		if got := r.want("200", r.adopt(2, handle)); got.Token != first.Token || got.Name != "k" || got.Valid < 500 {
+			t.Errorf("got %+v, want the name, the token %d and the TTL of the first lease", got, first.Token)
+		}
+		r.want("410 lost", r.adopt(3, handle))
+		r.want("204", r.delete(2, ""))
+		r.wantHeld(false, "after the release")
+	})
+}
+
+func TestSlowHandoverIsReportedByAPoll(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		c, detach := r.caller(1), operation{Op: "detach", ID: idOf(1)}
+		c.send("200", acquire(1, mutex))
+		r.client.Delay(time.Second)
+		c.send("202", detach)
+		c.awaitReady(1)
+		adopt := operation{Op: "adopt", ID: idOf(2), Body: []byte(adoptionOf(c.send("200", detach)[0].Handle))}
+		c.send("202", adopt)
+		c.awaitReady(2)
+		c.send("200", adopt)
+	})
+}
+
+func TestAdoptionThatNobodyCollectsExpires(t *testing.T) {
+	for name, leave := range map[string]func(*rig){
+		"silent":    func(*rig) {},
+		"withdrawn": func(r *rig) { r.delete(1, "") },
+		"exited":    func(r *rig) { r.agent.Stop(); r.agent.Release(func(Lease) bool { return true }) },
+		"withdrawn after a lost grant": func(r *rig) {
+			time.Sleep(2 * time.Second)
+			r.want("200", r.adopt(1, r.agent.live[idOf(1)].spec.handle))
+			r.want("204", r.delete(1, `{"outcome": "not_started"}`))
+		},
+	} {
+		inBubble(t, func(r *rig) {
+			handle := r.detachedByGo()
+			r.client.Delay(time.Second)
+			r.caller(1).send("202", operation{Op: "adopt", ID: idOf(1), Body: []byte(adoptionOf(handle))})
+			leave(r)
+			time.Sleep(4 * time.Minute)
+			r.wantHeld(true, name)
+			time.Sleep(2 * time.Minute)
+			r.wantHeld(false, name+", after the TTL")
+		})
+	}
+}
+
+func TestLeaseThatCannotBeDetachedGoesOn(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		for id, kind := range []string{`"read"`, `"write"`, `"election"`, `"permit", "limit": 2`, `"once", "every": 60`} {
+			if r.want("200", r.put(id, fmt.Sprintf(`{"name": "k%d", "kind": %s}`, id, kind))).Detachable {
+				t.Errorf("%s is said to be detachable", kind)
+			}
+			r.want("400 invalid", r.detach(id))
+			r.want("200", r.renew(id))
+		}
+		r.want("410 unknown", r.detach(9))
+	})
+}
+
+func TestLostLeaseGivesNoHandle(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.want("200", r.put(1, mutex))
+		r.lab.Revoke("k")
+		time.Sleep(time.Second)
+		r.want("410 revoked", r.detach(1))
+		r.want("410 revoked", r.detach(1))
+		r.wantHeld(false, "after the failure")
+	})
+}
+
+func TestErrorsDoNotShowAHandle(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		handle := r.detachedByGo()
+		for _, body := range []string{adoptionOf(handle[:len(handle)-1]), fmt.Sprintf(`{"handle": %q, "ttl": -1}`, string(handle)), `{}`} {
+			if got := r.want("400 invalid", r.sendAs(secret, "PUT", pathOf(1)+"/adopt", body)); strings.Contains(got.Message, "hf1_") {
+				t.Errorf("got %q", got.Message)
+			}
+		}
+		r.want("200", r.adopt(1, handle))
+		r.want("204", r.delete(1, ""))
+	})
+}
