@@ -200,6 +200,7 @@ components:
         schedule: { type: string, description: "A cron expression. The kind once takes its current tick, and requires either this or every." }
         every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
+        release_at_exit: { type: boolean, description: A private agent releases the lease once its program has exited. Other agents ignore it. }
     Adoption:
       type: object
       required: [handle]
@@ -208,6 +209,7 @@ components:
         handle: { type: string, description: "One from detach, from Go's Lease.Detach or from holdfast acquire" }
         ttl: { type: number, minimum: 0, maximum: 3600, description: The default is that of the lease that was detached. }
         max_hold: { type: number, minimum: 0.1, maximum: 1000000000 }
+        release_at_exit: { type: boolean }
     Detached:
       type: object
       required: [handle]
@@ -275,7 +277,7 @@ components:
       required: [version, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every, handles] }, description: Agents up to v0.5.0 have none. }
+        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit] }, description: Agents up to v0.5.0 have none. }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object

@@ -31,6 +31,9 @@ type Config struct {
 
 	Version string
 
+	// Private means that the agent serves one program, whose exit it watches.
+	Private bool
+
 	// Warnings are about the store, for every caller. MachineWarnings are for ticks and elections.
 	Warnings, MachineWarnings []string
 
@@ -109,7 +112,8 @@ func (a *Agent) liveCalls() []*call {
 
 // A Lease describes a lease that a caller may rely on.
 type Lease struct {
-	OfDescendant bool // see Config.IsDescendant
+	OfDescendant  bool // see Config.IsDescendant
+	ReleaseAtExit bool // its caller has asked for that
 }
 
 // Promised returns the leases that a caller may rely on.
@@ -134,7 +138,9 @@ func (a *Agent) Release(dead func(Lease) bool) {
 	}
 }
 
-func (c *call) describe() Lease { return Lease{OfDescendant: c.origin.descendant} }
+func (c *call) describe() Lease {
+	return Lease{OfDescendant: c.origin.descendant, ReleaseAtExit: c.spec.ReleaseAtExit}
+}
 
 // Calls implements [holdfast.AgentOptions.Calls].
 func (a *Agent) Calls() (calls []holdfast.AgentCall) {

@@ -344,3 +344,17 @@ func TestGrantNamesItsRequest(t *testing.T) {
 		}
 	})
 }
+
+func TestReleaseEndsOnlyTheLeasesOfDeadCallersAndUncollectedGrants(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.want("200", r.put(1, `{"name": "a", "release_at_exit": true}`))
+		r.want("200", r.put(2, `{"name": "b"}`))
+		r.hold(time.Second)
+		r.want("202", r.put(3, mutex))
+		r.agent.Release(func(l Lease) bool { return l.ReleaseAtExit })
+		synctest.Wait()
+		if holders, err := r.client.Holders(r.Context()); len(holders) != 1 || holders[0].Name != "b" {
+			t.Errorf("got %+v, %v; want only b", holders, err)
+		}
+	})
+}

@@ -16,6 +16,8 @@ type adoption struct {
 	Handle  holdfast.Handle `json:"handle"`
 	TTL     seconds         `json:"ttl"` // 0 keeps the TTL of the lease that was detached
 	MaxHold seconds         `json:"max_hold"`
+
+	ReleaseAtExit bool `json:"release_at_exit"`
 }
 
 func (a adoption) check() *problem {
@@ -32,7 +34,7 @@ func (a adoption) check() *problem {
 func (a adoption) spec() spec {
 	s := defaultSpec
 	s.Name, s.handle, s.Wait = a.Handle.Name(), a.Handle, adoptWait
-	s.TTL, s.MaxHold = a.TTL, a.MaxHold
+	s.TTL, s.MaxHold, s.ReleaseAtExit = a.TTL, a.MaxHold, a.ReleaseAtExit
 	return s
 }
 

@@ -19,7 +19,11 @@ type helloReply struct {
 
 // features returns what the agent has gained since v0.5.0, which refuses unknown fields.
 func (a *Agent) features() []string {
-	return []string{"every", "handles"}
+	list := []string{"every", "handles"}
+	if a.config.Private {
+		list = append(list, "release_at_exit")
+	}
+	return list
 }
 
 var errOtherStore = newProblem(http.StatusConflict, "other_store", "this program's HOLDFAST_STORE names a store that its agent "+

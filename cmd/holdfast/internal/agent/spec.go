@@ -53,6 +53,8 @@ type spec struct {
 	Every    seconds `json:"every"`
 	Attempts int     `json:"attempts"`
 
+	ReleaseAtExit bool `json:"release_at_exit"`
+
 	handle holdfast.Handle // for an adoption
 }
 

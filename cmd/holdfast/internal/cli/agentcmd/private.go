@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -66,11 +67,7 @@ func (s *agentServer) runPrivate() error {
 
 	awaitEnd(in, runs)
 	s.agent.Stop()
-	// The end of the input does not prove that the work has stopped. SQLite frees a dead
-	// process's locks at once, so only there does the end of the program release them.
-	if _, promised := s.agent.Leases(); promised > 0 && storeurl.Lookup(o.Store).Embedded && becomes(exitDelay, func() bool { return !runs() }) {
-		s.agent.Release(func(agent.Lease) bool { return true })
-	}
+	s.releaseAtExit(runs)
 	for s.agent.Outcomes() > 0 {
 		time.Sleep(endPoll)
 	}
@@ -78,6 +75,16 @@ func (s *agentServer) runPrivate() error {
 	stop()
 	s.closeStore()
 	return nil
+}
+
+// releaseAtExit leaves most leases to expire, because a child of the program may still work. SQLite
+// is the exception, since it frees a dead Go program's locks at once too.
+func (s *agentServer) releaseAtExit(runs func() bool) {
+	embedded := storeurl.Lookup(s.URL()).Embedded
+	wanted := func(l agent.Lease) bool { return l.ReleaseAtExit || embedded }
+	// The end of the input does not prove that the work has stopped.
+	exited := slices.ContainsFunc(s.agent.Promised(), wanted) && becomes(exitDelay, func() bool { return !runs() })
+	s.agent.Release(func(l agent.Lease) bool { return exited && wanted(l) })
 }
 
 func readOrder(in io.Reader) (o order, err error) {

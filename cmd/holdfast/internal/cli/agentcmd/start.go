@@ -52,7 +52,7 @@ func (s *agentServer) newAgent() {
 	c := agent.Config{
 		Locks:   func() (*holdfast.Client, error) { return s.store.Client() },
 		Warn:    func(text string) { s.Out.Printf("warning", "%s", text) },
-		Version: s.version, Overlooks: s.Overlooks,
+		Version: s.version, Private: s.private, Overlooks: s.Overlooks,
 		MachineWarnings: slices.DeleteFunc(forMachines.Warnings(s.Quiet), func(text string) bool { return slices.Contains(warnings, text) }),
 	}
 	if s.private { // Its program has a URL instead of flags.
