@@ -10,10 +10,10 @@ from typing import Any
 
 from ._acquire import MAX_WITHIN
 from ._errors import Error, HeldError
+from ._fork import at_fork
 from ._lease import Lease
 from ._session import Loop
 from ._store import Store
-from ._threads import at_fork
 
 _innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
 _probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")

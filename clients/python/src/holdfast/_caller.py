@@ -13,7 +13,8 @@ from typing import Any
 from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, program
 from ._clock import now
 from ._errors import Error, UnavailableError
-from ._threads import Job, at_fork, in_background
+from ._fork import at_fork, notice_fork
+from ._threads import Job, in_background
 
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
@@ -28,6 +29,7 @@ at_fork(_unsent.clear)
 @atexit.register
 def _flush() -> None:
     """Let the releases of canceled tasks leave before the threads that send them are ended."""
+    notice_fork()
     give_up = now() + 2
     while _unsent and now() < give_up:
         time.sleep(0.005)
@@ -89,7 +91,8 @@ class Caller:
             if job := self._prepare(call):
                 job()
             while not done.acquire(timeout=1):  # Windows interrupts no wait for a lock.
-                if self._agent.gone():  # A signal handler may have forked.
+                notice_fork()  # A signal handler may have forked.
+                if self._agent.gone():
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
         except BaseException:
             self._lingering.discard(call)

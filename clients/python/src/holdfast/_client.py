@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 
 from ._agent import LONG_TIMEOUT
 from ._errors import Error
+from ._fork import notice_fork
 from ._lock import Lock, Name, Names
 from ._session import complete
 from ._store import Store, default_store, stand_ins, store_at
@@ -59,6 +60,7 @@ class Client:
         except IndexError:
             return
         if self._own:
+            notice_fork()
             self._own.leave(wait=True)
 
     def __enter__(self) -> Self:

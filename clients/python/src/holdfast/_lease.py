@@ -13,6 +13,7 @@ from ._agent import PATIENCE
 from ._caller import Call
 from ._clock import now
 from ._errors import Error, LostError
+from ._fork import notice_fork
 from ._hold import Hold
 from ._report import Event, emit, emit_later, hooks, log
 from ._session import Loop, Session, complete
@@ -148,6 +149,7 @@ class Lease:
     def _stop(self) -> LostError | None:
         """End the lease because its work has ended, and return its loss if that came first."""
         if self._inherited():
+            notice_fork()
             return self._loss()
         loss = None
         for session, hold in zip(self._sessions, self._holds, strict=False):

@@ -6,7 +6,8 @@ import logging
 from collections.abc import Callable
 from typing import Literal
 
-from ._threads import at_fork, start_native
+from ._fork import at_fork
+from ._threads import start_native
 
 log = logging.getLogger("holdfast")
 

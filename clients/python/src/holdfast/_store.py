@@ -7,9 +7,10 @@ import re
 
 from ._agent import Agent, encode
 from ._errors import Error, UnavailableError
+from ._fork import at_fork, notice_fork
 from ._private import PrivateAgent
 from ._session import Loop, Session, signal
-from ._threads import at_fork, in_background
+from ._threads import in_background
 
 _HELLO_TIMEOUT = 7.0
 
@@ -34,6 +35,8 @@ class Store:
         self._opening: concurrent.futures.Future[Session] | None = None
 
     def use(self) -> None:
+        """Keep the agent until leave is called. Every call that needs the agent begins here."""
+        notice_fork()
         with self._mutex:
             self._users += 1
 

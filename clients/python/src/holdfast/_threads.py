@@ -1,22 +1,17 @@
 """The client's background threads, also under gevent and eventlet."""
 
-import os
 import sys
 import threading
 from collections.abc import Callable
 from typing import Any
+
+from ._fork import at_fork
 
 _IDLE_LIMIT = 5.0
 
 Job = Callable[[], object]
 
 _idle: list["_Worker"] = []
-
-
-def at_fork(reset: Job) -> None:
-    """Call reset in each forked child."""
-    if hasattr(os, "register_at_fork"):
-        os.register_at_fork(after_in_child=reset)
 
 
 at_fork(_idle.clear)

@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from ._caller import Call
 from ._client import Client
 from ._errors import Error
+from ._fork import notice_fork
 from ._session import complete
 from ._store import Store, stand_ins
 
@@ -36,6 +37,7 @@ class Locks(Client):
 
     def lose(self, name: str) -> None:
         """End all leases on a name as if the store had lost them, and free the name."""
+        notice_fork()
         session = self._store().session
         holds = [hold for hold in session.renewer.holds() if hold.name == name] if session else []
         if not (holds := [hold for hold in holds if hold.end("a test has taken it away", "lost")]):
@@ -55,5 +57,6 @@ def store() -> Iterator[Locks]:
         with Locks(memory) as locks:
             yield locks
     finally:
+        notice_fork()  # It resets only the stores that it can find.
         stand_ins.remove(memory)
         memory.close()
