@@ -10,6 +10,7 @@ from unittest import mock
 import holdfast
 import holdfast.testing
 from holdfast._agent import Agent, NoReply
+from holdfast._http import Connection
 
 
 class Batches(unittest.TestCase):
@@ -78,6 +79,21 @@ class Batches(unittest.TestCase):
         self.spy(lose_the_first)
         with self.assertNoLogs("holdfast"), holdfast.lock("k") as second:
             self.assertGreater(second.token, lease.token)
+
+    def test_grant_for_another_request_is_not_believed(self):
+        crossed, exchange = [], Connection.exchange
+        grant = b'{"replies": [{"id": "another", "status": 200, "body": {"token": "7", "valid": 30}}]}'
+
+        def cross_the_first(connection, request, timeout):
+            reply = exchange(connection, request, timeout)
+            if crossed or b'"acquire"' not in request:
+                return reply
+            crossed.append(connection)
+            return 200, grant
+
+        with self.locks.busy("k"), mock.patch.object(Connection, "exchange", cross_the_first):
+            self.assertIsNone(holdfast.lock("k").try_acquire())
+        self.assertIsNone(crossed[0]._socket)
 
     def test_lease_that_reaches_max_hold_says_so(self):
         with self.assertRaises(holdfast.Error) as caught, holdfast.lock("k", max_hold=10) as lease:

@@ -19,6 +19,7 @@ LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.
 PATIENCE = 3.0  # for how long a request without a reply is repeated
 RETRY_DELAY = 0.05
 _MAX_IDLE = 8
+_BATCH = "/v1/batch"
 _PORTS = {"http": 80, "https": 443}
 _HOW_TO_START = "start this program with: holdfast agent -- python3 app.py"
 
@@ -47,6 +48,26 @@ def encode(fields: object) -> bytes:
         return json.dumps(fields, allow_nan=False).encode()
     except ValueError:  # It would spoil the other requests of its batch.
         raise Error("an option is not a finite number", "invalid") from None
+
+
+def _decode(text: bytes) -> object:
+    try:
+        return json.loads(text) if text else None
+    except (json.JSONDecodeError, UnicodeDecodeError):
+        return None
+
+
+def _answers(body: dict[str, Any], path: str, ids: Sequence[str]) -> bool:
+    """Report whether a reply can be the one for these leases. Agents up to v0.5.0 name none."""
+    if path != _BATCH:
+        return not ids or body.get("id", ids[0]) == ids[0]
+    results = body.get("replies")
+    if not isinstance(results, list) or len(results) != len(ids):
+        return False
+    for result, key in zip(results, ids, strict=True):
+        if not isinstance(result, dict) or result.get("id", key) != key:
+            return False
+    return True
 
 
 def program() -> dict[str, Any]:
@@ -107,8 +128,15 @@ class Agent:
         return connection
 
     def send(
-        self, method: str, path: str, body: bytes, timeout: float, on: Connection | None = None
+        self,
+        method: str,
+        path: str,
+        body: bytes,
+        timeout: float,
+        on: Connection | None = None,
+        ids: Sequence[str] = (),
     ) -> Reply:
+        """Send a request once. ids has the IDs of the leases that it concerns."""
         if self._closed:
             raise self._no_reply("it was closed")
         try:
@@ -122,22 +150,26 @@ class Agent:
             if error.timed_out:  # A firewall may have forgotten the other connections too.
                 self._close_idle()
             raise self._no_reply(str(error)) from None
+        try:
+            reply = self._reply(status, _decode(text))
+            if reply.status == 200 and not _answers(reply.body, path, ids):
+                raise self._no_reply("the reply belongs to another request")
+        except NoReply:
+            connection.close()  # Its next reply could be the one that is missing here.
+            raise
         if not on:
             if len(self._idle) < _MAX_IDLE and not self._closed:
                 self._idle.append(connection)
             else:
                 connection.close()
-        try:
-            return self._reply(status, json.loads(text) if text else None)
-        except (json.JSONDecodeError, UnicodeDecodeError):
-            raise self.stranger(status) from None
+        return reply
 
-    def persist(self, method: str, path: str, body: bytes, timeout: float) -> Reply:
+    def persist(self, method: str, path: str, body: bytes, timeout: float, ids: Sequence[str] = ()) -> Reply:
         """Like send, but repeat the request for a while."""
         give_up = None
         while True:
             try:
-                return self.send(method, path, body, timeout)
+                return self.send(method, path, body, timeout, None, ids)
             except NoReply:
                 give_up = give_up or now() + PATIENCE
                 if now() >= give_up or self.gone():
@@ -145,20 +177,24 @@ class Agent:
             time.sleep(RETRY_DELAY)
 
     def batch(
-        self, head: bytes, requests: Sequence[bytes], timeout: float, on: Connection | None = None
+        self,
+        head: bytes,
+        ids: Sequence[str],
+        requests: Sequence[bytes],
+        timeout: float,
+        on: Connection | None = None,
     ) -> list[Reply] | None:
         """Return a reply for each request, or None if the agent lacks this route. head has further fields."""
         body = b'{%s"requests": [%s]}' % (head, b",".join(requests))
-        reply = self.send("POST", "/v1/batch", body, timeout, on)
+        reply = self.send("POST", _BATCH, body, timeout, on, ids)
         if reply.status == 404:
             self.batches = False
             return None
         if reply.status >= 300:
             return [reply] * len(requests)
-        replies = reply.body.get("replies")
-        if not isinstance(replies, list) or len(replies) != len(requests):
+        if reply.status != 200:
             raise self.stranger(reply.status)
-        return [self._reply(each.get("status"), each.get("body")) for each in replies]
+        return [self._reply(each.get("status"), each.get("body")) for each in reply.body["replies"]]
 
     def stranger(self, status: object) -> NoReply:
         """Return the error for a reply that no agent would give."""

@@ -185,7 +185,8 @@ class Caller:
         for call in calls:
             call.sent, call.again = sent, False
         try:
-            replies = self._agent.batch(self._head + linger, [call.text for call in calls], timeout)
+            ids, texts = [call.id for call in calls], [call.text for call in calls]
+            replies = self._agent.batch(self._head + linger, ids, texts, timeout)
         except NoReply as error:
             self._retry(calls, error)
             return
@@ -276,7 +277,7 @@ class Caller:
         try:
             while call.result is None:
                 call.sent = now()
-                if (reply := send(method, path, body, call.timeout)).status != 202:
+                if (reply := send(method, path, body, call.timeout, ids=[call.id])).status != 202:
                     self._finish(call, reply)
         except NoReply as error:
             self._finish(call, error)

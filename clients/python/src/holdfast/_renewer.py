@@ -133,10 +133,12 @@ class Renewer:
         """Renew some of the first holds, and return their number."""
         sent = now()
         if self._agent.batches:
-            requests = [b'{"op": "renew", "id": "%s"}' % hold.id.encode() for hold in holds]
-            replies = self._agent.batch(b"", requests, timeout, connection) or []
+            ids = [hold.id for hold in holds]
+            requests = [b'{"op": "renew", "id": "%s"}' % key.encode() for key in ids]
+            replies = self._agent.batch(b"", ids, requests, timeout, connection) or []
         else:
-            replies = [self._agent.send("POST", f"/v1/leases/{holds[0].id}/renew", b"", timeout, connection)]
+            key = holds[0].id
+            replies = [self._agent.send("POST", f"/v1/leases/{key}/renew", b"", timeout, connection, [key])]
         for hold, reply in zip(holds, replies, strict=False):
             _apply(hold, reply, sent)
         return len(replies)
