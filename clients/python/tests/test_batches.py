@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import math
 import os
 import threading
 import unittest
@@ -94,6 +95,14 @@ class Batches(unittest.TestCase):
         with self.locks.busy("k"), mock.patch.object(Connection, "exchange", cross_the_first):
             self.assertIsNone(holdfast.lock("k").try_acquire())
         self.assertIsNone(crossed[0]._socket)
+
+    def test_idle_clock_stops_until_the_next_lease(self):
+        with holdfast.lock("k") as lease:
+            renewer = lease._sessions[0].renewer
+        renewer._step()
+        self.assertEqual(renewer._step(), math.inf)
+        with holdfast.lock("k"):
+            self.assertLess(renewer._step(), math.inf)
 
     def test_lease_that_reaches_max_hold_says_so(self):
         with self.assertRaises(holdfast.Error) as caught, holdfast.lock("k", max_hold=10) as lease:

@@ -27,11 +27,13 @@ class Renewer:
         self._holds: dict[str, Hold] = {}
         self._wake_at = math.inf
         self._watching = self._retired = False
+        self._used = False  # A hold was added since the last step.
         self._senders = self._busy = 0
 
     def add(self, hold: Hold) -> None:
         with self._mutex:
             self._holds[hold.id] = hold
+            self._used = True
             if not self._watching:
                 start_native(self._watch, "holdfast clock")
                 self._watching = True
@@ -67,7 +69,9 @@ class Renewer:
                 if self._retired and not self._holds:
                     return
                 with contextlib.suppress(_queue.Empty):
-                    self._alarm.get(timeout=max(self._wake_at - now(), 0))
+                    self._alarm.get(
+                        timeout=None if self._wake_at == math.inf else max(self._wake_at - now(), 0)
+                    )
                     while True:
                         self._alarm.get_nowait()
         finally:
@@ -81,6 +85,10 @@ class Renewer:
 
     def _step(self) -> float:
         """End the holds that have expired, renew those that are due, and return the time of the next step."""
+        with self._mutex:
+            used, self._used = self._used, False
+            if not used and not self._holds:
+                return math.inf  # A child that is forked in C hangs if this thread runs at that moment.
         holds = []
         for hold in self.holds():
             if hold.loss():
