@@ -127,6 +127,15 @@ func TestOtherZoneIsLogged(t *testing.T) {
 	})
 }
 
+func TestStepBeyondItsFieldIsLogged(t *testing.T) {
+	onSite(t, func(t *testing.T, s *site) {
+		s.host("*/90 * * * *", cronlock.JobOptions{}, sleeps(0)).Stop()
+		if len(s.errs) != 1 || !strings.Contains(s.errs[0].Error(), "*/90 means once every hour") {
+			t.Errorf("got %q, want one warning about the step", s.errs)
+		}
+	})
+}
+
 func TestNameIsRefusedUntilItsJobIsRemoved(t *testing.T) {
 	onSite(t, func(t *testing.T, s *site) {
 		h, fn := s.host("@daily", cronlock.JobOptions{}, sleeps(0)), func(context.Context, *holdfast.Run) error { return nil }

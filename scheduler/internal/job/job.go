@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -52,6 +53,9 @@ func New(c Config, spec string, zone *time.Location) (*Job, error) {
 	cancel()
 	if _, err := c.Locks.OnceAt(c.Name, s.Tick(j.now()), &c.Options).Start(ctx); !errors.Is(err, context.Canceled) {
 		return nil, err
+	}
+	for _, text := range cronstep.Oversized(spec) {
+		j.Log(context.Background(), slog.LevelWarn, "the schedule has a step beyond its field", errors.New(text))
 	}
 	return j, nil
 }

@@ -251,6 +251,7 @@ func TestCallersGetTheWarningsOfRun(t *testing.T) {
 			{`{"name": "k "}`, "200", "invisible character"},
 			{`{"name": "password=hunter2"}`, "200", "contain a password"},
 			{`{"name": "e", "kind": "election"}`, "200", "each machine"},
+			{`{"name": "s", "kind": "once", "schedule": "*/90 * * * *"}`, "200", "once every hour"},
 			{late, "200", "7h after tick"},
 			{late, "409 not_due", "7h after tick"},
 		} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/internal/duration"
 )
 
@@ -26,7 +27,8 @@ func (c *call) warningsFor(err error) []string {
 	if s.Kind == kindOnce || s.Kind == kindElection {
 		list = append(list, c.agent.config.MachineWarnings...)
 	}
-	if s.Kind == kindOnce {
+	if s.Schedule != "" {
+		list = append(list, cronstep.Oversized(s.Schedule)...)
 		list = append(list, locker.TickWarnings(s.Schedule, c.started, c.run, err)...)
 	}
 	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {

@@ -3,7 +3,6 @@ package crontab
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -11,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -68,10 +68,10 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 		return nil, fmt.Errorf("six time fields are ambiguous; write %q if the last is the year, or %q if the first is the second",
 			strings.Join(times[:5], " "), spec+" *")
 	case n == 5:
-		p.checkSteps(times, cycles[1:])
+		p.checkSteps(spec)
 		p.checkDays(times[2], times[4])
 	case n == 7:
-		p.checkSteps(times[:6], cycles)
+		p.checkSteps(spec)
 		p.checkDays(times[3], times[5])
 	}
 	zone, err := p.loadZone(p.zone)
@@ -82,33 +82,10 @@ func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule,
 	return p.schedules[key], err
 }
 
-// A cycle is the range of a time field.
-type cycle struct {
-	name   string
-	values int
-}
-
-var cycles = []cycle{{"minute", 60}, {"hour", 60}, {"day", 24}, {"month", 31}, {"year", 12}, {"week", 7}}
-
 // checkSteps warns about a step that was taken for an interval.
-func (p *parser) checkSteps(fields []string, cycles []cycle) {
-	for i, c := range cycles {
-		for item := range strings.SplitSeq(fields[i], ",") {
-			span, stepText, _ := strings.Cut(item, "/")
-			step, _ := strconv.Atoi(stepText)
-			fromText, toText, _ := strings.Cut(span, "-")
-			from, _ := strconv.Atoi(fromText)
-			to, _ := strconv.Atoi(toText)
-			switch {
-			case step <= 1 || step == c.values:
-			case step > c.values:
-				p.warnf("%s means once every %s, because a step starts again in each; list the times instead", item, c.name)
-			case from < to && to < from+step:
-				p.warnf("%s means only %d, because the step is larger than the range", item, from)
-			case toText == "" && step > (c.values+1)/2:
-				p.warnf("%s has uneven gaps, because a step starts again in each %s; list the times instead", item, c.name)
-			}
-		}
+func (p *parser) checkSteps(spec string) {
+	for _, text := range cronstep.Doubtful(spec) {
+		p.warnf("%s", text)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
@@ -37,6 +38,9 @@ func (l *Locker) Attempt(ctx context.Context, timeout time.Duration) (g Grant, e
 	}
 	if !l.Flags.FromCron() {
 		l.Store.PrintWarnings(l.Out)
+		for _, text := range cronstep.Oversized(l.Flags.spec) {
+			l.Out.WarnOnce(text)
+		}
 	}
 	g.Leases, err = l.lock(ctx)
 	return g, err
