@@ -6,11 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // AgentOptions lets operators see the processes for which a client acquires locks, instead of
-// the client's own. Set either Program and PID, or Calls.
+// the client's own. Set Program and PID, or Calls, or all three.
 type AgentOptions struct {
 	// Program and PID name the only process that the client serves. That process may outlive
 	// the client, so SQLite then keeps a dead client's locks until they expire.
@@ -20,7 +22,8 @@ type AgentOptions struct {
 	// Calls returns the current calls of a client that serves several processes. The client asks
 	// every two seconds, and records the oldest hundred in the store, unless that is a quorum.
 	// [Holder], [Waiter] and [DeadlockMember] then describe the caller of any call that has
-	// lasted for a few seconds.
+	// lasted for a few seconds. With a PID, the client records only the calls that wait for its
+	// own leases, because the store already shows all others.
 	Calls func() []AgentCall
 }
 
@@ -37,7 +40,7 @@ type AgentCall struct {
 	Lease *Lease // nil while the call waits
 }
 
-// agentSuffix ends the program name of a client that records its calls.
+// agentSuffix ends the program name of a client that serves several processes.
 const agentSuffix = " agent"
 
 func (a *AgentOptions) hasCalls() bool { return a != nil && a.Calls != nil }
@@ -50,7 +53,21 @@ func (c *Client) agentCalls() (calls []deadlock.Call) {
 			Ticket: a.Fair || a.Kind != "mutex", Since: a.Since.UnixMilli(), Hold: a.Lease.Fingerprint(),
 		})
 	}
+	if c.isProxy() {
+		return hiddenWaits(calls)
+	}
 	return calls
+}
+
+// hiddenWaits returns those of one client's calls that wait for its own mutexes without a ticket.
+func hiddenWaits(calls []deadlock.Call) []deadlock.Call {
+	held := map[string]bool{}
+	for _, c := range calls {
+		if c.Hold != "" && c.Kind == "mutex" {
+			held[c.Name] = true
+		}
+	}
+	return slices.DeleteFunc(calls, func(c deadlock.Call) bool { return c.Hold != "" || c.Ticket || !held[c.Name] })
 }
 
 // A callerFinder looks up the callers of agents. That only refines a description, so it ignores
@@ -65,10 +82,17 @@ func (c *Client) newCallerFinder() *callerFinder {
 	return &callerFinder{c, time.Now().Add(c.opts.Timeout), map[string][]deadlock.Call{}}
 }
 
-// callsOf returns the calls of a client, oldest first.
+// callsOf returns the calls of a client, oldest first, if it serves several processes.
 func (f *callerFinder) callsOf(ctx context.Context, owner, program string) []deadlock.Call {
+	if !strings.HasSuffix(program, agentSuffix) {
+		return nil
+	}
+	return f.read(ctx, owner)
+}
+
+func (f *callerFinder) read(ctx context.Context, owner string) []deadlock.Call {
 	calls, known := f.calls[owner]
-	if !known && strings.HasSuffix(program, agentSuffix) && f.client.waits != nil {
+	if !known && f.client.waits != nil {
 		ctx, cancel := context.WithDeadline(ctx, f.until)
 		defer cancel()
 		calls = f.client.waits.Calls(ctx, owner)
@@ -77,25 +101,26 @@ func (f *callerFinder) callsOf(ctx context.Context, owner, program string) []dea
 	return calls
 }
 
-func (f *callerFinder) waitsOf(ctx context.Context, owner, program, name string) []deadlock.Call {
-	return slices.DeleteFunc(slices.Clone(f.callsOf(ctx, owner, program)), func(c deadlock.Call) bool { return c.Hold != "" || c.Name != name })
+func waitsFor(name string, calls []deadlock.Call) []deadlock.Call {
+	return slices.DeleteFunc(slices.Clone(calls), func(c deadlock.Call) bool { return c.Hold != "" || c.Name != name })
 }
 
 // waitsBehind returns the calls that wait for h inside its own client, of which the store knows nothing.
-func (f *callerFinder) waitsBehind(ctx context.Context, h Holder) []deadlock.Call {
-	if h.Kind != "mutex" {
+func (f *callerFinder) waitsBehind(ctx context.Context, h driver.Holding) []deadlock.Call {
+	recordsCalls := ownerid.IsOfAgent(h.Owner) || strings.HasSuffix(h.Client.Program, agentSuffix) // The latter is for v0.5.0.
+	if h.Kind != driver.Mutex || !recordsCalls {
 		return nil
 	}
-	return slices.DeleteFunc(f.waitsOf(ctx, h.Owner, h.Program, h.Name), func(c deadlock.Call) bool { return c.Ticket })
+	return slices.DeleteFunc(waitsFor(h.Name, f.read(ctx, ownerid.Short(h.Owner))), func(c deadlock.Call) bool { return c.Ticket })
 }
 
-// withCallers replaces the agents among holders by their callers.
-func (c *Client) withCallers(ctx context.Context, holders []Holder) []Holder {
-	f := c.newCallerFinder()
+// withCallers returns the holders, and replaces the agents among them by their callers.
+func (c *Client) withCallers(ctx context.Context, holds []driver.Holding) []Holder {
+	f, holders := c.newCallerFinder(), newHolders(holds)
 	for i := range holders {
 		h := &holders[i]
 		if h.Waiters >= 0 {
-			h.Waiters += len(f.waitsBehind(ctx, *h))
+			h.Waiters += len(f.waitsBehind(ctx, holds[i]))
 		}
 		deadlock.HolderOf(f.callsOf(ctx, h.Owner, h.Program), h.Fingerprint).Describe(&h.Host, &h.PID, &h.Program, &h.Label)
 	}
@@ -108,8 +133,9 @@ func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []
 	f := c.newCallerFinder()
 	var behind []Waiter
 	holds, _ := c.inspect(ctx, name)
-	for _, h := range newHolders(holds) {
-		for _, call := range f.waitsBehind(ctx, h) {
+	for _, hold := range holds {
+		h := newHolder(hold)
+		for _, call := range f.waitsBehind(ctx, hold) {
 			w := Waiter{Kind: call.Kind, Owner: h.Owner, Host: h.Host, Program: h.Program, PID: h.PID, Label: h.Label, Since: time.UnixMilli(call.Since)}
 			call.Describe(&w.Host, &w.PID, &w.Program, &w.Label)
 			behind = append(behind, w)
@@ -120,7 +146,7 @@ func (c *Client) withWaitingCallers(ctx context.Context, name string, waiters []
 		w := &waiters[i]
 		calls, known := unmatched[w.Owner]
 		if !known {
-			calls = f.waitsOf(ctx, w.Owner, w.Program, name)
+			calls = waitsFor(name, f.callsOf(ctx, w.Owner, w.Program))
 			if slices.ContainsFunc(behind, func(b Waiter) bool { return b.Owner == w.Owner }) {
 				calls = slices.DeleteFunc(calls, func(c deadlock.Call) bool { return !c.Ticket })
 			}

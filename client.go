@@ -36,6 +36,9 @@ func New(s driver.Store, o *Options) (*Client, error) {
 		return nil, wrap("new client", "", err)
 	}
 	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts}
+	if opts.Agent.hasCalls() {
+		c.id = ownerid.NewAgentID()
+	}
 	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout}
 	if c.observed() {
 		cfg.Observer = c.emitEngineEvent

@@ -64,7 +64,7 @@ func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	if err != nil {
 		return nil, wrap("look up", name, err)
 	}
-	return c.withCallers(ctx, newHolders(hs)), nil
+	return c.withCallers(ctx, hs), nil
 }
 
 func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding, error) {
@@ -156,7 +156,7 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 	lister, ok := c.store.(driver.Lister)
 	if !ok {
 		hs, err := c.inspect(ctx, "")
-		return Listing{Holders: c.withCallers(ctx, newHolders(hs))}, wrap(op, "", err)
+		return Listing{Holders: c.withCallers(ctx, hs)}, wrap(op, "", err)
 	}
 	start := time.Now()
 	var found driver.Listing
@@ -168,7 +168,7 @@ func (c *Client) List(ctx context.Context) (Listing, error) {
 		return Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()
-	list := Listing{Holders: c.withCallers(ctx, newHolders(found.Holdings)), Omitted: found.Omitted}
+	list := Listing{Holders: c.withCallers(ctx, found.Holdings), Omitted: found.Omitted}
 	for _, err := range found.Failures {
 		list.Failures = append(list.Failures, wrap(op, "", requestError(ctx, err)))
 	}

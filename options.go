@@ -150,8 +150,9 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 	}
 	r.Monitors = slices.Clone(r.Monitors)
 	if r.Agent != nil {
-		if r.Agent = new(*r.Agent); r.Agent.PID < 0 || (r.Agent.PID > 0) == (r.Agent.Calls != nil) {
-			return r, lockerr.Invalid("Agent needs either a PID above 0 or Calls; set one of them")
+		r.Agent = new(*r.Agent)
+		if r.Agent.PID < 0 || r.Agent.PID == 0 && r.Agent.Calls == nil {
+			return r, lockerr.Invalid("Agent needs a PID above 0 or Calls; set at least one of them")
 		}
 	}
 	if r.Deadlocks > IgnoreDeadlocks {

@@ -13,10 +13,23 @@ import (
 )
 
 // NewClientID returns a random (version 4) UUID, the prefix of a client's owner IDs.
-func NewClientID() string {
+func NewClientID() string { return newUUID(4) }
+
+// NewAgentID is like NewClientID, but marks the client as one that records its calls. The mark is
+// version 8, which is for custom UUIDs. Unlike a program's name, it is never displayed.
+func NewAgentID() string { return newUUID(8) }
+
+// IsOfAgent reports whether an owner ID starts with a result of NewAgentID.
+func IsOfAgent(owner string) bool {
+	const version = 14
+	client, _, _ := strings.Cut(owner, ":")
+	return isUUID(client) && client[version] == '8'
+}
+
+func newUUID(version byte) string {
 	var b [16]byte
 	rand.Read(b[:]) // never returns an error
-	b[6] = b[6]&0x0f | 0x40
+	b[6] = b[6]&0x0f | version<<4
 	b[8] = b[8]&0x3f | 0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

@@ -62,3 +62,33 @@ func TestOperatorsSeeTheProgramOfAPrivateAgent(t *testing.T) {
 		})
 	})
 }
+
+func TestOperatorsSeeTheCallsThatWaitForTheirOwnProgram(t *testing.T) {
+	eachStore(t, waiting, func(e *site) {
+		if e.Store.Has(stores.Quorum) {
+			e.Skip("not applicable: a quorum keeps no records")
+		}
+		var calls atomic.Pointer[[]holdfast.AgentCall]
+		calls.Store(new([]holdfast.AgentCall))
+		agent := &holdfast.AgentOptions{Program: "app.py", PID: 42, Calls: func() []holdfast.AgentCall { return *calls.Load() }}
+		a, operator := e.ClientFor(e.NewStore(), &holdfast.Options{Agent: agent}), e.Client()
+		wait := holdfast.AgentCall{Name: "k", Kind: "mutex", Since: time.Now()}
+		hold := wait
+		hold.Lease = a.Lock("k", nil)
+		sees := func(n int) func() bool {
+			return func() bool {
+				list, _ := operator.Holders(context.Background())
+				ws, _ := operator.Waiters(context.Background(), "k")
+				if len(list) != 1 || len(ws) != n || list[0].Waiters != n {
+					return false
+				}
+				isOther := func(w holdfast.Waiter) bool { return w.PID != 42 || w.Program != "app.py" }
+				return list[0].Program == "app.py" && !slices.ContainsFunc(ws, isOther)
+			}
+		}
+		calls.Store(&[]holdfast.AgentCall{hold, wait, wait})
+		e.Eventually(e.Sec(5), "both waits are shown", sees(2))
+		calls.Store(&[]holdfast.AgentCall{hold})
+		e.Eventually(e.Sec(3), "the waits that have ended are not shown", sees(0))
+	})
+}

@@ -8,9 +8,9 @@ import (
 	"unicode"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/usertext"
-	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 

@@ -104,7 +104,7 @@ func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, er
 		return "", err
 	}
 	s.newAgent()
-	options := holdfast.Options{Agent: &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID}}
+	options := holdfast.Options{Agent: &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls}}
 	if err := s.open(ctx, options); err != nil {
 		server.Close()
 		return "", err
