@@ -38,6 +38,9 @@ func Warnings(raw string) (list []string) {
 			list = append(list, p.label+" contains epoch=, which sets no epoch there; if that is intended, write %3D for the =")
 		}
 	}
+	if info.Embedded && strings.Contains(raw, ":///") && relativeElsewhere().MatchString(u.RawPath) {
+		list = append(list, "the path after three slashes is absolute, unlike in SQLAlchemy, and names a directory for the locks; if you mean that, write one slash")
+	}
 	if info == S3 && u.endpointHasBucket() {
 		list = append(list, "the endpoint seems to contain the bucket, so clients that give only the server have other locks; give all clients the same endpoint")
 	}
@@ -50,6 +53,9 @@ var (
 	braces      = lazyregexp.New(`\{[^{}]*\}`)
 	guid        = lazyregexp.New(`\{[[:xdigit:]-]{36}\}`)
 	strayEpoch  = lazyregexp.New(`(^|[,\s])` + EpochParam + `=`)
+
+	// relativeElsewhere matches what other libraries take for the relative path of a database file.
+	relativeElsewhere = lazyregexp.New(`^/(\.\.?/|[^/:][^:]*\.(db|sqlite3?)$)`)
 
 	// bucketService matches the hosts that have a name below them for each bucket.
 	bucketService = lazyregexp.New(`^s3[.-]|\.(digitaloceanspaces|r2\.cloudflarestorage|linodeobjects|your-objectstorage)\.com$`)
