@@ -151,7 +151,8 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 	r.Monitors = slices.Clone(r.Monitors)
 	if r.Agent != nil {
 		r.Agent = new(*r.Agent)
-		if r.Agent.PID < 0 || r.Agent.PID == 0 && r.Agent.Calls == nil {
+		empty := r.Agent.PID == 0 && r.Agent.Calls == nil
+		if empty || r.Agent.PID < 0 {
 			return r, lockerr.Invalid("Agent needs a PID above 0 or Calls; set at least one of them")
 		}
 	}

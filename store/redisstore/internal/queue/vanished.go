@@ -89,5 +89,8 @@ func (c *Client) WasGrantedMutex(owner string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.tickets[owner]
-	return t != nil && t.granted && t.kind == driver.Mutex && clock.CertainlyBefore(time.Now(), t.answered.Add(t.life))
+	if t == nil || !t.granted || t.kind != driver.Mutex {
+		return false
+	}
+	return clock.CertainlyBefore(time.Now(), t.answered.Add(t.life))
 }

@@ -73,5 +73,9 @@ func (r *Registry) Missing(owner string) {
 func (r *Registry) MayHaveExpired(h *Hold) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return h == nil || !h.missing && !clock.CertainlyBefore(time.Now(), h.validUntil)
+	if h == nil {
+		return true
+	}
+	stillValid := clock.CertainlyBefore(time.Now(), h.validUntil)
+	return !h.missing && !stillValid
 }

@@ -168,7 +168,10 @@ func (m *Master) setPeersLocked(sentinel string, r Report) {
 // been tried. It waits for the listed ones, because their peers may know them by other addresses.
 func (m *Master) discoverLocked() {
 	allTried := func() bool { return !slices.ContainsFunc(m.members, func(s *member) bool { return !s.tried }) }
-	if m.discovering = m.discovering || allTried(); !m.discovering {
+	if allTried() {
+		m.discovering = true
+	}
+	if !m.discovering {
 		return
 	}
 	for _, s := range slices.Clone(m.members) {

@@ -38,7 +38,7 @@ func deliver(group []*pendingCall, c Call, res Result) (again []*pendingCall) {
 		group[0].result = res
 		return nil
 	}
-	refused := rediserr.IsReply(res.Err) && (rediserr.IsRedirect(res.Err) || rediserr.IsCrossSlot(res.Err) || redis.HasErrorPrefix(res.Err, "NOPERM "))
+	refused := rediserr.IsReply(res.Err) && isAboutKeys(res.Err)
 	if refused {
 		c.sends.undo()
 	}
@@ -146,4 +146,9 @@ func (c Call) mergedArguments() (args []any, keyCount int) {
 		args = c.merged[i].appendArgs(args)
 	}
 	return args, keyCount
+}
+
+// isAboutKeys reports whether the server may have refused a request for only some of its keys.
+func isAboutKeys(err error) bool {
+	return rediserr.IsRedirect(err) || rediserr.IsCrossSlot(err) || redis.HasErrorPrefix(err, "NOPERM ")
 }

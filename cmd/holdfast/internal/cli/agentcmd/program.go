@@ -37,7 +37,8 @@ func (s *agentServer) runProgram(url string) error {
 	}
 	p.Nested, p.Server = len(outer) > 0, true
 	p.NoGroupSignals = true // A server stops or reloads its workers itself.
-	if s.child, err = proc.Start(p, s.sigs); err != nil {
+	s.child, err = proc.Start(p, s.sigs)
+	if err != nil {
 		return err
 	}
 	announceStart()
