@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 // family returns a process and its descendants, parents first.
@@ -104,4 +105,27 @@ func TestCtrlCEndsAnAgentsWaitForDescendants(t *testing.T) {
 			t.Errorf("%s: the agent waited for its limit", script)
 		}
 	}
+}
+
+func TestSignalEndsAnAgentsWaitForAnOutcome(t *testing.T) {
+	t.Parallel()
+	const lease = " /v1/leases/0123456789abcdef "
+	e := newTestEnv(t)
+	store, links := stores.Named("redis").Start(t).Link(t)
+	r := e.agent(`echo $HOLDFAST_AGENT $HOLDFAST_AGENT_TOKEN >agent; exec hold up stop`)
+	r.Env = append(r.Env, "HOLDFAST_STORE="+store)
+	r.start()
+	e.awaitPID("up")
+	agent := strings.Fields(e.read("agent"))
+	askAgent(t, agent[0], agent[1], "PUT"+lease+`{"name": "job", "kind": "once", "every": 3600, "ttl": 600}`)
+	links[0].Refuse()
+	askAgent(t, agent[0], agent[1], "DELETE"+lease+`{"outcome": "succeeded"}`)
+	e.write("stop", "")
+	r.awaitStderr("outcomes are not recorded yet: 1")
+	if time.Sleep(7 * time.Second); !alive(r.Process.Pid) {
+		t.Fatal("the agent has exited without the outcome")
+	}
+	r.signal(syscall.SIGTERM)
+	r.wantExit(0)
+	r.awaitStderr("runs that may run again: 1")
 }
