@@ -32,10 +32,10 @@ class Reply(NamedTuple):
     status: int
     body: dict[str, Any]
 
-    def fields(self) -> dict[str, Any]:
-        """Return the body, of which 202 and 204 have none, or raise the problem that it describes."""
+    def fields(self, warn: Callable[[str], None] = warn_once) -> dict[str, Any]:
+        """Return the body, which may be empty, or raise the problem that it describes."""
         for text in self.body.get("warnings") or ():
-            warn_once(text)
+            warn(text)
         if self.status < 300:
             return self.body
         code = self.body["code"]
@@ -202,7 +202,7 @@ class Agent:
 
     def _reply(self, status: int, body: object) -> Reply:
         if status in (202, 204):
-            return Reply(status, {})
+            return Reply(status, body if isinstance(body, dict) else {})
         if isinstance(body, dict) and (status == 200 or status >= 400 and "code" in body and "error" in body):
             return Reply(status, body)
         raise self.stranger(status)

@@ -14,6 +14,7 @@ from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, progra
 from ._clock import now
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
+from ._report import log, warn_once
 from ._threads import Job, in_background
 
 _BATCH_TIMEOUT = 15.0
@@ -27,8 +28,8 @@ at_fork(_unsent.clear)
 
 
 @atexit.register
-def _flush() -> None:
-    """Let the releases of canceled tasks leave before the threads that send them are ended."""
+def flush() -> None:
+    """Let the releases of interrupted callers leave before their threads or their agent are ended."""
     notice_fork()
     give_up = now() + 2
     while _unsent and now() < give_up:
@@ -43,6 +44,9 @@ class Call:
         self.id: str = request["id"]
         self.releases: bool = request["op"] == "release"
         self.request, self.text, self.timeout, self.patient = request, encode(request), timeout, patient
+        self.records = (
+            False  # It is a release that waits for as long as the agent tries to record an outcome.
+        )
         self.on_result: Job = lambda: None
         self.result: Reply | Exception | None = None
         self.started = self.sent = now()
@@ -57,10 +61,10 @@ class Call:
         if isinstance(self.result, Exception):
             raise self.result
         assert self.result is not None
-        return self.result.fields()
+        return self.result.fields(log.warning if self.releases else warn_once)
 
     def overdue(self) -> bool:
-        return self.releases and now() > self.started + _RELEASE_LIMIT
+        return self.releases and not self.records and now() > self.started + _RELEASE_LIMIT
 
 
 class Caller:
@@ -277,7 +281,10 @@ class Caller:
         try:
             while call.result is None:
                 call.sent = now()
-                if (reply := send(method, path, body, call.timeout, ids=[call.id])).status != 202:
+                reply = send(method, path, body, call.timeout, ids=[call.id])
+                # An agent that is still trying says so only after it has waited for the store.
+                recording = call.records and reply.status == 503 and now() > call.sent + 1
+                if reply.status != 202 and not recording:
                     self._finish(call, reply)
         except NoReply as error:
             self._finish(call, error)

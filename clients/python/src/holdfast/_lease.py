@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from . import _fence
-from ._agent import PATIENCE
+from ._agent import PATIENCE, Reply
 from ._caller import Call
 from ._clock import now
 from ._errors import Error, LostError
@@ -19,6 +19,10 @@ from ._report import Event, emit, emit_later, hooks, log
 from ._session import Loop, Session, complete
 from ._store import Store
 from ._threads import green
+
+_RELEASE_TIMEOUT = PATIENCE + 2
+_UNCONFIRMED = "the release of %r was not confirmed: %s"
+_UNRECORDED = "the outcome of %r was not confirmed, so its work may run again: %s"
 
 
 class _Ended(threading.Event):
@@ -185,25 +189,44 @@ class Lease:
         """Tell the agent how the work has ended. Return the loss, or one that the agent knows of."""
         if not self._take():
             return loss
-        report = {"body": self._report(loss or error)} if self.tick else {}
         codes: dict[Hold, str] = {}
         left = list(zip(self._sessions, self._holds, strict=False))
         try:
             while left:
                 session, hold = left.pop()
                 try:
-                    await session.ask(Call({"op": "release", "id": hold.id, **report}, PATIENCE + 2), loop)
+                    if self._kind == "once":
+                        await self._record(session, hold, loss or error, _is_interrupt(error), loop)
+                    else:
+                        await session.ask(Call({"op": "release", "id": hold.id}, _RELEASE_TIMEOUT), loop)
                 except Error as failure:
                     if failure.code in ("lost", "revoked", "max_hold"):
                         codes[hold] = failure.code
                         loss = LostError(f"the lease on {hold.name!r} has ended: {failure}", failure.code)
                     elif not loss:  # The work is done, and an error might make the program repeat it.
-                        log.warning("the release of %r was not confirmed: %s", hold.name, failure)
+                        log.warning(_UNRECORDED if self._kind == "once" else _UNCONFIRMED, hold.name, failure)
         finally:
             for session, hold in left:
                 session.withdraw(hold.id, loop)
             self._close(codes)
         return loss
+
+    async def _record(
+        self, session: Session, hold: Hold, cause: BaseException | None, hurried: bool, loop: Loop
+    ) -> None:
+        """Release a run, and wait until its outcome is recorded or the agent has given up."""
+        call = Call({"op": "release", "id": hold.id, "body": self._report(cause)}, _RELEASE_TIMEOUT)
+        call.records = not hurried
+        session.recording.add(hold.id)
+        try:
+            await session.ask(call, loop)
+        except BaseException as error:
+            if not isinstance(error, Error):
+                log.warning(_UNRECORDED, hold.name, "the wait was interrupted, but the agent keeps trying")
+            raise
+        finally:
+            if isinstance(call.result, Reply) and call.result.status != 503:
+                session.recording.discard(hold.id)
 
     def _close(self, codes: dict[Hold, str]) -> None:
         self._store.leave()
@@ -216,3 +239,10 @@ class Lease:
             return {"outcome": "interrupted" if self._interrupted else "succeeded"}
         outcome = "failed" if isinstance(cause, Exception) else "interrupted"
         return {"outcome": outcome, "details": type(cause).__name__}  # The message may contain secrets.
+
+
+def _is_interrupt(error: BaseException | None) -> bool:
+    """Report whether a block ends because its program or task was told to stop."""
+    if isinstance(error, SystemExit):
+        return bool(error.code)
+    return error is not None and not isinstance(error, Exception)

@@ -11,6 +11,7 @@ from typing import Any
 
 from ._agent import Agent, encode, program
 from ._errors import Error, UnavailableError
+from ._threads import in_background
 
 _START_LIMIT = 60.0
 _EXIT_LIMIT = 5.0
@@ -103,6 +104,11 @@ class PrivateAgent:
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
+
+    def dismiss(self) -> None:
+        """Let the process end when it has finished its work."""
+        self._close_input()
+        in_background(self._process.wait)
 
     def disown(self) -> None:
         """Leave the agent to the parent of this forked process."""

@@ -53,6 +53,9 @@ def _run_here(job: Job) -> bool:
 class Session:
     def __init__(self, agent: Agent) -> None:
         self.agent, self.renewer = agent, Renewer(agent)
+        self.recording: set[str] = (
+            set()
+        )  # the IDs of the runs whose outcomes the agent may still be recording
         self._lingering: set[Call] = set()
         self._threads = Caller(agent, self._lingering, _run_here)
         self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, Caller] = (

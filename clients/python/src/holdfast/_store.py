@@ -6,6 +6,7 @@ import os
 import re
 
 from ._agent import Agent, encode
+from ._caller import flush
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._private import PrivateAgent
@@ -146,9 +147,12 @@ class Store:
 
 def _stop(session: Session | None, process: PrivateAgent | None) -> None:
     if session:
+        flush()
         session.renewer.close()
         session.agent.close()
-    if process:
+    if process and session and session.recording:
+        process.dismiss()
+    elif process:
         process.stop()
 
 
