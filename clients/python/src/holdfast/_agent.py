@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import sys
-import time
 import urllib.parse
 import weakref
 from collections.abc import Callable, Sequence
@@ -12,8 +11,10 @@ from typing import Any, NamedTuple
 
 from ._clock import now
 from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
-from ._http import Broken, Connection
+from ._http import Connection
 from ._report import warn_once
+from ._stream import Broken
+from ._threads import sleep
 
 LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.
 PATIENCE = 3.0  # for how long a request without a reply is repeated
@@ -87,7 +88,8 @@ class Agent:
         """Only a private agent has the function exited."""
         try:
             parts = urllib.parse.urlsplit(url if "://" in url else "http://" + url)
-            self._host = (parts.hostname or "").encode("idna").decode()
+            host = parts.hostname or ""
+            self._host = host if host.isascii() else host.encode("idna").decode()
             self._port, self._tls = parts.port or _PORTS[parts.scheme], _PORTS[parts.scheme] == 443
         except (KeyError, ValueError):
             self._host = ""
@@ -174,7 +176,7 @@ class Agent:
                 give_up = give_up or now() + PATIENCE
                 if now() >= give_up or self.gone():
                     raise
-            time.sleep(RETRY_DELAY)
+            sleep(RETRY_DELAY)
 
     def batch(
         self,

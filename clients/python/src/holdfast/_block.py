@@ -14,6 +14,7 @@ from ._fork import at_fork
 from ._lease import Lease
 from ._session import Loop
 from ._store import Store
+from ._threads import locking
 
 _innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
 _probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")
@@ -51,13 +52,13 @@ class Block:
         self.outer = next(enclosing(), None)
         self.running = self.lease._in_block = True
         _innermost.set(self)
-        with _mutex:
+        with locking(_mutex):
             for key in self._keys:
                 _holders.setdefault(key, set()).add(self)
 
     def leave(self) -> None:
         self.running, self.loop = False, None
-        with _mutex:
+        with locking(_mutex):
             for key in self._keys:
                 _holders.get(key, set()).discard(self)
                 if not _holders.get(key):

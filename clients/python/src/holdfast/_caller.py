@@ -1,12 +1,11 @@
 """Acquisitions and releases in batches, and the poll that tells which of them to repeat."""
 
+import _thread
 import atexit
 import collections
 import contextlib
 import functools
 import os
-import threading
-import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -14,8 +13,9 @@ from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, progra
 from ._clock import now
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
+from ._green import Job
 from ._report import log, warn_once
-from ._threads import Job, in_background
+from ._threads import Latch, exiting, in_background, locking, sleep
 
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
@@ -33,7 +33,7 @@ def flush() -> None:
     notice_fork()
     give_up = now() + 2
     while _unsent and now() < give_up:
-        time.sleep(0.005)
+        sleep(0.005)
 
 
 class Call:
@@ -68,7 +68,7 @@ class Call:
 
 
 class Caller:
-    """The calls of a process's threads, or of one event loop. They share one batch and one poll at a time.
+    """The calls of a process's threads, or of one event loop or hub. They share one batch and one poll.
 
     post runs a function where the calls' owners run, and returns False if they never will again. Each poll
     follows from such a function, so a blocked event loop stops polling and collecting.
@@ -79,7 +79,7 @@ class Caller:
         self._agent, self._lingering, self._post = agent, lingering, post
         self._id, self._cursor = os.urandom(16).hex(), ""
         self._head = encode({"caller": self._id, **program()})[1:-1] + b", "
-        self._mutex = threading.RLock()  # guards the fields below and those of the calls
+        self._mutex = _thread.RLock()  # guards the fields below and those of the calls
         self._calls: dict[str, Call] = {}
         self._queue: collections.deque[Call] = collections.deque()
         self._accepted: set[Call] = set()  # the calls that have got 202
@@ -88,19 +88,18 @@ class Caller:
 
     def run(self, call: Call) -> None:
         """Wait for the call's result. Without contention, no other thread takes part."""
-        done = threading.Lock()
-        done.acquire()
-        call.on_result = done.release
+        done = Latch()
+        call.on_result = done.open
         try:
             if job := self._prepare(call):
                 job()
-            while not done.acquire(timeout=1):  # Windows interrupts no wait for a lock.
+            while not done.wait(1):  # Windows interrupts no wait for a lock.
                 notice_fork()  # A signal handler may have forked.
                 if self._agent.gone():
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
         except BaseException:
             self._lingering.discard(call)
-            if call.releases:
+            if call.releases and not exiting():
                 self._enqueue([call])
             raise
 
@@ -114,11 +113,11 @@ class Caller:
 
     def _prepare(self, call: Call) -> Job | None:
         """Return the job that sends the call on a connection of its own, or else queue it for a batch."""
-        with self._mutex:
+        with locking(self._mutex):
             self._calls[call.id] = call
         if call.releases:
             _unsent.add(call)
-        if not self._agent.batches:
+        if not self._agent.batches or exiting():
             return lambda: self._send_alone(call)
         if len(self._lingering) >= _MAX_LINGERING:
             self._enqueue([call])
@@ -138,7 +137,7 @@ class Caller:
         self._finish(call, Error("the wait was canceled", "abandoned"))
 
     def _finish(self, call: Call, result: Reply | Exception) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             if call.result is not None:
                 return
             call.result = result
@@ -158,7 +157,7 @@ class Caller:
 
     def _enqueue(self, calls: list[Call]) -> None:
         try:
-            with self._mutex:
+            with locking(self._mutex):
                 self._queue.extend(calls)
                 if self._sending or not self._queue:
                     return
@@ -172,7 +171,7 @@ class Caller:
         while True:
             calls: list[Call] = []
             size = 0
-            with self._mutex:
+            with locking(self._mutex):
                 while self._queue and len(calls) < _MAX_REQUESTS:
                     size += len(self._queue[0].text)
                     if calls and size > _MAX_BYTES:
@@ -220,12 +219,12 @@ class Caller:
             if gone or not call.patient or now() >= call.give_up:
                 self._finish(call, error)
         if calls := [call for call in calls if call.result is None]:
-            time.sleep(RETRY_DELAY)
+            sleep(RETRY_DELAY)
             self._enqueue(calls)
 
     def _park(self, call: Call) -> bool:
         """Leave a call that has got 202 to the poll, unless that has named it already."""
-        with self._mutex:
+        with locking(self._mutex):
             _unsent.discard(call)
             call.give_up, call.parked = None, not call.again
             if call.result is None:
@@ -236,7 +235,7 @@ class Caller:
 
     def _start_poll(self) -> None:
         try:
-            with self._mutex:
+            with locking(self._mutex):
                 if self._polling or not self._accepted:
                     return
                 self._polling = True
@@ -252,13 +251,13 @@ class Caller:
             news = self._agent.send("POST", "/v1/poll", body, _POLL_TIMEOUT).body
         if "cursor" not in news:  # The repeated calls will find out what is wrong.
             news = {"cursor": "", "all": True}
-            time.sleep(RETRY_DELAY)
+            sleep(RETRY_DELAY)
         if not self._post(lambda: self._guard(self._accepted, lambda: self._repeat(news))):
             for call in list(self._accepted):
                 self.forget(call)
 
     def _repeat(self, news: dict[str, Any]) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             self._cursor, self._polling = news["cursor"], False
             if news.get("all"):
                 named = list(self._calls.values())
@@ -274,7 +273,7 @@ class Caller:
         self._start_poll()
 
     def _send_alone(self, call: Call) -> None:
-        """Use the routes of v0.4.0, on which each call occupies a thread and a connection."""
+        """Use the routes for single leases, on which a call occupies a connection but needs no poll."""
         method, path = "DELETE" if call.releases else "PUT", "/v1/leases/" + call.id
         body = encode(call.request["body"]) if "body" in call.request else b""
         send = self._agent.persist if call.patient else self._agent.send

@@ -8,6 +8,7 @@ from typing import Any
 from ._agent import RETRY_DELAY
 from ._clock import now
 from ._errors import LostError
+from ._threads import locking
 
 PERIOD = 1.0  # between renewals, which also bring the news of a revocation
 
@@ -34,7 +35,7 @@ class Hold:
         if self.inherited():
             return LostError(f"the lease on {self.name!r} belongs to the parent process", "forked")
         if not self._end and now() >= self.deadline:
-            with self._mutex:
+            with locking(self._mutex):
                 if now() < self.deadline:
                     return self.loss()
                 if self._final:
@@ -45,7 +46,7 @@ class Hold:
 
     def end(self, reason: str, code: str, lost: bool = True) -> bool:
         """End the hold, and report whether it had not ended before."""
-        with self._mutex:
+        with locking(self._mutex):
             if self._end:
                 return False
             self._end = f"the lease on {self.name!r} has ended: {reason}", code
@@ -54,7 +55,7 @@ class Hold:
         return True
 
     def extend(self, grant: dict[str, Any], sent: float) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             # A reply never revives a lease, because the program may have seen that it was lost.
             if not self.loss():
                 self._accept(grant, sent)

@@ -18,7 +18,7 @@ from ._hold import Hold
 from ._report import Event, emit, emit_later, hooks, log
 from ._session import Loop, Session, complete
 from ._store import Store
-from ._threads import green
+from ._threads import Latch
 
 _RELEASE_TIMEOUT = PATIENCE + 2
 _UNCONFIRMED = "the release of %r was not confirmed: %s"
@@ -26,22 +26,29 @@ _UNRECORDED = "the outcome of %r was not confirmed, so its work may run again: %
 
 
 class _Ended(threading.Event):
-    """An event that also reads the clock, so that it is right after a suspend or a fork."""
+    """An event that also reads the clock, so that it is right after a suspend or a fork.
+
+    It has none of its base's state, which no real thread could use after a patch by gevent.
+    """
 
     def __init__(self, holds: list[Hold]) -> None:
-        super().__init__()
-        self._holds = holds
+        self._holds, self._latch = holds, Latch()
 
     def is_set(self) -> bool:
-        return super().is_set() or any(hold.loss() for hold in self._holds)
+        return self._latch.is_open or any(hold.loss() for hold in self._holds)
+
+    def set(self) -> None:
+        self._latch.open()
+
+    def clear(self) -> None:
+        """Do nothing, because nothing revives a lease."""
 
     def wait(self, timeout: float | None = None) -> bool:
         end = math.inf if timeout is None else now() + timeout
-        step = 0.05 if green() else 1.0  # The thread that renews cannot wake a greenlet.
         while not self.is_set():
             if (left := end - now()) <= 0:
                 return False
-            super().wait(min(left, step))
+            self._latch.wait(min(left, 1.0))
         return True
 
 
@@ -134,8 +141,7 @@ class Lease:
         session.renewer.add(hold)
 
     def _lost(self, hold: Hold, code: str) -> None:
-        if not green():
-            self.ended.set()
+        self.ended.set()
         self._on_loss()
         if hooks:
             with contextlib.suppress(RuntimeError):  # No thread is left.

@@ -2,16 +2,18 @@
 
 import contextlib
 import json
+import math
 import os
 import shutil
 import subprocess
 import sys
-import threading
 from typing import Any
 
 from ._agent import Agent, encode, program
+from ._clock import now
 from ._errors import Error, UnavailableError
-from ._threads import in_background
+from ._green import unpatched
+from ._threads import Latch, in_background, sleep
 
 _START_LIMIT = 60.0
 _EXIT_LIMIT = 5.0
@@ -47,7 +49,7 @@ class PrivateAgent:
             reader, self._input = os.pipe()
             self._pipe: os.stat_result | None = os.fstat(self._input)
             try:
-                self._process = subprocess.Popen(
+                self._process: subprocess.Popen[bytes] = unpatched(subprocess).Popen(
                     [command, "agent", "--private"],
                     stdin=reader,
                     stdout=subprocess.PIPE,
@@ -71,9 +73,9 @@ class PrivateAgent:
 
     def _greet(self, command: str, url: str) -> Agent:
         assert self._process.stdout
-        timer = threading.Timer(_START_LIMIT, self._process.kill)
-        timer.daemon = True
-        timer.start()
+        answered = Latch()
+        with contextlib.suppress(RuntimeError):  # No thread is left.
+            in_background(lambda: None if answered.wait(_START_LIMIT) else self._process.kill())
         try:
             with contextlib.suppress(OSError):  # If it has exited, its output or its code says why.
                 os.write(self._input, encode({"store": url, **program()}) + b"\n")
@@ -85,9 +87,9 @@ class PrivateAgent:
                     return Agent(fields["url"], fields["token"], lambda: self._process.poll() is not None)
                 kind = Error if fields["code"] == "invalid" else UnavailableError
                 raise kind(fields["error"], fields["code"])
-            code = None if line else self._process.wait()
+            code = None if line else self._wait()
         finally:
-            timer.cancel()
+            answered.open()
         if code == _USAGE:
             problem = "is too old to be a private agent; use a version after v0.4.0"
         elif code is None:
@@ -99,16 +101,22 @@ class PrivateAgent:
     def stop(self) -> None:
         """End the process, and wait for it."""
         self._close_input()
-        try:
-            self._process.wait(_EXIT_LIMIT)
-        except subprocess.TimeoutExpired:
+        if self._wait(_EXIT_LIMIT) is None:
             self._process.kill()
-            self._process.wait()
+            self._wait()
 
     def dismiss(self) -> None:
         """Let the process end when it has finished its work."""
         self._close_input()
-        in_background(self._process.wait)
+        with contextlib.suppress(RuntimeError):  # No thread is left to reap it.
+            in_background(self._wait)
+
+    def _wait(self, limit: float = math.inf) -> int | None:
+        """Return the exit code, or None after some seconds. Popen.wait suits only some kinds of threads."""
+        start = now()
+        while (code := self._process.poll()) is None and now() < start + limit:
+            sleep(min(0.001 + (now() - start) / 10, 0.1))
+        return code
 
     def disown(self) -> None:
         """Leave the agent to the parent of this forked process."""

@@ -9,7 +9,8 @@ from ._agent import RETRY_DELAY, Agent, Reply
 from ._clock import now
 from ._hold import PERIOD, Hold
 from ._http import Connection
-from ._threads import start_native
+from ._report import warn_once
+from ._threads import exiting, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
@@ -31,21 +32,23 @@ class Renewer:
         self._senders = self._busy = 0
 
     def add(self, hold: Hold) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             self._holds[hold.id] = hold
             self._used = True
-            if not self._watching:
-                start_native(self._watch, "holdfast clock")
+            if not self._watching and exiting():
+                warn_once("Python is exiting and starts no thread, so new leases are not renewed")
+            elif not self._watching:
+                start_thread(self._watch, "holdfast clock")
                 self._watching = True
             elif min(hold.renew_at, hold.deadline) < self._wake_at:
                 self._alarm.put(None)
 
     def remove(self, hold: Hold) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             self._holds.pop(hold.id, None)
 
     def holds(self) -> list[Hold]:
-        with self._mutex:
+        with locking(self._mutex):
             return list(self._holds.values())
 
     def retire(self) -> None:
@@ -75,7 +78,7 @@ class Renewer:
                     while True:
                         self._alarm.get_nowait()
         finally:
-            with self._mutex:
+            with locking(self._mutex):
                 holds, self._holds, self._watching = self._holds, {}, False
                 while self._retired and self._senders:
                     self._senders -= 1
@@ -85,7 +88,7 @@ class Renewer:
 
     def _step(self) -> float:
         """End the holds that have expired, renew those that are due, and return the time of the next step."""
-        with self._mutex:
+        with locking(self._mutex):
             used, self._used = self._used, False
             if not used and not self._holds:
                 return math.inf  # A child that is forked in C hangs if this thread runs at that moment.
@@ -109,7 +112,7 @@ class Renewer:
             hold.renew_at = time + max(min((hold.deadline - time) / 3, 2 * PERIOD), RETRY_DELAY)
         # A late reply counts, but only one request waits that long, in case the others' replies are lost.
         timeout = (holds[0].deadline - time) / 3 if self._busy else holds[-1].deadline - time
-        with self._mutex:
+        with locking(self._mutex):
             self._busy += 1
         self._rounds.put((holds, min(max(timeout, RETRY_DELAY), _MAX_TIMEOUT)))
         if self._busy > self._senders:
@@ -117,7 +120,7 @@ class Renewer:
                 self._add_sender()
 
     def _add_sender(self) -> None:
-        start_native(self._serve, "holdfast renewal")
+        start_thread(self._serve, "holdfast renewal")
         self._senders += 1
 
     def _serve(self) -> None:
@@ -132,7 +135,7 @@ class Renewer:
             except Exception:  # Whatever has failed, the holds end at their deadlines.
                 for hold in holds:
                     _retry_soon(hold)
-            with self._mutex:
+            with locking(self._mutex):
                 self._busy -= 1
             self._alarm.put(None)
         connection.close()

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Literal
 
 from ._fork import at_fork
-from ._threads import start_native
+from ._threads import start_thread
 
 log = logging.getLogger("holdfast")
 
@@ -72,6 +72,6 @@ def emit_later(event: Event) -> None:
             while True:
                 emit(events.get())
 
-        start_native(deliver, "holdfast events")
+        start_thread(deliver, "holdfast events")
         _later.append(events)
     _later[0].put(event)

@@ -2,14 +2,15 @@
 
 import asyncio
 import contextlib
+import sys
 import weakref
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
 from ._agent import Agent
 from ._caller import Call, Caller
+from ._green import Hub, Job, current_hub
 from ._renewer import Renewer
-from ._threads import Job
 
 _T = TypeVar("_T")
 
@@ -27,8 +28,10 @@ def complete(coroutine: Coroutine[Any, Any, _T]) -> _T:
     raise AssertionError("the coroutine was suspended")
 
 
-def post(loop: Loop, job: Job) -> bool:
+def post(loop: Loop | Hub, job: Job) -> bool:
     """Run job on the loop, from any thread. Return False if the loop is closed."""
+    if isinstance(loop, Hub):
+        return loop.post(job)
     with contextlib.suppress(RuntimeError):
         return bool(loop and loop.call_soon_threadsafe(job))
     return False
@@ -58,23 +61,23 @@ class Session:
         )  # the IDs of the runs whose outcomes the agent may still be recording
         self._lingering: set[Call] = set()
         self._threads = Caller(agent, self._lingering, _run_here)
-        self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop, Caller] = (
+        self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop | Hub, Caller] = (
             weakref.WeakKeyDictionary()
         )
 
     def _caller(self, loop: Loop) -> Caller:
-        if loop is None:
+        if (owner := loop or current_hub()) is None:
             return self._threads
-        if loop not in self._loops:
-            reference = weakref.ref(loop)
-            self._loops[loop] = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
-        return self._loops[loop]
+        if owner not in self._loops:
+            reference = weakref.ref(owner)
+            self._loops[owner] = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
+        return self._loops[owner]
 
     async def ask(self, call: Call, loop: Loop) -> dict[str, Any]:
         """Return the fields of the call's result. A release goes on if this is interrupted."""
         caller = self._caller(loop)
         try:
-            if loop:
+            if loop and not sys.is_finalizing():
                 done, call.on_result = signal(loop)
                 caller.start(call)
                 await done
@@ -89,7 +92,7 @@ class Session:
     def withdraw(self, key: str, loop: Loop) -> None:
         """End a wait, or a hold that no code has used. The agent also ends those whose caller is silent."""
         call = Call({"op": "release", "id": key, "body": {"outcome": "not_started"}}, 1.0, patient=False)
-        if loop:
+        if loop and not sys.is_finalizing():
             self._caller(loop).start(call)
         else:
-            self._threads.run(call)
+            self._caller(loop).run(call)

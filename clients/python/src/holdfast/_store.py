@@ -1,9 +1,10 @@
 """Which agent serves a call, and its start."""
 
 import _thread
-import concurrent.futures
+import contextlib
 import os
 import re
+import sys
 
 from ._agent import Agent, encode
 from ._caller import flush
@@ -11,7 +12,7 @@ from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._private import PrivateAgent
 from ._session import Loop, Session, signal
-from ._threads import in_background
+from ._threads import Task, in_background, locking
 
 _HELLO_TIMEOUT = 7.0
 
@@ -33,16 +34,16 @@ class Store:
         self.session: Session | None = None
         self._process: PrivateAgent | None = None
         self._checked: str | None = None  # the setting that the agent has accepted
-        self._opening: concurrent.futures.Future[Session] | None = None
+        self._opening: Task[Session] | None = None
 
     def use(self) -> None:
         """Keep the agent until leave is called. Every call that needs the agent begins here."""
         notice_fork()
-        with self._mutex:
+        with locking(self._mutex):
             self._users += 1
 
     def leave(self, wait: bool = False) -> None:
-        with self._mutex:
+        with locking(self._mutex):
             self._users -= 1
             if self._users or self._token is not None:
                 return
@@ -51,14 +52,15 @@ class Store:
         if wait:
             _stop(session, process)
         elif session:
-            in_background(lambda: _stop(session, process))
+            with contextlib.suppress(RuntimeError):  # Without a thread, the agent ends with the program.
+                in_background(lambda: _stop(session, process))
 
     def close(self) -> None:
         """Stop the agent although it has users, which ends their leases."""
         _stop(*self._detach())
 
     def _detach(self) -> tuple[Session | None, PrivateAgent | None]:
-        with self._mutex:
+        with locking(self._mutex):
             parts = self.session, self._process
             self.session = self._process = self._checked = None
             return parts
@@ -80,35 +82,31 @@ class Store:
             opening = self._begin_opening(setting)
             if loop:
                 done, finish = signal(loop)
-                opening.add_done_callback(finish)
+                opening.done.notify(finish)
                 await done
-            if isinstance(error := opening.exception(), Error):
-                raise type(error)(str(error), error.code)
+            try:
+                session = opening.result()
+            except Error as error:  # The calls share it.
+                raise type(error)(str(error), error.code) from None
             if self._token is None:  # A loop would never end with an agent that always dies.
-                return opening.result()
-            opening.result()
+                return session
 
-    def _begin_opening(self, setting: str) -> "concurrent.futures.Future[Session]":
-        def run() -> None:
+    def _begin_opening(self, setting: str) -> Task[Session]:
+        def run() -> Session:
             self.use()
             try:
-                try:
-                    session = self._open(setting)
-                finally:
-                    self._opening = None
-                    self.leave()
-            except Exception as error:
-                opening.set_exception(error)
-            else:
-                opening.set_result(session)
+                return self._open(setting)
+            finally:
+                self._opening = None
+                self.leave()
 
-        opening: concurrent.futures.Future[Session] = concurrent.futures.Future()
+        opening = Task(run)
         try:
-            with self._mutex:
-                if other := self._opening:
+            with locking(self._mutex):
+                if (other := self._opening) and not sys.is_finalizing():
                     return other
                 self._opening = opening
-            in_background(run)  # There, no interrupt can leave an agent half started.
+            opening.start()  # In the background, no interrupt can leave an agent half started.
         except BaseException:
             self._opening = None
             raise

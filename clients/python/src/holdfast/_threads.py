@@ -1,70 +1,139 @@
-"""The client's background threads, also under gevent and eventlet."""
+"""The client's background threads, and waits for them.
 
+They are real threads also under gevent and eventlet, so they may share only the locks of _thread.RLock and
+the queues of _queue, which are never patched.
+"""
+
+import _queue
+import _thread
+import contextlib
 import sys
 import threading
 from collections.abc import Callable
-from typing import Any
+from typing import Generic, TypeVar
 
 from ._fork import at_fork
+from ._green import Job, Waiter, current_hub, unpatched_start
+
+_T = TypeVar("_T")
 
 _IDLE_LIMIT = 5.0
+_REFUSES_THREADS_EARLY = (3, 12) <= sys.version_info < (3, 12, 3)  # as soon as the main thread has ended
 
-Job = Callable[[], object]
-
-_idle: list["_Worker"] = []
-
-
+_idle: list["_queue.SimpleQueue[Job]"] = []  # the inboxes of the idle threads
 at_fork(_idle.clear)
 
 
-def in_background(job: Job) -> None:
-    """Run job on an idle thread or a new one, which is a greenlet under gevent. Callers limit their jobs."""
-    try:
-        worker = _idle.pop()
-    except IndexError:
-        threading.Thread(target=_Worker(job).run, name="holdfast", daemon=True).start()
-    else:
-        worker.jobs.append(job)
-        worker.alarm.release()
+def exiting() -> bool:
+    """Report whether the interpreter is so close to its end that a call cannot count on other threads."""
+    return sys.is_finalizing() or _REFUSES_THREADS_EARLY and getattr(threading, "_SHUTTING_DOWN", False)
 
 
-class _Worker:
-    def __init__(self, job: Job) -> None:
-        self.jobs = [job]
-        self.alarm = threading.Lock()  # Unlike a SimpleQueue, it suits every kind of greenlet.
-        self.alarm.acquire()
-
-    def run(self) -> None:
-        while True:
-            self.jobs.pop()()
-            _idle.append(self)
-            if not self.alarm.acquire(timeout=_IDLE_LIMIT):
-                try:
-                    return _idle.remove(self)
-                except ValueError:  # A job is on its way.
-                    self.alarm.acquire()
+def locking(mutex: _thread.RLock) -> contextlib.AbstractContextManager[object]:
+    """Return the mutex, unless the exit has stopped all other threads, one of which may own it."""
+    return _thread.RLock() if sys.is_finalizing() else mutex
 
 
-def _unpatched_start() -> Any:
-    """Return the function that starts a real thread, if a library has replaced threads by greenlets."""
-    if (gevent := sys.modules.get("gevent.monkey")) and gevent.is_module_patched("threading"):
-        return gevent.get_original("_thread", "start_new_thread")
-    if (eventlet := sys.modules.get("eventlet.patcher")) and eventlet.is_monkey_patched("thread"):
-        return eventlet.original("_thread").start_new_thread
-    return None
-
-
-def green() -> bool:
-    """Report whether the locks and events of the module threading serve greenlets."""
-    return _unpatched_start() is not None
-
-
-def start_native(job: Job, name: str) -> None:
-    """Run job on a real thread, which a busy greenlet cannot delay.
-
-    Such a thread may share only the locks of _thread.RLock and the queues of _queue, which are never patched.
-    """
-    if start := _unpatched_start():
+def start_thread(job: Job, name: str) -> None:
+    """Run job on a new thread, or raise RuntimeError."""
+    if sys.is_finalizing():  # Python 3.11 would wait for it forever.
+        raise RuntimeError("the interpreter is exiting")
+    if start := unpatched_start():
         start(job, ())
     else:
         threading.Thread(target=job, name=name, daemon=True).start()
+
+
+def in_background(job: Job) -> None:
+    """Run job on an idle thread or a new one. Callers limit their jobs."""
+    try:
+        _idle.pop().put(job)
+    except IndexError:
+        inbox: _queue.SimpleQueue[Job] = _queue.SimpleQueue()
+        inbox.put(job)
+        start_thread(lambda: _serve(inbox), "holdfast")
+
+
+def _serve(inbox: "_queue.SimpleQueue[Job]") -> None:
+    while True:
+        try:
+            job = inbox.get(timeout=_IDLE_LIMIT)
+        except _queue.Empty:
+            with contextlib.suppress(ValueError):  # A job is on its way.
+                return _idle.remove(inbox)
+        else:
+            job()
+            del job  # It may refer to a lease that the program drops.
+            _idle.append(inbox)
+
+
+class Latch:
+    """Any thread opens it, once. Threads and greenlets can wait for that."""
+
+    def __init__(self) -> None:
+        self.is_open = False
+        self._wakers: set[Job] = set()
+
+    def open(self) -> None:
+        self.is_open = True
+        for wake in self._wakers.copy():
+            wake()
+
+    def notify(self, wake: Job) -> None:
+        """Call wake at least once when the latch is open."""
+        self._wakers.add(wake)
+        if self.is_open:
+            wake()
+
+    def wait(self, timeout: float) -> bool:
+        """Report whether the latch is open within some seconds."""
+        if not self.is_open:
+            wake, wait = hub.waiter() if (hub := current_hub()) else _thread_waiter()
+            try:
+                self.notify(wake)
+                wait(timeout)
+            finally:
+                self._wakers.discard(wake)
+        return self.is_open
+
+
+def _thread_waiter() -> Waiter:
+    alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
+
+    def wait(timeout: float) -> None:
+        with contextlib.suppress(_queue.Empty):
+            alarm.get(timeout=timeout)
+
+    return lambda: alarm.put(None), wait
+
+
+def sleep(seconds: float) -> None:
+    Latch().wait(seconds)
+
+
+class Task(Generic[_T]):
+    """A function whose result other threads wait for."""
+
+    def __init__(self, function: Callable[[], _T]) -> None:
+        self._function, self.done = function, Latch()
+        self._error: Exception | None = None
+
+    def start(self) -> None:
+        if exiting():
+            self.run()
+        else:
+            in_background(self.run)
+
+    def run(self) -> None:
+        try:
+            self._result = self._function()
+        except Exception as error:
+            self._error = error
+        self.done.open()
+
+    def result(self) -> _T:
+        while not self.done.wait(1):  # Windows interrupts no wait for a lock.
+            pass
+        if self._error:
+            raise self._error
+        return self._result
