@@ -91,19 +91,19 @@ var require_node_path = __commonJS({
   }
 });
 
-// builtin:node:http
-var require_node_http = __commonJS({
-  "builtin:node:http"(exports2, module2) {
+// builtin:node:net
+var require_node_net = __commonJS({
+  "builtin:node:net"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
-    module2.exports = process.getBuiltinModule?.("node:http") ?? require("node:http");
+    module2.exports = process.getBuiltinModule?.("node:net") ?? require("node:net");
   }
 });
 
-// builtin:node:https
-var require_node_https = __commonJS({
-  "builtin:node:https"(exports2, module2) {
+// builtin:node:tls
+var require_node_tls = __commonJS({
+  "builtin:node:tls"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
-    module2.exports = process.getBuiltinModule?.("node:https") ?? require("node:https");
+    module2.exports = process.getBuiltinModule?.("node:tls") ?? require("node:tls");
   }
 });
 
@@ -157,7 +157,7 @@ __export(index_exports, {
   StaleError: () => StaleError,
   UnavailableError: () => UnavailableError,
   acquire: () => acquire2,
-  connect: () => connect,
+  connect: () => connect2,
   election: () => election,
   fenceSchema: () => fenceSchema,
   holders: () => holders2,
@@ -251,11 +251,12 @@ function sleep(seconds, background = false) {
     if (background) timer.unref();
   });
 }
-function timeLimit(seconds, action) {
+function timeLimit(seconds, action, keepAlive = false) {
   let timer;
   const arm = (delay) => {
     const due = process.uptime() + delay;
-    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action()).unref();
+    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());
+    if (!keepAlive) timer.unref();
   };
   arm(seconds);
   return () => clearTimeout(timer);
@@ -461,60 +462,158 @@ var Batcher = class {
 
 // src/connections.ts
 init_define_FENCE_STATEMENTS();
-var http = __toESM(require_node_http());
-var https = __toESM(require_node_https());
-var Connections = class {
-  #address;
-  #client;
-  #pool;
-  #target;
-  constructor(address, maxIdle) {
-    const url = new URL(address.url);
-    this.#address = address;
-    this.#client = url.protocol === "https:" ? https : http;
-    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });
-    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\[|\]$/g, ""), port: url.port, agent: this.#pool };
+
+// src/http.ts
+init_define_FENCE_STATEMENTS();
+var import_node_net = __toESM(require_node_net());
+var tls = __toESM(require_node_tls());
+var Connection = class {
+  #socket;
+  #waiting;
+  #received = Buffer.alloc(0);
+  constructor(url, onClose) {
+    this.#socket = open(url);
+    this.#socket.on("data", (chunk) => this.#receive(chunk));
+    this.#socket.on("error", (error) => this.close(error));
+    this.#socket.on("end", () => this.close());
+    this.#socket.on("close", () => {
+      this.close();
+      onClose();
+    });
+    this.#socket.setNoDelay().unref();
   }
-  /** Sends one request. Without a reply, it throws an error with the code no_agent. */
-  send({ method, path, body = "", timeout, signal, background }) {
-    const headers = {
-      Authorization: `Bearer ${this.#address.token}`,
-      "Content-Type": "application/json",
-      "Content-Length": Buffer.byteLength(body)
-    };
-    const sent = now();
+  get isOpen() {
+    return !this.#socket.destroyed;
+  }
+  exchange(request) {
     return new Promise((resolve, reject) => {
-      const request = this.#client.request({ ...this.#target, method, path, headers, signal });
-      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));
-      const fail = (error) => {
-        stopTimer();
-        reject(this.noReply(error.message || String(error.code)));
-      };
-      request.on("error", fail).on("response", (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);
-        response.on("end", () => {
-          stopTimer();
-          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });
-        });
-      });
-      if (background) request.on("socket", (socket) => socket.unref());
-      request.end(body);
+      this.#waiting = { resolve, reject };
+      this.#socket.write(request);
     });
   }
+  /** Fails the request that waits for its response, if there is one. */
+  close(cause) {
+    this.#waiting?.reject(cause ?? new Error("the connection was closed"));
+    this.#waiting = void 0;
+    this.#socket.destroy();
+  }
+  #receive(chunk) {
+    if (!this.#waiting) return this.close();
+    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;
+    try {
+      const response = parse(this.#received);
+      if (!response) return;
+      this.#waiting.resolve(response);
+    } catch (error) {
+      return this.close(error);
+    }
+    this.#waiting = void 0;
+    this.#received = Buffer.alloc(0);
+  }
+};
+function open(url) {
+  const host = url.hostname.replace(/^\[|\]$/g, "");
+  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });
+  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });
+}
+function parse(data) {
+  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");
+  const headEnd = data.indexOf("\r\n\r\n");
+  if (headEnd < 0) return void 0;
+  const head = data.toString("latin1", 0, headEnd);
+  const rest = data.subarray(headEnd + 4);
+  const status = Number(head.slice(9, 12));
+  const length = status === 204 ? "0" : /^content-length: *(\d+)/im.exec(head)?.[1];
+  const chunked = /^transfer-encoding: *chunked/im.test(head);
+  if (length === void 0 && !chunked) return { status, text: "", reusable: false };
+  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));
+  if (!body) return void 0;
+  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);
+  return { status, text: body.text, reusable: !closes && body.end === rest.length };
+}
+function sizedBody(data, length) {
+  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };
+}
+function chunkedBody(data) {
+  const chunks = [];
+  for (let offset = 0; ; ) {
+    const lineEnd = data.indexOf("\r\n", offset);
+    if (lineEnd < 0) return void 0;
+    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);
+    if (!(size >= 0)) throw new Error("the answer is not HTTP");
+    const start = lineEnd + 2;
+    offset = start + size + 2;
+    if (offset > data.length) return void 0;
+    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };
+    chunks.push(data.subarray(start, start + size));
+  }
+}
+
+// src/connections.ts
+var Connections = class {
+  #address;
+  #url;
+  #maxIdle;
+  #all = /* @__PURE__ */ new Set();
+  #idle = [];
+  constructor(address, maxIdle) {
+    this.#address = address;
+    this.#url = new URL(address.url);
+    this.#maxIdle = maxIdle;
+  }
+  /** Sends one request. Without a reply, it throws an error with the code no_agent. */
+  async send(request) {
+    const { timeout, signal, background } = request;
+    signal?.throwIfAborted();
+    const sent = now();
+    const connection = this.#take();
+    const abort = () => connection.close();
+    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);
+    signal?.addEventListener("abort", abort);
+    try {
+      const { status, text, reusable } = await connection.exchange(this.#format(request));
+      const reply = { status, body: parse2(text), sent };
+      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
+      else connection.close();
+      return reply;
+    } catch (error) {
+      connection.close();
+      const { message, code } = error;
+      throw this.noReply(message || String(code));
+    } finally {
+      stopTimer();
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+  #take() {
+    for (let idle; idle = this.#idle.pop(); ) {
+      if (idle.isOpen) return idle;
+    }
+    const connection = new Connection(this.#url, () => this.#all.delete(connection));
+    this.#all.add(connection);
+    return connection;
+  }
+  #format({ method, path, body = "" }) {
+    return `${method} ${path} HTTP/1.1\r
+Host: ${this.#url.host}\r
+Authorization: Bearer ${this.#address.token}\r
+Content-Type: application/json\r
+Content-Length: ${Buffer.byteLength(body)}\r
+\r
+${body}`;
+  }
   noReply(cause) {
-    const { url, remedy: remedy2 } = this.#address;
-    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy2}`, "no_agent");
+    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${this.#address.remedy}`, "no_agent");
   }
   /** Returns the error for a reply that no agent would send. */
   strangeReply({ status }) {
     return this.noReply(`something else answered with HTTP status ${status}`);
   }
   close() {
-    this.#pool.destroy();
+    for (const connection of this.#all) connection.close();
   }
 };
-function parse(text) {
+function parse2(text) {
   try {
     return text ? JSON.parse(text) : void 0;
   } catch {
@@ -1125,7 +1224,7 @@ function startWorker() {
   port.unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar coarseStep = 0.01;\nfunction now() {\n  const fine2 = process.uptime();\n  return { fine: fine2, coarse: process.platform === "linux" ? (0, import_node_os.uptime)() : fine2 };\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action()).unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/connections.ts\nvar http = __toESM(require("node:http"));\nvar https = __toESM(require("node:https"));\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #client;\n  #pool;\n  #target;\n  constructor(address, maxIdle) {\n    const url = new URL(address.url);\n    this.#address = address;\n    this.#client = url.protocol === "https:" ? https : http;\n    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });\n    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\\[|\\]$/g, ""), port: url.port, agent: this.#pool };\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  send({ method, path, body = "", timeout, signal, background }) {\n    const headers = {\n      Authorization: `Bearer ${this.#address.token}`,\n      "Content-Type": "application/json",\n      "Content-Length": Buffer.byteLength(body)\n    };\n    const sent = now();\n    return new Promise((resolve, reject) => {\n      const request = this.#client.request({ ...this.#target, method, path, headers, signal });\n      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));\n      const fail = (error) => {\n        stopTimer();\n        reject(this.noReply(error.message || String(error.code)));\n      };\n      request.on("error", fail).on("response", (response) => {\n        let text = "";\n        response.setEncoding("utf8").on("error", fail).on("data", (chunk) => text += chunk);\n        response.on("end", () => {\n          stopTimer();\n          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });\n        });\n      });\n      if (background) request.on("socket", (socket) => socket.unref());\n      request.end(body);\n    });\n  }\n  noReply(cause) {\n    const { url, remedy } = this.#address;\n    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    this.#pool.destroy();\n  }\n};\nfunction parse(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => renewer.add(order));\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar coarseStep = 0.01;\nfunction now() {\n  const fine2 = process.uptime();\n  return { fine: fine2, coarse: process.platform === "linux" ? (0, import_node_os.uptime)() : fine2 };\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = open(url);\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${this.#address.remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => renewer.add(order));\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error).on("exit", () => replaceWorker(cause));
     worker.unref();
@@ -1510,7 +1609,7 @@ async function get(source, path, field, signal) {
     void source.leave();
   }
 }
-function connect(url) {
+function connect2(url) {
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");

@@ -39,13 +39,14 @@ export function sleep(seconds: number, background = false): Promise<void> {
 
 /**
  * Like after, but allows another second if the event loop was blocked, because what the timer guards
- * had no chance to finish. It keeps no program alive, and returns a function that cancels it.
+ * had no chance to finish. It returns a function that cancels it.
  */
-export function timeLimit(seconds: number, action: () => void): () => void {
+export function timeLimit(seconds: number, action: () => void, keepAlive = false): () => void {
   let timer: NodeJS.Timeout;
   const arm = (delay: number): void => {
     const due = process.uptime() + delay;
-    timer = after(delay, () => (process.uptime() > due + 0.5 ? arm(1) : action())).unref();
+    timer = after(delay, () => (process.uptime() > due + 0.5 ? arm(1) : action()));
+    if (!keepAlive) timer.unref();
   };
   arm(seconds);
   return () => clearTimeout(timer);

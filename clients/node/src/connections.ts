@@ -1,8 +1,6 @@
-import * as http from "node:http";
-import * as https from "node:https";
-
 import { now, timeLimit } from "./clock";
 import { UnavailableError } from "./errors";
+import { Connection } from "./http";
 import type { Reply } from "./protocol";
 
 /** Where an agent listens. */
@@ -26,49 +24,60 @@ export interface Request {
 /** A pool of connections to an agent. It uses no proxy, and its users limit its size. */
 export class Connections {
   readonly #address: Address;
-  readonly #client: typeof http | typeof https;
-  readonly #pool: http.Agent;
-  readonly #target: http.RequestOptions;
+  readonly #url: URL;
+  readonly #maxIdle: number;
+  readonly #all = new Set<Connection>();
+  readonly #idle: Connection[] = [];
 
   constructor(address: Address, maxIdle: number) {
-    const url = new URL(address.url);
     this.#address = address;
-    this.#client = url.protocol === "https:" ? https : http;
-    this.#pool = new this.#client.Agent({ keepAlive: true, maxFreeSockets: maxIdle });
-    this.#target = { protocol: url.protocol, hostname: url.hostname.replace(/^\[|\]$/g, ""), port: url.port, agent: this.#pool };
+    this.#url = new URL(address.url);
+    this.#maxIdle = maxIdle;
   }
 
   /** Sends one request. Without a reply, it throws an error with the code no_agent. */
-  send<T>({ method, path, body = "", timeout, signal, background }: Request): Promise<Reply<T>> {
-    const headers = {
-      Authorization: `Bearer ${this.#address.token}`,
-      "Content-Type": "application/json",
-      "Content-Length": Buffer.byteLength(body),
-    };
+  async send<T>(request: Request): Promise<Reply<T>> {
+    const { timeout, signal, background } = request;
+    signal?.throwIfAborted();
     const sent = now();
-    return new Promise((resolve, reject) => {
-      const request = this.#client.request({ ...this.#target, method, path, headers, signal });
-      const stopTimer = timeLimit(timeout, () => request.destroy(new Error("timed out")));
-      const fail = (error: NodeJS.ErrnoException): void => {
-        stopTimer();
-        reject(this.noReply(error.message || String(error.code)));
-      };
-      request.on("error", fail).on("response", (response) => {
-        let text = "";
-        response.setEncoding("utf8").on("error", fail).on("data", (chunk: string) => (text += chunk));
-        response.on("end", () => {
-          stopTimer();
-          resolve({ status: response.statusCode ?? 0, body: parse(text), sent });
-        });
-      });
-      if (background) request.on("socket", (socket) => socket.unref());
-      request.end(body);
-    });
+    const connection = this.#take();
+    const abort = (): void => connection.close();
+    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);
+    signal?.addEventListener("abort", abort);
+    try {
+      const { status, text, reusable } = await connection.exchange(this.#format(request));
+      const reply = { status, body: parse<T>(text), sent };
+      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
+      else connection.close();
+      return reply as Reply<T>;
+    } catch (error) {
+      connection.close();
+      const { message, code } = error as NodeJS.ErrnoException;
+      throw this.noReply(message || String(code));
+    } finally {
+      stopTimer();
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  #take(): Connection {
+    for (let idle; (idle = this.#idle.pop()); ) {
+      if (idle.isOpen) return idle;
+    }
+    const connection: Connection = new Connection(this.#url, () => this.#all.delete(connection));
+    this.#all.add(connection);
+    return connection;
+  }
+
+  #format({ method, path, body = "" }: Request): string {
+    return (
+      `${method} ${path} HTTP/1.1\r\nHost: ${this.#url.host}\r\nAuthorization: Bearer ${this.#address.token}\r\n` +
+      `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`
+    );
   }
 
   noReply(cause: string): UnavailableError {
-    const { url, remedy } = this.#address;
-    return new UnavailableError(`no reply from an agent at ${new URL(url).host} (${cause}); ${remedy}`, "no_agent");
+    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${this.#address.remedy}`, "no_agent");
   }
 
   /** Returns the error for a reply that no agent would send. */
@@ -77,7 +86,7 @@ export class Connections {
   }
 
   close(): void {
-    this.#pool.destroy();
+    for (const connection of this.#all) connection.close();
   }
 }
 

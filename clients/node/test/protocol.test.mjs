@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
+import http from "node:http";
+import { createServer } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -118,4 +120,31 @@ test("fake timers neither end a lease nor stop a wait", async (t) => {
   });
   t.mock.restoreAll();
   await Promise.all(range(20).map(() => holdfast.withLock("faked", token)));
+});
+
+test("a test library that forbids HTTP requests does not affect locks", async (t) => {
+  t.mock.method(http, "request", () => assert.fail("no network"));
+  t.mock.method(http.Agent.prototype, "addRequest", () => assert.fail("no network"));
+  assert.ok(await holdfast.withLock("mocked", token));
+});
+
+test("a reply may arrive in pieces", async (t) => {
+  const json = Buffer.from('{"version":"v","holders":["ä"]}');
+  const chunk = (bytes) => `${bytes.length.toString(16)}\r\n${bytes.toString("latin1")}\r\n`;
+  let answer;
+  const server = createServer({ noDelay: true }, (socket) =>
+    socket.unref().on("error", () => {}).on("data", async () => {
+      for (const piece of answer.match(/.{1,5}/gs)) await sleep(1, socket.write(piece, "latin1"));
+    }),
+  );
+  await once(server.unref().listen(0, "127.0.0.1"), "listening");
+  const agent = process.env.HOLDFAST_AGENT;
+  t.after(() => (process.env.HOLDFAST_AGENT = agent));
+  process.env.HOLDFAST_AGENT = `127.0.0.1:${server.address().port}`;
+  for (answer of [
+    `HTTP/1.1 200 OK\r\nContent-Length: ${json.length}\r\n\r\n${json.toString("latin1")}`,
+    `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk(json.subarray(0, -4))}${chunk(json.subarray(-4))}0\r\n\r\n`,
+  ]) {
+    assert.deepEqual(await holdfast.holders("k"), ["ä"]);
+  }
 });

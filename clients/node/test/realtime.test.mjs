@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { createServer } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -39,4 +40,13 @@ test("a reply after the deadline revives nothing", async (t) => {
   };
   await assert.rejects(holdfast.withLock("late", outlive, { ttl: 3 }), holdfast.LostError);
   assert.deepEqual(seen, ["expired", 0]);
+});
+
+test("a server that is no agent is named as the cause", async (t) => {
+  const server = createServer((socket) => socket.unref().on("error", () => {}).write("-ERR unknown command\r\n"));
+  await once(server.unref().listen(0, "127.0.0.1"), "listening");
+  const agent = process.env.HOLDFAST_AGENT;
+  t.after(() => (process.env.HOLDFAST_AGENT = agent));
+  process.env.HOLDFAST_AGENT = `127.0.0.1:${server.address().port}`;
+  await assert.rejects(holdfast.withLock("k", assert.fail), { code: "no_agent", message: /not HTTP/ });
 });
