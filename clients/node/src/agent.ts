@@ -59,7 +59,7 @@ export class Agent {
     try {
       if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), "token");
       const method = operation.op === "acquire" ? "PUT" : "DELETE";
-      const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ...limits };
+      const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ids: [operation.id], ...limits };
       for (;;) {
         const reply = await this.#persist<Grant>(request, "token");
         if (reply.status !== 202) return reply;

@@ -109,9 +109,10 @@ export class Batcher {
     const head = JSON.stringify({ caller: this.#caller, ...program(), linger: mode === "lingering" });
     const body = `${head.slice(0, -1)},"requests":[${batch.map((entry) => entry.json).join()}]}`;
     const timeout = Math.max(...batch.map((entry) => entry.timeout));
+    const ids = batch.map((entry) => entry.operation.id);
     this.#open[mode]++;
     try {
-      const reply = await this.#post<{ replies: Reply<Grant>[] }>("/v1/batch", body, timeout);
+      const reply = await this.#post<{ replies: Reply<Grant>[] }>("/v1/batch", body, timeout, ids);
       const replies = reply.body?.replies;
       if (replies?.length !== batch.length) throw errorOf(reply) ?? this.#connections.strangeReply(reply);
       batch.forEach((entry, i) => this.#receive(entry, { ...replies[i], sent: reply.sent }));
@@ -122,8 +123,8 @@ export class Batcher {
     this.#flush();
   }
 
-  #post<T>(path: string, body: string, timeout: number): Promise<Reply<T>> {
-    return this.#connections.send({ method: "POST", path, body, timeout, background: true });
+  #post<T>(path: string, body: string, timeout: number, ids?: string[]): Promise<Reply<T>> {
+    return this.#connections.send({ method: "POST", path, body, ids, timeout, background: true });
   }
 
   // A request may outlast its entries, so it is this timer that keeps the program alive.

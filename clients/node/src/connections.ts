@@ -15,6 +15,8 @@ export interface Request {
   method: string;
   path: string;
   body?: string;
+  /** The leases that it is about, in order. A reply that names another one is not accepted. */
+  ids?: string[];
   timeout: number;
   signal?: AbortSignal;
   /** The request does not keep the program alive. */
@@ -47,6 +49,7 @@ export class Connections {
     try {
       const { status, text, reusable } = await connection.exchange(this.#format(request));
       const reply = { status, body: parse<T>(text), sent };
+      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");
       if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
       else connection.close();
       return reply as Reply<T>;
@@ -88,6 +91,12 @@ export class Connections {
   close(): void {
     for (const connection of this.#all) connection.close();
   }
+}
+
+// Agents up to v0.5.0 name no lease.
+function namesOthers(body: unknown, ids: string[]): boolean {
+  const { id, replies = [{ id }] } = (body ?? {}) as { id?: string; replies?: { id?: string }[] };
+  return replies.some((reply, i) => reply.id !== undefined && reply.id !== ids[i]);
 }
 
 function parse<T>(text: string): T | undefined {

@@ -133,7 +133,7 @@ class Group {
 
   async #send(members: Member[], timeout: number, signal: AbortSignal): Promise<Reply<Grant>[] | undefined> {
     const connections = (this.#connections ??= new Connections(this.address, 1));
-    const request = { method: "POST", timeout, signal, background: true };
+    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };
     if (!this.batches) {
       const reply = await connections.send<Grant>({ ...request, path: `/v1/leases/${members[0].id}/renew` });
       if (reply.status !== 200 && reply.status !== 410) return undefined;

@@ -148,3 +148,30 @@ test("a reply may arrive in pieces", async (t) => {
     assert.deepEqual(await holdfast.holders("k"), ["ä"]);
   }
 });
+
+test("a grant for another request is not taken, and its connection is dropped", async (t) => {
+  let acquisitions = 0;
+  const connections = await relay(t, ({ body }) => {
+    const id = body.requests?.[0].id;
+    const crossed = has({ body }, "acquire") && ++acquisitions === 1;
+    const grant = { id: crossed ? "another" : id, status: 200, body: { token: "7", valid: 30 } };
+    const refusal = { id, status: 409, body: { code: "held", error: "held" } };
+    return { status: 200, body: { version: "v", replies: [crossed ? grant : refusal] } };
+  });
+  await assert.rejects(holdfast.withLock("k", token), holdfast.HeldError);
+  assert.equal(connections.total, 2);
+});
+
+test("a renewal or a loss of another lease is not taken", async (t) => {
+  const crossed = [{ status: 200, body: { token: "7", valid: 600 } }, { status: 410, body: { code: "lost", error: "lost" } }];
+  let renewals = 0;
+  await relay(t, ({ body }) => {
+    let reply = has({ body }, "release") ? { status: 204 } : { status: 200, body: { token: "7", valid: 30 } };
+    if (has({ body }, "renew")) reply = { id: "another", ...crossed[renewals++ % 2] };
+    return { status: 200, body: { version: "v", replies: [reply] } };
+  });
+  await holdfast.withLock("k", async (lease) => {
+    while (renewals < 3) await sleep(10, lease.check());
+    assert.ok(lease.remaining() <= 30);
+  });
+});

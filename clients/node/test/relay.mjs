@@ -20,8 +20,9 @@ export async function relay(t, handle = ({ forward }) => forward()) {
       response.destroy();
     }
   });
-  const connections = { open: 0, peak: 0 };
+  const connections = { open: 0, peak: 0, total: 0 };
   server.unref().on("connection", (socket) => {
+    connections.total++;
     connections.peak = Math.max(connections.peak, ++connections.open);
     socket.unref().on("close", () => connections.open--);
   });
