@@ -35,7 +35,12 @@ func (s *site) nodeExamples(page string) (blocks []string) {
 }
 
 func TestNodeClientFollowsTheProtocol(t *testing.T) {
-	newSite(t, "sqlite").run("holdfast agent -- node " + nodeTests + "/protocol.test.mjs")
+	t.Parallel()
+	for _, name := range []string{"protocol", "outcome"} {
+		t.Run(name, func(t *testing.T) {
+			newSite(t, "sqlite").run("holdfast agent -- node " + nodeTests + "/" + name + ".test.mjs")
+		})
+	}
 }
 
 func TestNodeClientWithoutAWrapper(t *testing.T) {

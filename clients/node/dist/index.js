@@ -308,6 +308,9 @@ function errorOf({ status, body }) {
   const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
   return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
 }
+function unconfirmedError() {
+  return new UnavailableError("the store has not confirmed the end of the lease yet; the agent keeps trying", "unavailable");
+}
 function hasCode(error, ...codes) {
   return error instanceof HoldfastError && codes.includes(error.code);
 }
@@ -389,11 +392,11 @@ var Batcher = class {
   async #send(batch, mode) {
     const head = JSON.stringify({ caller: this.#caller, ...program(), linger: mode === "lingering" });
     const body = `${head.slice(0, -1)},"requests":[${batch.map((entry) => entry.json).join()}]}`;
-    const timeout = Math.max(...batch.map((entry) => entry.timeout));
+    const timeout2 = Math.max(...batch.map((entry) => entry.timeout));
     const ids = batch.map((entry) => entry.operation.id);
     this.#open[mode]++;
     try {
-      const reply = await this.#post("/v1/batch", body, timeout, ids);
+      const reply = await this.#post("/v1/batch", body, timeout2, ids);
       const replies = reply.body?.replies;
       if (replies?.length !== batch.length) throw errorOf(reply) ?? this.#connections.strangeReply(reply);
       batch.forEach((entry, i) => this.#receive(entry, { ...replies[i], sent: reply.sent }));
@@ -403,8 +406,8 @@ var Batcher = class {
     this.#open[mode]--;
     this.#flush();
   }
-  #post(path, body, timeout, ids) {
-    return this.#connections.send({ method: "POST", path, body, ids, timeout, background: true });
+  #post(path, body, timeout2, ids) {
+    return this.#connections.send({ method: "POST", path, body, ids, timeout: timeout2, background: true });
   }
   // A request may outlast its entries, so it is this timer that keeps the program alive.
   #stayAlive() {
@@ -418,10 +421,8 @@ var Batcher = class {
     if (!this.#isPending(entry)) return;
     entry.failingSince = void 0;
     if (reply.status !== 202 || entry.once) return entry.resolve(reply);
-    if (entry.overdue) {
-      return entry.reject(new UnavailableError("the store has not confirmed the end of the lease yet; the agent keeps trying", "unavailable"));
-    }
-    if (entry.operation.op === "release") {
+    if (entry.overdue) return entry.reject(unconfirmedError());
+    if (entry.operation.op === "release" && !entry.patient) {
       entry.limit ??= after(releaseLimit, () => {
         entry.overdue = true;
         this.#repeat(entry);
@@ -564,12 +565,12 @@ var Connections = class {
   }
   /** Sends one request. Without a reply, it throws an error with the code no_agent. */
   async send(request) {
-    const { timeout, signal, background } = request;
+    const { timeout: timeout2, signal, background } = request;
     signal?.throwIfAborted();
     const sent = now();
     const connection = this.#take();
     const abort = () => connection.close();
-    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);
+    const stopTimer = timeLimit(timeout2, () => connection.close(new Error("timed out")), !background);
     signal?.addEventListener("abort", abort);
     try {
       const { status, text, reusable } = await connection.exchange(this.#format(request));
@@ -653,6 +654,8 @@ var Agent = class {
   batches = true;
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
+  /** The program has stopped waiting for the record of a run, which the agent may still be writing. */
+  mayBeRecording = false;
   #connections;
   #batcher;
   #greeting;
@@ -661,9 +664,9 @@ var Agent = class {
     this.#connections.close();
   }
   /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
-  async greet(store, { timeout, signal }) {
+  async greet(store, { timeout: timeout2, signal }) {
     if (!this.#greeting || this.#greeting.store !== store) {
-      const greeting = { store, done: false, reply: this.#hello(store, timeout) };
+      const greeting = { store, done: false, reply: this.#hello(store, timeout2) };
       greeting.reply.then(
         () => greeting.done = true,
         () => this.#greeting = void 0
@@ -672,10 +675,10 @@ var Agent = class {
     }
     if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
   }
-  async #hello(store, timeout) {
+  async #hello(store, timeout2) {
     const body = JSON.stringify({ store: withoutSecrets(store) });
     try {
-      await this.#persist({ method: "POST", path: "/v1/hello", body, timeout, background: true }, "version");
+      await this.#persist({ method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true }, "version");
       this.batches = true;
     } catch (error) {
       if (!hasCode(error, "not_found")) throw error;
@@ -808,12 +811,13 @@ async function startChild(store, cwd) {
       child.stdin.write(`${JSON.stringify({ store, ...program() })}
 `);
     });
+    const dismiss = () => void child.stdin.destroy();
     const stop = () => {
       child.ref();
-      child.stdin.destroy();
+      dismiss();
       return exited.finally(timeLimit(stopLimit, kill));
     };
-    return { address: addressIn(line, command), exited, stop };
+    return { address: addressIn(line, command), exited, dismiss, stop };
   } catch (error) {
     if (child.pid !== void 0) kill();
     throw error;
@@ -900,7 +904,8 @@ var PrivateStore = class _PrivateStore {
     this.#stopped = true;
     if (byURL.get(this.#url) === this) byURL.delete(this.#url);
     const running = this.#running && await awaitShared(this.#running).catch(() => void 0);
-    await running?.child.stop();
+    if (running?.agent.mayBeRecording) running.child.dismiss();
+    else await running?.child.stop();
   }
 };
 function closedError() {
@@ -1100,6 +1105,42 @@ function invalid(message, cause) {
   return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
 
+// src/release.ts
+init_define_FENCE_STATEMENTS();
+var timeout = patience + 2;
+var briefly = { timeout: 1, once: true };
+async function release(agent, id, report) {
+  await agent.perform({ op: "release", id, body: report }, { timeout });
+}
+async function withdraw(agent, id) {
+  await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, briefly).catch(() => {
+  });
+}
+async function recordOutcome(agent, id, report, signal) {
+  const operation = { op: "release", id, body: report };
+  try {
+    if (signal?.aborted) await release(agent, id, report);
+    else await awaitRecord(agent, operation, signal);
+  } catch (error) {
+    agent.mayBeRecording ||= hasCode(error, "unavailable", "no_agent");
+    throw error;
+  }
+}
+async function awaitRecord(agent, operation, signal) {
+  while (!signal?.aborted) {
+    try {
+      await agent.perform(operation, { timeout, signal, patient: true });
+      return;
+    } catch (error) {
+      if (signal?.aborted) break;
+      if (!hasCode(error, "unavailable")) throw error;
+    }
+    await sleep(retryDelay);
+  }
+  const { status } = await agent.perform(operation, briefly);
+  if (status === 202) throw unconfirmedError();
+}
+
 // src/renewal.ts
 init_define_FENCE_STATEMENTS();
 var import_node_worker_threads = __toESM(require_node_worker_threads());
@@ -1179,10 +1220,10 @@ var Group = class {
   #abort(count) {
     for (const request of this.#open.splice(0, count)) request.abort();
   }
-  async #request(members, timeout) {
+  async #request(members, timeout2) {
     const request = new AbortController();
     this.#open.push(request);
-    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);
+    const replies = await this.#send(members, timeout2, request.signal).catch(() => void 0);
     const index = this.#open.indexOf(request);
     if (index < 0) return;
     this.#open.splice(index, 1);
@@ -1200,9 +1241,9 @@ var Group = class {
       }
     });
   }
-  async #send(members, timeout, signal) {
+  async #send(members, timeout2, signal) {
     const connections = this.#connections ??= new Connections(this.address, 1);
-    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };
+    const request = { method: "POST", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
     if (!this.batches) {
       const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
       if (reply2.status !== 200 && reply2.status !== 410) return void 0;
@@ -1322,20 +1363,26 @@ var RenewedLease = class {
   async settle(succeeded) {
     let loss = this.remaining() > 0 ? void 0 : this.signal.reason;
     this.#finish("it was released", "released");
-    const outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
-    const { id, source, agent } = this.#origin;
+    const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded" };
+    const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {
-      await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
+      await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
         loss = this.#lostError(error.message, error.code);
       }
-      if (!loss) process.emitWarning(`the release of ${JSON.stringify(this.name)} was not confirmed: ${String(error)}`);
+      if (!loss) this.#warnUnconfirmed(error);
     }
     this.#conclude(loss?.code);
     void source.leave();
     return loss;
+  }
+  #warnUnconfirmed(cause) {
+    const name = JSON.stringify(this.name);
+    const isRun = this.#origin.spec.kind === "once";
+    const what = isRun ? `the outcome was not confirmed, so ${name} may run again` : `the release of ${name} was not confirmed`;
+    process.emitWarning(`${what}: ${String(cause)}`, "HoldfastWarning");
   }
   #conclude(code) {
     if (this.#over) return;
@@ -1399,11 +1446,11 @@ async function waitForGrant(spec, call, start) {
     try {
       if (spec.kind !== "election") startWorker();
       const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
-      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive }, body, sent);
+      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body, sent);
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
-        await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, { timeout: 1, once: true }).catch(() => {
-        });
+        agent.mayBeRecording ||= spec.kind === "once";
+        await withdraw(agent, id);
       }
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
@@ -1525,7 +1572,7 @@ async function abandon(lease, error) {
   const loss = await lease.settle(false);
   throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
 }
-async function release(lease) {
+async function release2(lease) {
   const loss = await lease.settle(true);
   if (loss) throw loss;
 }
@@ -1543,7 +1590,7 @@ async function run(target, work, options) {
   } catch (error) {
     return abandon(lease, error);
   }
-  await release(lease);
+  await release2(lease);
   return result;
 }
 async function hold(target, options, outer = enclosingLeases()) {
@@ -1554,7 +1601,7 @@ async function hold(target, options, outer = enclosingLeases()) {
     return abandon(lease, error);
   }
   let released;
-  const releaseOnce = () => released ??= release(lease);
+  const releaseOnce = () => released ??= release2(lease);
   return Object.assign(lease, { release: releaseOnce, [Symbol.asyncDispose]: releaseOnce });
 }
 

@@ -8,6 +8,7 @@ import { HeldError, HoldfastError, LostError, UnavailableError } from "./errors"
 import { emit } from "./events";
 import { RenewedLease } from "./lease";
 import { type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, type Spec } from "./protocol";
+import { withdraw } from "./release";
 import { startWorker } from "./renewal";
 import type { Source } from "./source";
 
@@ -55,11 +56,11 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
     try {
       if (spec.kind !== "election") startWorker();
       const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
-      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive }, body as Grant, sent);
+      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body as Grant, sent);
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
-        // If this fails, the agent ends the call when it notices the silence.
-        await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, { timeout: 1, once: true }).catch(() => {});
+        agent.mayBeRecording ||= spec.kind === "once"; // It undoes a run that has not started.
+        await withdraw(agent, id);
       }
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;

@@ -12,6 +12,8 @@ export class Agent {
   batches = true;
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
+  /** The program has stopped waiting for the record of a run, which the agent may still be writing. */
+  mayBeRecording = false;
   readonly #connections: Connections;
   readonly #batcher: Batcher;
   #greeting?: { store: string | undefined; done: boolean; reply: Promise<void> };

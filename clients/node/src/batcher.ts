@@ -6,9 +6,8 @@ import { randomUUID } from "node:crypto";
 import { abortable } from "./abort";
 import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
 import type { Connections } from "./connections";
-import { UnavailableError } from "./errors";
 import { program } from "./program";
-import { errorOf, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay } from "./protocol";
+import { errorOf, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
 
 // A request that lingers takes one exchange if the lock is free, but occupies its connection.
 const maxOpen = { lingering: 8, immediate: 4 };
@@ -140,10 +139,8 @@ export class Batcher {
     if (!this.#isPending(entry)) return;
     entry.failingSince = undefined;
     if (reply.status !== 202 || entry.once) return entry.resolve(reply);
-    if (entry.overdue) {
-      return entry.reject(new UnavailableError("the store has not confirmed the end of the lease yet; the agent keeps trying", "unavailable"));
-    }
-    if (entry.operation.op === "release") {
+    if (entry.overdue) return entry.reject(unconfirmedError());
+    if (entry.operation.op === "release" && !entry.patient) {
       entry.limit ??= after(releaseLimit, () => {
         entry.overdue = true;
         this.#repeat(entry);

@@ -18,6 +18,8 @@ const usageExitCode = 64;
 export interface Child {
   address: Address;
   exited: Promise<void>;
+  /** Lets the agent exit once it has finished its writes. */
+  dismiss(): void;
   /** Ends the agent, and waits for its exit. */
   stop(): Promise<void>;
 }
@@ -49,12 +51,13 @@ export async function startChild(store: string, cwd: string | undefined): Promis
       // Other users can read a process's arguments, so the URL goes through the pipe.
       child.stdin.write(`${JSON.stringify({ store, ...program() })}\n`);
     });
+    const dismiss = (): void => void child.stdin.destroy();
     const stop = (): Promise<void> => {
       child.ref();
-      child.stdin.destroy();
+      dismiss();
       return exited.finally(timeLimit(stopLimit, kill));
     };
-    return { address: addressIn(line, command), exited, stop };
+    return { address: addressIn(line, command), exited, dismiss, stop };
   } catch (error) {
     if (child.pid !== undefined) kill();
     throw error;

@@ -8,7 +8,8 @@ import { Deadline } from "./deadline";
 import { LostError } from "./errors";
 import { emit } from "./events";
 import { fence } from "./fence";
-import { type Grant, hasCode, type Outcome, patience, type Spec } from "./protocol";
+import { type Grant, hasCode, type Report, type Spec } from "./protocol";
+import { recordOutcome, release } from "./release";
 import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
 import type { Source } from "./source";
 import type { FenceOptions, Lease } from "./types";
@@ -23,6 +24,8 @@ export interface Origin {
   start: number;
   /** A function that runs under the lease keeps the program alive. An explicit lease does not. */
   keepAlive: boolean;
+  /** The call's signal, which also ends the wait for the record of a run. */
+  signal?: AbortSignal;
 }
 
 export class RenewedLease implements Lease {
@@ -94,21 +97,28 @@ export class RenewedLease implements Lease {
   async settle(succeeded: boolean): Promise<LostError | undefined> {
     let loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     this.#finish("it was released", "released");
-    const outcome: Outcome = !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded";
-    const { id, source, agent } = this.#origin;
+    const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded" };
+    const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {
-      await agent.perform({ op: "release", id, body: { outcome } }, { timeout: patience + 2 });
+      await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
         loss = this.#lostError(error.message, error.code);
       }
       // The work is done, and an error might make the program repeat it.
-      if (!loss) process.emitWarning(`the release of ${JSON.stringify(this.name)} was not confirmed: ${String(error)}`);
+      if (!loss) this.#warnUnconfirmed(error);
     }
     this.#conclude(loss?.code);
     void source.leave();
     return loss;
+  }
+
+  #warnUnconfirmed(cause: unknown): void {
+    const name = JSON.stringify(this.name);
+    const isRun = this.#origin.spec.kind === "once";
+    const what = isRun ? `the outcome was not confirmed, so ${name} may run again` : `the release of ${name} was not confirmed`;
+    process.emitWarning(`${what}: ${String(cause)}`, "HoldfastWarning");
   }
 
   #conclude(code: string | undefined): void {

@@ -87,7 +87,8 @@ export class PrivateStore implements Source {
     this.#stopped = true;
     if (byURL.get(this.#url) === this) byURL.delete(this.#url);
     const running = this.#running && (await awaitShared(this.#running).catch(() => undefined));
-    await running?.child.stop();
+    if (running?.agent.mayBeRecording) running.child.dismiss();
+    else await running?.child.stop();
   }
 }
 

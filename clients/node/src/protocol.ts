@@ -19,7 +19,11 @@ export interface Grant {
   final?: boolean;
 }
 
-export type Outcome = "succeeded" | "failed" | "interrupted" | "not_started";
+/** The body of a release. It matters only for a run. */
+export interface Report {
+  outcome: "succeeded" | "failed" | "interrupted" | "not_started";
+  details?: string;
+}
 
 export interface Problem {
   code: string;
@@ -47,6 +51,8 @@ export interface Limits {
   signal?: AbortSignal;
   /** Sends the request only once, and accepts the status 202. */
   once?: boolean;
+  /** Waits for the confirmation of a release for as long as the agent answers. */
+  patient?: boolean;
 }
 
 /** Returns the error that a reply reports, if it reports one. */
@@ -54,6 +60,10 @@ export function errorOf({ status, body }: Reply): HoldfastError | undefined {
   if (!body?.error || !body.code) return undefined;
   const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
   return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+}
+
+export function unconfirmedError(): UnavailableError {
+  return new UnavailableError("the store has not confirmed the end of the lease yet; the agent keeps trying", "unavailable");
 }
 
 export function hasCode(error: unknown, ...codes: string[]): boolean {

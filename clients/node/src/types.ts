@@ -74,7 +74,7 @@ export interface Options {
   wait?: number;
   /** Like maxHoldMs, in seconds. */
   maxHold?: number;
-  /** Ends the wait. It has no effect once the lease is granted. */
+  /** Ends the wait for the lease, and that for the record of a run. It does not end the lease. */
   signal?: AbortSignal;
 }
 

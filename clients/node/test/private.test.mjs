@@ -85,6 +85,25 @@ test("a failed start says why, and is tried again", async (t) => {
   await locks.withLock("k", token);
 });
 
+test("close neither waits for nor kills an agent that may be recording an outcome", async (t) => {
+  // This agent confirms no release, and outlives its input.
+  writeFileSync("recording.cjs", `#!${process.execPath}
+    const server = require("http").createServer(async (request, response) => {
+      const acquires = (await require("stream/consumers").text(request)).includes('"acquire"');
+      const reply = acquires ? { status: 200, body: { token: "7", valid: 60 } } : { status: 202 };
+      response.end(JSON.stringify({ version: "v", replies: [reply] }));
+    }).listen(0, "127.0.0.1", () => console.log(JSON.stringify({ url: "http://127.0.0.1:" + server.address().port, token: "t" })));
+    setTimeout(process.exit, 60_000);`, { mode: 0o755 });
+  setEnv(t, "HOLDFAST_COMMAND", resolve("recording.cjs"));
+  t.mock.method(process, "emitWarning", () => {});
+  const [locks, stop] = [holdfast.connect("sqlite:recording"), new AbortController()];
+  await locks.withTick("k", "* * * * *", () => void setTimeout(() => stop.abort()), { signal: stop.signal });
+  await locks.close();
+  assert.equal(agents().length, 1);
+  process.kill(agents()[0]);
+  while (agents().length > 0) await sleep(10);
+});
+
 test("without a store, the module's functions offer sqlite:", async (t) => {
   setEnv(t, "HOLDFAST_STORE", " ");
   await assert.rejects(holdfast.withLock("k", token), { name: "UnavailableError", code: "no_agent", message: /sqlite:/ });

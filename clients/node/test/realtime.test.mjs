@@ -50,3 +50,14 @@ test("a server that is no agent is named as the cause", async (t) => {
   process.env.HOLDFAST_AGENT = `127.0.0.1:${server.address().port}`;
   await assert.rejects(holdfast.withLock("k", assert.fail), { code: "no_agent", message: /not HTTP/ });
 });
+
+test("only the outcome of a run is awaited for more than 4 s", async (t) => {
+  t.mock.method(process, "emitWarning", () => {});
+  const end = Date.now() + 8000;
+  await relay(t, async (request) => {
+    if (Date.now() > end || !(has(request, "release") || request.path === "/v1/poll")) return request.forward();
+    return sleep(100, { status: 200, body: { replies: request.body.requests?.map(() => ({ status: 202 })) } });
+  });
+  const calls = [holdfast.withLock("brief", () => {}), holdfast.withTick("awaited", "0 0 1 1 *", () => {})];
+  assert.deepEqual(await Promise.all(calls.map((call) => call.then(() => Date.now() > end))), [false, true]);
+});

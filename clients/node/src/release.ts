@@ -1,0 +1,51 @@
+// Tells the agent that a lease is over.
+
+import type { Agent } from "./agent";
+import { sleep } from "./clock";
+import { hasCode, type Operation, patience, type Report, retryDelay, unconfirmedError } from "./protocol";
+
+const timeout = patience + 2;
+const briefly = { timeout: 1, once: true };
+
+/** Waits a few seconds for the store's confirmation. */
+export async function release(agent: Agent, id: string, report: Report): Promise<void> {
+  await agent.perform({ op: "release", id, body: report }, { timeout });
+}
+
+/** Ends a call whose result nobody will use. If this fails, the agent ends it when it notices the silence. */
+export async function withdraw(agent: Agent, id: string): Promise<void> {
+  await agent.perform({ op: "release", id, body: { outcome: "not_started" } }, briefly).catch(() => {});
+}
+
+/**
+ * Releases a run, and waits until the agent has recorded its outcome or has given up. A program that
+ * exited earlier could take its agent with it, and the run would be repeated.
+ */
+export async function recordOutcome(agent: Agent, id: string, report: Report, signal?: AbortSignal): Promise<void> {
+  const operation: Operation = { op: "release", id, body: report };
+  try {
+    // A program that was told to stop during its work still gets the short wait of other leases.
+    if (signal?.aborted) await release(agent, id, report);
+    else await awaitRecord(agent, operation, signal);
+  } catch (error) {
+    agent.mayBeRecording ||= hasCode(error, "unavailable", "no_agent");
+    throw error;
+  }
+}
+
+async function awaitRecord(agent: Agent, operation: Operation, signal?: AbortSignal): Promise<void> {
+  while (!signal?.aborted) {
+    try {
+      await agent.perform(operation, { timeout, signal, patient: true });
+      return;
+    } catch (error) {
+      if (signal?.aborted) break;
+      // Without batches, this is how the agent says that it is still trying.
+      if (!hasCode(error, "unavailable")) throw error;
+    }
+    await sleep(retryDelay);
+  }
+  // The abort may have come before the request was sent.
+  const { status } = await agent.perform(operation, briefly);
+  if (status === 202) throw unconfirmedError();
+}
