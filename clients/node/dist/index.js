@@ -1360,10 +1360,10 @@ var RenewedLease = class {
     await this.settle(false);
   }
   /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
-  async settle(succeeded) {
+  async settle(succeeded, details) {
     let loss = this.remaining() > 0 ? void 0 : this.signal.reason;
     this.#finish("it was released", "released");
-    const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded" };
+    const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
     const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {
@@ -1516,8 +1516,8 @@ var LeaseSet = class {
   remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
   fence = (connection, options) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
   /** Releases all leases, and returns the first loss. */
-  async settle(succeeded) {
-    return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded)))).find((loss) => loss);
+  async settle(succeeded, details) {
+    return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded, details)))).find((loss) => loss);
   }
 };
 
@@ -1569,8 +1569,12 @@ function take(target, options, held, keepAlive) {
   return several ? acquireAll(target.name, spec, call) : acquire(spec, call);
 }
 async function abandon(lease, error) {
-  const loss = await lease.settle(false);
+  const loss = await lease.settle(false, nameOf(error));
   throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+}
+function nameOf(error) {
+  const name = error?.name;
+  return typeof name === "string" && name.length <= 100 ? name : void 0;
 }
 async function release2(lease) {
   const loss = await lease.settle(true);

@@ -94,10 +94,10 @@ export class RenewedLease implements Lease {
   }
 
   /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
-  async settle(succeeded: boolean): Promise<LostError | undefined> {
+  async settle(succeeded: boolean, details?: string): Promise<LostError | undefined> {
     let loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     this.#finish("it was released", "released");
-    const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded" };
+    const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
     const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {

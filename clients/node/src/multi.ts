@@ -62,7 +62,7 @@ export class LeaseSet implements MultiLease {
     fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
 
   /** Releases all leases, and returns the first loss. */
-  async settle(succeeded: boolean): Promise<LostError | undefined> {
-    return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded)))).find((loss) => loss);
+  async settle(succeeded: boolean, details?: string): Promise<LostError | undefined> {
+    return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded, details)))).find((loss) => loss);
   }
 }

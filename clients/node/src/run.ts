@@ -37,8 +37,14 @@ function take(target: Target, options: Options | undefined, held: RenewedLease[]
 }
 
 async function abandon(lease: Held, error: unknown): Promise<never> {
-  const loss = await lease.settle(false);
+  const loss = await lease.settle(false, nameOf(error));
   throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+}
+
+// Operators see this, and an error's message may contain secrets.
+function nameOf(error: unknown): string | undefined {
+  const name = (error as { name?: unknown } | undefined)?.name;
+  return typeof name === "string" && name.length <= 100 ? name : undefined;
 }
 
 async function release(lease: Held): Promise<void> {

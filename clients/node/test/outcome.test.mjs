@@ -5,12 +5,9 @@ import { test } from "node:test";
 
 import * as holdfast from "../dist/index.js";
 import { has, relay } from "./relay.mjs";
+import { warningsOf } from "./support.mjs";
 
 const yearly = "0 0 1 1 *";
-const warningsOf = (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => {});
-  return () => mock.calls.map((call) => call.arguments[0]).join("\n");
-};
 const batchOf = (reply) => ({ status: 200, body: { replies: [reply] } });
 
 test("an abort ends the wait for an outcome, after the agent has got it", async (t) => {
@@ -54,4 +51,17 @@ test("a lost outcome says that the tick may run again", async (t) => {
   await relay(t, (request) => (has(request, "release") ? batchOf(replies.shift()) : request.forward()));
   for (const name of ["first", "second"]) await holdfast.withTick(name, yearly, () => {});
   assert.match(warnings(), /own words\n.*"second" may run again.*restarted/);
+});
+
+test("a failed run is recorded with the name of its error, and without its message", async (t) => {
+  const reports = new Map();
+  await relay(t, (request) => {
+    if (has(request, "release")) reports.set(request.body.requests[0].id, request.body.requests[0].body);
+    return request.forward();
+  });
+  for (const [i, thrown] of [new RangeError("secret"), "secret", { name: "x".repeat(5000) }, undefined].entries()) {
+    await assert.rejects(holdfast.withTick(`failing${i}`, yearly, () => Promise.reject(thrown)), (error) => error === thrown);
+  }
+  const failed = { outcome: "failed" };
+  assert.deepEqual([...reports.values()], [{ ...failed, details: "RangeError" }, failed, failed, failed]);
 });
