@@ -1476,21 +1476,44 @@ async function acquireAll(names, spec, call) {
   if (names.length === 0 || names.some((name) => typeof name !== "string")) {
     throw new HoldfastError("the list of names must have at least one, and only strings", "invalid");
   }
-  const ordered = [...new Set(names)].map((name) => ({ name, bytes: Buffer.from(name) })).sort((a, b) => a.bytes.compare(b.bytes));
-  const [start, leases2] = [now(), []];
+  const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  const start = now();
+  const waitLeft = () => spec.wait && Math.max(0, spec.wait - since(start));
   call.source.enter();
   try {
-    for (const { name } of ordered) {
-      const wait = leases2.length > 0 && spec.wait ? Math.max(0, spec.wait - since(start)) : spec.wait;
-      leases2.push(await acquire({ ...spec, name, wait }, { ...call, earlier: leases2 }));
+    for (; ; ) {
+      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
+      if (result instanceof LeaseSet) return result;
+      if (waitLeft() === 0) throw new UnavailableError(`one name was lost before the others were acquired: ${result.message}`, "unavailable");
     }
-  } catch (error) {
-    await Promise.all(leases2.map((lease) => lease.settle(false)));
-    throw error;
   } finally {
     void call.source.leave();
   }
-  return new LeaseSet(leases2);
+}
+async function acquireInOrder(names, specOf, call) {
+  const leases2 = [];
+  const waiting = new AbortController();
+  const cancel = () => waiting.abort(call.signal?.reason);
+  call.signal?.throwIfAborted();
+  call.signal?.addEventListener("abort", cancel);
+  try {
+    for (const name of names) {
+      const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases2 });
+      leases2.push(lease);
+      lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
+      lease.check();
+    }
+    const all = new LeaseSet(leases2);
+    all.check();
+    return all;
+  } catch (error) {
+    const lost = leases2.find((lease) => lease.signal.reason === error);
+    await Promise.all(leases2.map((lease) => lease.settle(false)));
+    if (lost) return error;
+    throw error;
+  } finally {
+    call.signal?.removeEventListener("abort", cancel);
+  }
 }
 var LeaseSet = class {
   tokens;

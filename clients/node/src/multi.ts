@@ -2,7 +2,7 @@
 
 import { acquire, type Call } from "./acquire";
 import { now, since } from "./clock";
-import { HoldfastError, type LostError } from "./errors";
+import { HoldfastError, type LostError, UnavailableError } from "./errors";
 import { fence } from "./fence";
 import type { RenewedLease } from "./lease";
 import type { Spec } from "./protocol";
@@ -13,21 +13,47 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
   if (names.length === 0 || names.some((name) => typeof name !== "string")) {
     throw new HoldfastError("the list of names must have at least one, and only strings", "invalid");
   }
-  const ordered = [...new Set(names)].map((name) => ({ name, bytes: Buffer.from(name) })).sort((a, b) => a.bytes.compare(b.bytes));
-  const [start, leases] = [now(), [] as RenewedLease[]];
+  const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+  const start = now();
+  const waitLeft = (): number | undefined => spec.wait && Math.max(0, spec.wait - since(start));
   call.source.enter();
   try {
-    for (const { name } of ordered) {
-      const wait = leases.length > 0 && spec.wait ? Math.max(0, spec.wait - since(start)) : spec.wait;
-      leases.push(await acquire({ ...spec, name, wait }, { ...call, earlier: leases }));
+    for (;;) {
+      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
+      if (result instanceof LeaseSet) return result;
+      // This is no LostError, because no work has run.
+      if (waitLeft() === 0) throw new UnavailableError(`one name was lost before the others were acquired: ${result.message}`, "unavailable");
     }
-  } catch (error) {
-    await Promise.all(leases.map((lease) => lease.settle(false)));
-    throw error;
   } finally {
     void call.source.leave();
   }
-  return new LeaseSet(leases);
+}
+
+/** If one name is lost before the last is granted, this releases the others and returns that loss. */
+async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call): Promise<LeaseSet | LostError> {
+  const leases: RenewedLease[] = [];
+  const waiting = new AbortController();
+  const cancel = (): void => waiting.abort(call.signal?.reason);
+  call.signal?.throwIfAborted();
+  call.signal?.addEventListener("abort", cancel);
+  try {
+    for (const name of names) {
+      const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases });
+      leases.push(lease);
+      lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
+      lease.check();
+    }
+    const all = new LeaseSet(leases);
+    all.check();
+    return all;
+  } catch (error) {
+    const lost = leases.find((lease) => lease.signal.reason === error);
+    await Promise.all(leases.map((lease) => lease.settle(false)));
+    if (lost) return error as LostError;
+    throw error;
+  } finally {
+    call.signal?.removeEventListener("abort", cancel);
+  }
 }
 
 export class LeaseSet implements MultiLease {

@@ -5,6 +5,7 @@ import { test as nodeTest } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 
 import * as holdfast from "../dist/index.js";
+import { until } from "./support.mjs";
 
 const token = (lease) => lease.token;
 const noWait = { waitMs: 0 };
@@ -75,6 +76,25 @@ test("the loss of one of several names ends their lease", async (store) => {
   assert.deepEqual([lease.signal.reason.code, lease.remaining()], ["lost", 0]);
   await assert.rejects(lease.release(), /"b" has ended/);
   await store.busy("a");
+});
+
+test("a call that loses one name while it waits for another starts again", async (store, t) => {
+  const busy = await store.busy("c");
+  const events = record(t);
+  const count = (event) => events.filter((each) => each === event).length;
+  const call = holdfast.withLock(["a", "b", "c"], (lease) => lease.tokens.size, { waitMs: 60_000 });
+  await until(() => count("acquired b") === 1);
+  await store.lose("a");
+  await until(() => count("acquired b") === 2);
+  assert.deepEqual([count("released b"), count("acquired a")], [1, 2]);
+  await busy.release();
+  assert.equal(await call, 3);
+});
+
+test("a call that loses a name when its wait is over has lost no work", async (store, t) => {
+  t.after(holdfast.onEvent(({ type, name }) => type === "acquired" && name === "a" && store.lose("a")));
+  await assert.rejects(holdfast.withLock(["a", "b"], assert.fail, noWait), holdfast.UnavailableError);
+  await store.busy("b");
 });
 
 test("each lease has two events, whatever another hook does", async (store, t) => {
