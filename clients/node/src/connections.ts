@@ -80,7 +80,9 @@ export class Connections {
   }
 
   noReply(cause: string): UnavailableError {
-    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${this.#address.remedy}`, "no_agent");
+    const mocked = /\b(nock|msw)\b/i.test(cause);
+    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;
+    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");
   }
 
   /** Returns the error for a reply that no agent would send. */

@@ -17,7 +17,7 @@ export class Connection {
   #received: Buffer = Buffer.alloc(0);
 
   constructor(url: URL, onClose: () => void) {
-    this.#socket = open(url);
+    this.#socket = unmocked(() => open(url));
     this.#socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     this.#socket.on("error", (error) => this.close(error));
     this.#socket.on("end", () => this.close());
@@ -59,6 +59,12 @@ export class Connection {
     this.#waiting = undefined;
     this.#received = Buffer.alloc(0);
   }
+}
+
+// nock 15 and MSW intercept sockets too, except those that are opened in this context.
+function unmocked(connect: () => Socket): Socket {
+  const mocks = globalThis as { __MSW_INTERNAL_CONNECTION_CONTEXT?: { run?(connect: () => Socket): Socket } };
+  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect) ?? connect();
 }
 
 function open(url: URL): Socket {
