@@ -46,7 +46,7 @@ export async function startChild(store: string, cwd: string | undefined): Promis
         if (text.length < maxLine) text += chunk;
         if (text.includes("\n")) resolve(text);
       });
-      for (const pipe of [child.stdin, child.stdout] as Socket[]) pipe.on("error", () => {}).unref();
+      for (const pipe of [child.stdin, child.stdout] as Socket[]) pipe.on("error", () => {}).unref?.(); // Bun lacks unref.
       child.unref();
       // Other users can read a process's arguments, so the URL goes through the pipe.
       child.stdin.write(`${JSON.stringify({ store, ...program() })}\n`);

@@ -1,5 +1,6 @@
 // Real time, in seconds. The fake timers of a program's tests do not affect it.
 
+import { readFileSync } from "node:fs";
 import { uptime } from "node:os";
 import * as timers from "node:timers";
 
@@ -9,15 +10,41 @@ export const { setTimeout, clearTimeout } = timers;
 /** A reading of two clocks, which are the same in all threads. */
 export interface Instant {
   fine: number;
-  /** On Linux, only this one counts the time in which the machine is suspended. */
+  /** On Linux and on Bun, only this one counts the time in which the machine is suspended. */
   coarse: number;
 }
 
-export const coarseStep = 0.01;
+const onBun = "bun" in process.versions;
+const onLinux = process.platform === "linux";
+
+export const coarseStep = onBun && !onLinux ? 1 : 0.01;
+
+let threadStart = 0; // how far this thread's uptime is known to be behind that of the thread that it serves
 
 export function now(): Instant {
-  const fine = process.uptime();
-  return { fine, coarse: process.platform === "linux" ? uptime() : fine };
+  const fine = fineTime();
+  return { fine, coarse: onLinux || onBun ? systemUptime() : fine };
+}
+
+export function fineTime(): number {
+  return process.uptime() + threadStart;
+}
+
+/**
+ * Takes a past reading of another thread's fine clock. Bun counts the uptime of each thread from its start.
+ * This clock never gets ahead of the other, so it cannot overstate a deadline that the other reads.
+ */
+export function catchUp(past: number): void {
+  threadStart = Math.max(threadStart, past - process.uptime());
+}
+
+function systemUptime(): number {
+  if (!onBun || !onLinux) return uptime();
+  try {
+    return parseFloat(readFileSync("/proc/uptime", "latin1")); // Bun's own reading has whole seconds.
+  } catch {
+    return uptime();
+  }
 }
 
 export function since(start: Instant): number {

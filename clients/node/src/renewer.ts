@@ -1,6 +1,6 @@
 // Renews leases on connections of its own. It works in any thread, and keeps none alive.
 
-import { after, clearTimeout, now } from "./clock";
+import { after, clearTimeout, fineTime, now } from "./clock";
 import { type Address, Connections } from "./connections";
 import { Deadline } from "./deadline";
 import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
@@ -79,7 +79,7 @@ class Group {
     if (due >= this.#due) return;
     clearTimeout(this.#timer);
     this.#due = due;
-    this.#timer = after(due - process.uptime(), () => this.#renew()).unref();
+    this.#timer = after(due - fineTime(), () => this.#renew()).unref();
   }
 
   #renew(): void {
@@ -116,7 +116,7 @@ class Group {
     const index = this.#open.indexOf(request);
     if (index < 0) return;
     this.#open.splice(index, 1);
-    if (replies?.length !== members.length) return this.#renewBy(process.uptime() + 2 * retryDelay);
+    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);
     this.#abort(index);
     const at = now();
     members.forEach(({ id, token, deadline }, i) => {

@@ -2,8 +2,12 @@
 
 import { type MessagePort, workerData } from "node:worker_threads";
 
+import { catchUp } from "./clock";
 import { type Order, Renewer } from "./renewer";
 
 const port = workerData as MessagePort;
 const renewer = new Renewer((loss) => port.postMessage(loss));
-port.on("message", (order: Order) => renewer.add(order));
+port.on("message", (order: Order) => {
+  catchUp(order.sent);
+  renewer.add(order);
+});
