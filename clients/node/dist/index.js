@@ -123,6 +123,14 @@ var require_node_module = __commonJS({
   }
 });
 
+// builtin:node:worker_threads
+var require_node_worker_threads = __commonJS({
+  "builtin:node:worker_threads"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
+  }
+});
+
 // builtin:node:async_hooks
 var require_node_async_hooks = __commonJS({
   "builtin:node:async_hooks"(exports2, module2) {
@@ -136,14 +144,6 @@ var require_node_util = __commonJS({
   "builtin:node:util"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     module2.exports = process.getBuiltinModule?.("node:util") ?? require("node:util");
-  }
-});
-
-// builtin:node:worker_threads
-var require_node_worker_threads = __commonJS({
-  "builtin:node:worker_threads"(exports2, module2) {
-    init_define_FENCE_STATEMENTS();
-    module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
   }
 });
 
@@ -358,8 +358,8 @@ var Batcher = class {
     const json = JSON.stringify(operation);
     let entry;
     const result = new Promise((resolve, reject) => entry = { ...limits, operation, json, resolve, reject });
+    if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
-    this.#stayAlive();
     this.#enqueue(entry);
     if (limits.once) entry.limit = after(limits.timeout, () => entry.reject(this.#connections.noReply("timed out")));
     try {
@@ -369,7 +369,7 @@ var Batcher = class {
       this.#queued.delete(entry);
       this.#postponed.delete(entry);
       clearTimeout(entry.limit);
-      if (this.#entries.size === 0) this.#keepAlive?.unref();
+      if (this.#entries.size === 0) clearTimeout(this.#keepAlive);
     }
   }
   #isPending(entry) {
@@ -426,11 +426,7 @@ var Batcher = class {
   }
   // A request may outlast its entries, so it is this timer that keeps the program alive.
   #stayAlive() {
-    this.#keepAlive ??= after(60, () => {
-      this.#keepAlive = void 0;
-      if (this.#entries.size > 0) this.#stayAlive();
-    });
-    this.#keepAlive.ref();
+    this.#keepAlive = after(3600, () => this.#stayAlive());
   }
   #receive(entry, reply) {
     if (!this.#isPending(entry)) return;
@@ -858,6 +854,219 @@ function addressIn(line, command) {
   throw new UnavailableError(`${command} did not answer as an agent does; set HOLDFAST_COMMAND to the holdfast command`, "no_agent");
 }
 
+// src/renewal.ts
+init_define_FENCE_STATEMENTS();
+var import_node_worker_threads = __toESM(require_node_worker_threads());
+
+// src/renewer.ts
+init_define_FENCE_STATEMENTS();
+
+// src/deadline.ts
+init_define_FENCE_STATEMENTS();
+var [fine, coarse, final, ended] = [0, 1, 2, 3];
+var Deadline = class {
+  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
+    this.memory = memory;
+    this.#cells = new BigInt64Array(memory);
+  }
+  memory;
+  #cells;
+  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
+  extend(grant, sent) {
+    if (grant.final) Atomics.store(this.#cells, final, 1n);
+    this.#raise(fine, sent.fine + grant.valid);
+    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
+  }
+  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
+  left(at = now()) {
+    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
+    if (left <= 0) this.end();
+    return this.#read(ended) ? 0 : left;
+  }
+  end() {
+    Atomics.store(this.#cells, ended, 1n);
+  }
+  /** Reports whether this is the deadline of maxHold. */
+  isFinal() {
+    return this.#read(final) !== 0;
+  }
+  #read(cell) {
+    return Number(Atomics.load(this.#cells, cell));
+  }
+  #raise(cell, seconds) {
+    const microseconds = Math.floor(seconds * 1e6);
+    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
+  }
+};
+
+// src/renewer.ts
+var longestInterval = { batch: 1, single: 10 };
+var maxOpen2 = 4;
+var maxBatch = 1e4;
+var Renewer = class {
+  #groups = /* @__PURE__ */ new Map();
+  #report;
+  /** report is called before the deadline of a lost lease is ended. */
+  constructor(report) {
+    this.#report = report;
+  }
+  add({ id, token, address, batches, valid, sent, deadline }) {
+    const key = batches ? `${address.url} ${address.token}` : id;
+    let group = this.#groups.get(key);
+    if (!group) {
+      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
+      this.#groups.set(key, group);
+    }
+    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
+  }
+};
+var Group = class {
+  constructor(address, batches, report, onEmpty) {
+    this.address = address;
+    this.batches = batches;
+    this.report = report;
+    this.onEmpty = onEmpty;
+  }
+  address;
+  batches;
+  report;
+  onEmpty;
+  #members = [];
+  #open = [];
+  // the requests without a reply, oldest first
+  #timer;
+  #due = Infinity;
+  #connections;
+  add(member, sent, valid) {
+    this.#members.push(member);
+    this.#renewBy(sent + this.#interval(valid));
+  }
+  #interval(valid) {
+    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
+  }
+  #renewBy(due) {
+    if (due >= this.#due) return;
+    clearTimeout(this.#timer);
+    this.#due = due;
+    this.#timer = after(due - fineTime(), () => this.#renew()).unref();
+  }
+  #renew() {
+    const at = now();
+    let [shortest, longest] = [Infinity, 0];
+    this.#members = this.#members.filter(({ deadline }) => {
+      const left = deadline.left(at);
+      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
+      longest = Math.max(longest, left);
+      return left > 0;
+    });
+    if (this.#members.length === 0) {
+      this.#abort(this.#open.length);
+      this.#connections?.close();
+      return this.onEmpty();
+    }
+    this.#due = Infinity;
+    this.#renewBy(at.fine + this.#interval(shortest));
+    if (this.#open.length >= maxOpen2) this.#open.pop()?.abort();
+    void this.#request(this.#members.slice(-maxBatch), longest);
+  }
+  /** Gives up the oldest requests. */
+  #abort(count) {
+    for (const request of this.#open.splice(0, count)) request.abort();
+  }
+  async #request(members, timeout2) {
+    const request = new AbortController();
+    this.#open.push(request);
+    const replies = await this.#send(members, timeout2, request.signal).catch(() => void 0);
+    const index = this.#open.indexOf(request);
+    if (index < 0) return;
+    this.#open.splice(index, 1);
+    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);
+    this.#abort(index);
+    const at = now();
+    members.forEach(({ id, token, deadline }, i) => {
+      const { status, body, sent } = replies[i];
+      if (deadline.left(at) === 0) return;
+      if (status === 200 && body?.token === token) {
+        deadline.extend(body, sent);
+      } else if (status === 410 && body?.code && body.error) {
+        this.report({ id, code: body.code, error: body.error });
+        deadline.end();
+      }
+    });
+  }
+  async #send(members, timeout2, signal) {
+    const connections = this.#connections ??= new Connections(this.address, 1);
+    const request = { method: "POST", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
+    if (!this.batches) {
+      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
+      if (reply2.status !== 200 && reply2.status !== 410) return void 0;
+      connections.close();
+      return [reply2];
+    }
+    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
+    const reply = await connections.send({ ...request, path: "/v1/batch", body });
+    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
+  }
+};
+
+// src/renewal.ts
+var leases = /* @__PURE__ */ new Map();
+var onEventLoop = new Renewer(deliver);
+var thread;
+var nextStart = 0;
+function deliver(loss) {
+  leases.get(loss.id)?.onLoss(loss);
+}
+function startWorker() {
+  if (thread || process.uptime() < nextStart) return;
+  const { port1: port, port2 } = new import_node_worker_threads.MessageChannel();
+  port.on("message", deliver).unref();
+  try {
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nfunction now() {\n  const fine2 = fineTime();\n  return { fine: fine2, coarse: onLinux || onBun ? systemUptime() : fine2 };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => {\n  catchUp(order.sent);\n  renewer.add(order);\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    let cause = "it has exited";
+    worker.on("error", (error) => cause = error);
+    worker.on("exit", () => {
+      if (thread?.worker === worker) replaceWorker(cause);
+      port.close();
+    });
+    worker.unref();
+    thread = { worker, port };
+  } catch (error) {
+    replaceWorker(error);
+    port.close();
+  }
+}
+async function stopIdleWorker() {
+  if (!thread || leases.size > 0) return;
+  const { worker } = thread;
+  thread = void 0;
+  await awaitShared(worker.terminate());
+}
+function replaceWorker(cause) {
+  warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
+  collectLosses();
+  thread = void 0;
+  nextStart = process.uptime() + 10;
+  for (const lease of leases.values()) {
+    if (lease.inWorker) onEventLoop.add(lease.order);
+    lease.inWorker = false;
+  }
+}
+function startRenewal(order, needsEventLoop, onLoss) {
+  if (!needsEventLoop) startWorker();
+  const port = needsEventLoop ? void 0 : thread?.port;
+  leases.set(order.id, { order, inWorker: port !== void 0, onLoss });
+  if (port) port.postMessage(order);
+  else onEventLoop.add(order);
+}
+function forgetRenewal(id) {
+  leases.delete(id);
+}
+function collectLosses() {
+  for (let received; thread && (received = (0, import_node_worker_threads.receiveMessageOnPort)(thread.port)); ) deliver(received.message);
+}
+
 // src/private.ts
 var byURL = /* @__PURE__ */ new Map();
 var PrivateStore = class _PrivateStore {
@@ -927,6 +1136,7 @@ var PrivateStore = class _PrivateStore {
     const running = this.#running && await awaitShared(this.#running).catch(() => void 0);
     if (running?.agent.mayBeRecording) running.child.dismiss();
     else await running?.child.stop();
+    await stopIdleWorker();
   }
 };
 function closedError() {
@@ -961,44 +1171,6 @@ function emit(event, start) {
 // src/lease.ts
 init_define_FENCE_STATEMENTS();
 var import_node_async_hooks = __toESM(require_node_async_hooks());
-
-// src/deadline.ts
-init_define_FENCE_STATEMENTS();
-var [fine, coarse, final, ended] = [0, 1, 2, 3];
-var Deadline = class {
-  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
-    this.memory = memory;
-    this.#cells = new BigInt64Array(memory);
-  }
-  memory;
-  #cells;
-  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
-  extend(grant, sent) {
-    if (grant.final) Atomics.store(this.#cells, final, 1n);
-    this.#raise(fine, sent.fine + grant.valid);
-    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
-  }
-  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
-  left(at = now()) {
-    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
-    if (left <= 0) this.end();
-    return this.#read(ended) ? 0 : left;
-  }
-  end() {
-    Atomics.store(this.#cells, ended, 1n);
-  }
-  /** Reports whether this is the deadline of maxHold. */
-  isFinal() {
-    return this.#read(final) !== 0;
-  }
-  #read(cell) {
-    return Number(Atomics.load(this.#cells, cell));
-  }
-  #raise(cell, seconds) {
-    const microseconds = Math.floor(seconds * 1e6);
-    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
-  }
-};
 
 // src/fence.ts
 init_define_FENCE_STATEMENTS();
@@ -1160,168 +1332,6 @@ async function awaitRecord(agent, operation, signal) {
   }
   const { status } = await agent.perform(operation, briefly);
   if (status === 202) throw unconfirmedError();
-}
-
-// src/renewal.ts
-init_define_FENCE_STATEMENTS();
-var import_node_worker_threads = __toESM(require_node_worker_threads());
-
-// src/renewer.ts
-init_define_FENCE_STATEMENTS();
-var longestInterval = { batch: 1, single: 10 };
-var maxOpen2 = 4;
-var maxBatch = 1e4;
-var Renewer = class {
-  #groups = /* @__PURE__ */ new Map();
-  #report;
-  /** report is called before the deadline of a lost lease is ended. */
-  constructor(report) {
-    this.#report = report;
-  }
-  add({ id, token, address, batches, valid, sent, deadline }) {
-    const key = batches ? `${address.url} ${address.token}` : id;
-    let group = this.#groups.get(key);
-    if (!group) {
-      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
-      this.#groups.set(key, group);
-    }
-    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
-  }
-};
-var Group = class {
-  constructor(address, batches, report, onEmpty) {
-    this.address = address;
-    this.batches = batches;
-    this.report = report;
-    this.onEmpty = onEmpty;
-  }
-  address;
-  batches;
-  report;
-  onEmpty;
-  #members = [];
-  #open = [];
-  // the requests without a reply, oldest first
-  #timer;
-  #due = Infinity;
-  #connections;
-  add(member, sent, valid) {
-    this.#members.push(member);
-    this.#renewBy(sent + this.#interval(valid));
-  }
-  #interval(valid) {
-    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
-  }
-  #renewBy(due) {
-    if (due >= this.#due) return;
-    clearTimeout(this.#timer);
-    this.#due = due;
-    this.#timer = after(due - fineTime(), () => this.#renew()).unref();
-  }
-  #renew() {
-    const at = now();
-    let [shortest, longest] = [Infinity, 0];
-    this.#members = this.#members.filter(({ deadline }) => {
-      const left = deadline.left(at);
-      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
-      longest = Math.max(longest, left);
-      return left > 0;
-    });
-    if (this.#members.length === 0) {
-      this.#abort(this.#open.length);
-      this.#connections?.close();
-      return this.onEmpty();
-    }
-    this.#due = Infinity;
-    this.#renewBy(at.fine + this.#interval(shortest));
-    if (this.#open.length >= maxOpen2) this.#open.pop()?.abort();
-    void this.#request(this.#members.slice(-maxBatch), longest);
-  }
-  /** Gives up the oldest requests. */
-  #abort(count) {
-    for (const request of this.#open.splice(0, count)) request.abort();
-  }
-  async #request(members, timeout2) {
-    const request = new AbortController();
-    this.#open.push(request);
-    const replies = await this.#send(members, timeout2, request.signal).catch(() => void 0);
-    const index = this.#open.indexOf(request);
-    if (index < 0) return;
-    this.#open.splice(index, 1);
-    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);
-    this.#abort(index);
-    const at = now();
-    members.forEach(({ id, token, deadline }, i) => {
-      const { status, body, sent } = replies[i];
-      if (deadline.left(at) === 0) return;
-      if (status === 200 && body?.token === token) {
-        deadline.extend(body, sent);
-      } else if (status === 410 && body?.code && body.error) {
-        this.report({ id, code: body.code, error: body.error });
-        deadline.end();
-      }
-    });
-  }
-  async #send(members, timeout2, signal) {
-    const connections = this.#connections ??= new Connections(this.address, 1);
-    const request = { method: "POST", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
-    if (!this.batches) {
-      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
-      if (reply2.status !== 200 && reply2.status !== 410) return void 0;
-      connections.close();
-      return [reply2];
-    }
-    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
-    const reply = await connections.send({ ...request, path: "/v1/batch", body });
-    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
-  }
-};
-
-// src/renewal.ts
-var leases = /* @__PURE__ */ new Map();
-var onEventLoop = new Renewer(deliver);
-var port;
-var nextStart = 0;
-function deliver(loss) {
-  leases.get(loss.id)?.onLoss(loss);
-}
-function startWorker() {
-  if (port || process.uptime() < nextStart) return;
-  const { port1, port2 } = new import_node_worker_threads.MessageChannel();
-  port = port1.on("message", deliver);
-  port.unref();
-  try {
-    const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nfunction now() {\n  const fine2 = fineTime();\n  return { fine: fine2, coarse: onLinux || onBun ? systemUptime() : fine2 };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => {\n  catchUp(order.sent);\n  renewer.add(order);\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
-    let cause = "it has exited";
-    worker.on("error", (error) => cause = error).on("exit", () => replaceWorker(cause));
-    worker.unref();
-  } catch (error) {
-    replaceWorker(error);
-  }
-}
-function replaceWorker(cause) {
-  warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
-  collectLosses();
-  port?.close();
-  port = void 0;
-  nextStart = process.uptime() + 10;
-  for (const lease of leases.values()) {
-    if (lease.inWorker) onEventLoop.add(lease.order);
-    lease.inWorker = false;
-  }
-}
-function startRenewal(order, needsEventLoop, onLoss) {
-  const worker = needsEventLoop ? void 0 : port;
-  leases.set(order.id, { order, inWorker: worker !== void 0, onLoss });
-  if (worker) worker.postMessage(order);
-  else onEventLoop.add(order);
-}
-function forgetRenewal(id) {
-  leases.delete(id);
-}
-function collectLosses() {
-  for (let received; port && (received = (0, import_node_worker_threads.receiveMessageOnPort)(port)); ) deliver(received.message);
 }
 
 // src/lease.ts

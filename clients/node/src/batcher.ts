@@ -51,8 +51,8 @@ export class Batcher {
     const json = JSON.stringify(operation);
     let entry!: Entry;
     const result = new Promise<Reply<Grant>>((resolve, reject) => (entry = { ...limits, operation, json, resolve, reject }));
+    if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
-    this.#stayAlive();
     this.#enqueue(entry);
     // The time in the queue counts, too.
     if (limits.once) entry.limit = after(limits.timeout, () => entry.reject(this.#connections.noReply("timed out")));
@@ -63,7 +63,7 @@ export class Batcher {
       this.#queued.delete(entry);
       this.#postponed.delete(entry);
       clearTimeout(entry.limit);
-      if (this.#entries.size === 0) this.#keepAlive?.unref();
+      if (this.#entries.size === 0) clearTimeout(this.#keepAlive);
     }
   }
 
@@ -128,11 +128,7 @@ export class Batcher {
 
   // A request may outlast its entries, so it is this timer that keeps the program alive.
   #stayAlive(): void {
-    this.#keepAlive ??= after(60, () => {
-      this.#keepAlive = undefined;
-      if (this.#entries.size > 0) this.#stayAlive();
-    });
-    this.#keepAlive.ref();
+    this.#keepAlive = after(3600, () => this.#stayAlive());
   }
 
   #receive(entry: Entry, reply: Reply<Grant>): void {

@@ -8,6 +8,7 @@ import { type Child, startChild } from "./child";
 import { HoldfastError, UnavailableError } from "./errors";
 import type { RenewedLease } from "./lease";
 import type { Limits } from "./protocol";
+import { stopIdleWorker } from "./renewal";
 import type { Source } from "./source";
 
 const byURL = new Map<string, PrivateStore>();
@@ -89,6 +90,7 @@ export class PrivateStore implements Source {
     const running = this.#running && (await awaitShared(this.#running).catch(() => undefined));
     if (running?.agent.mayBeRecording) running.child.dismiss();
     else await running?.child.stop();
+    await stopIdleWorker();
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 
+import { awaitShared } from "./abort";
 import { type Loss, type Order, Renewer } from "./renewer";
 import { warnOnce } from "./warnings";
 
@@ -9,7 +10,7 @@ declare const WORKER_SOURCE: string; // build.mjs makes it from worker.ts.
 
 const leases = new Map<string, { order: Order; inWorker: boolean; onLoss: (loss: Loss) => void }>();
 const onEventLoop = new Renewer(deliver);
-let port: MessagePort | undefined; // set while the worker runs
+let thread: { worker: Worker; port: MessagePort } | undefined; // set while the worker runs
 let nextStart = 0; // the uptime before which a failed worker is not started again
 
 function deliver(loss: Loss): void {
@@ -18,27 +19,39 @@ function deliver(loss: Loss): void {
 
 /** Starts the worker unless it is running. If that fails, leases are renewed on the event loop. */
 export function startWorker(): void {
-  if (port || process.uptime() < nextStart) return;
-  const { port1, port2 } = new MessageChannel();
-  port = port1.on("message", deliver);
-  port.unref();
+  if (thread || process.uptime() < nextStart) return;
+  const { port1: port, port2 } = new MessageChannel();
+  port.on("message", deliver).unref();
   try {
     // The modules that the program preloads have no business in this thread.
     const env = { ...process.env, NODE_OPTIONS: "" };
     const worker = new Worker(WORKER_SOURCE, { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause: unknown = "it has exited";
-    worker.on("error", (error) => (cause = error)).on("exit", () => replaceWorker(cause));
+    worker.on("error", (error) => (cause = error));
+    worker.on("exit", () => {
+      if (thread?.worker === worker) replaceWorker(cause);
+      port.close();
+    });
     worker.unref();
+    thread = { worker, port };
   } catch (error) {
     replaceWorker(error);
+    port.close();
   }
+}
+
+/** Ends the worker unless a lease needs it. A test runner loads this module again for each file. */
+export async function stopIdleWorker(): Promise<void> {
+  if (!thread || leases.size > 0) return;
+  const { worker } = thread;
+  thread = undefined;
+  await awaitShared(worker.terminate());
 }
 
 function replaceWorker(cause: unknown): void {
   warnOnce(`the thread that renews leases has failed (${String(cause)}); do not block the event loop while you hold a lock`);
   collectLosses();
-  port?.close();
-  port = undefined;
+  thread = undefined;
   nextStart = process.uptime() + 10;
   for (const lease of leases.values()) {
     if (lease.inWorker) onEventLoop.add(lease.order);
@@ -48,9 +61,10 @@ function replaceWorker(cause: unknown): void {
 
 /** Renews a lease until its deadline ends. With needsEventLoop, a blocked program loses it. */
 export function startRenewal(order: Order, needsEventLoop: boolean, onLoss: (loss: Loss) => void): void {
-  const worker = needsEventLoop ? undefined : port;
-  leases.set(order.id, { order, inWorker: worker !== undefined, onLoss });
-  if (worker) worker.postMessage(order);
+  if (!needsEventLoop) startWorker();
+  const port = needsEventLoop ? undefined : thread?.port;
+  leases.set(order.id, { order, inWorker: port !== undefined, onLoss });
+  if (port) port.postMessage(order);
   else onEventLoop.add(order);
 }
 
@@ -61,5 +75,5 @@ export function forgetRenewal(id: string): void {
 
 /** Delivers the losses that the worker has reported, without waiting for the event loop. */
 export function collectLosses(): void {
-  for (let received; port && (received = receiveMessageOnPort(port)); ) deliver(received.message as Loss);
+  for (let received; thread && (received = receiveMessageOnPort(thread.port)); ) deliver(received.message as Loss);
 }
