@@ -796,6 +796,18 @@ function executable(path) {
   return path;
 }
 
+// src/crash.ts
+init_define_FENCE_STATEMENTS();
+var word = /[\p{L}\p{N}]+/gu;
+var maxReason = 200;
+function reasonIn(errorOutput, store) {
+  const [line] = errorOutput.trim().split(/\r?\n/);
+  const address = store.replace(/^[a-z\d+]+:\/\//i, "");
+  const decoded = address.replace(/(%[\da-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString());
+  const secrets = new Set(`${address} ${decoded} ${JSON.stringify(address)}`.match(word));
+  return line.replace(word, (each) => secrets.has(each) ? "***" : each).slice(0, maxReason);
+}
+
 // src/child.ts
 var startLimit = 30;
 var stopLimit = 10;
@@ -803,7 +815,7 @@ var maxLine = 1 << 20;
 var usageExitCode = 64;
 async function startChild(store, cwd) {
   const command = findCommand();
-  const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "ignore"] });
+  const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
   const exited = new Promise((resolve) => child.on("exit", () => resolve()));
   const kill = () => void child.kill("SIGKILL");
   let stopTimer;
@@ -812,17 +824,22 @@ async function startChild(store, cwd) {
       const fail = (cause) => reject(new UnavailableError(`the agent ${command} did not start: ${cause}`, "no_agent"));
       child.on("error", (error) => fail(`${error.code ?? error.message}; check that file, or set HOLDFAST_COMMAND`));
       if (child.pid === void 0) return;
-      child.on(
-        "close",
-        (code, signal) => fail(code === usageExitCode ? "it is too old; install the command of this package's version" : `it ended with ${signal ?? `code ${code}`}`)
-      );
+      let errorOutput = "";
+      child.stderr.setEncoding("utf8").on("data", (chunk) => {
+        if (errorOutput.length < maxLine) errorOutput += chunk;
+      });
+      child.on("close", (code, signal) => {
+        if (code === usageExitCode) return fail("it is too old; install the command of this package's version");
+        const reason = reasonIn(errorOutput, store);
+        fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
+      });
       stopTimer = timeLimit(startLimit, () => fail(`it did not answer within ${startLimit} s`));
       let text = "";
       child.stdout.setEncoding("utf8").on("data", (chunk) => {
         if (text.length < maxLine) text += chunk;
         if (text.includes("\n")) resolve(text);
       });
-      for (const pipe of [child.stdin, child.stdout]) pipe.on("error", () => {
+      for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.on("error", () => {
       }).unref?.();
       child.unref();
       child.stdin.write(`${JSON.stringify({ store, ...program() })}
@@ -840,6 +857,7 @@ async function startChild(store, cwd) {
     throw error;
   } finally {
     stopTimer?.();
+    child.stderr?.destroy();
   }
 }
 function addressIn(line, command) {

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { timeLimit } from "./clock";
 import { findCommand } from "./command";
 import type { Address } from "./connections";
+import { reasonIn } from "./crash";
 import { HoldfastError, UnavailableError } from "./errors";
 import { program } from "./program";
 import type { Problem } from "./protocol";
@@ -28,7 +29,7 @@ export interface Child {
 export async function startChild(store: string, cwd: string | undefined): Promise<Child> {
   const command = findCommand();
   // In a session of its own, the agent gets none of the signals for the program's group.
-  const child = spawn(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "ignore"] });
+  const child = spawn(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
   const exited = new Promise<void>((resolve) => child.on("exit", () => resolve()));
   const kill = (): void => void child.kill("SIGKILL");
   let stopTimer: (() => void) | undefined;
@@ -37,16 +38,22 @@ export async function startChild(store: string, cwd: string | undefined): Promis
       const fail = (cause: string): void => reject(new UnavailableError(`the agent ${command} did not start: ${cause}`, "no_agent"));
       child.on("error", (error: NodeJS.ErrnoException) => fail(`${error.code ?? error.message}; check that file, or set HOLDFAST_COMMAND`));
       if (child.pid === undefined) return;
-      child.on("close", (code, signal) =>
-        fail(code === usageExitCode ? "it is too old; install the command of this package's version" : `it ended with ${signal ?? `code ${code}`}`),
-      );
+      let errorOutput = "";
+      child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
+        if (errorOutput.length < maxLine) errorOutput += chunk;
+      });
+      child.on("close", (code, signal) => {
+        if (code === usageExitCode) return fail("it is too old; install the command of this package's version");
+        const reason = reasonIn(errorOutput, store);
+        fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
+      });
       stopTimer = timeLimit(startLimit, () => fail(`it did not answer within ${startLimit} s`));
       let text = "";
       child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
         if (text.length < maxLine) text += chunk;
         if (text.includes("\n")) resolve(text);
       });
-      for (const pipe of [child.stdin, child.stdout] as Socket[]) pipe.on("error", () => {}).unref?.(); // Bun lacks unref.
+      for (const pipe of [child.stdin, child.stdout, child.stderr] as Socket[]) pipe.on("error", () => {}).unref?.(); // Bun lacks unref.
       child.unref();
       // Other users can read a process's arguments, so the URL goes through the pipe.
       child.stdin.write(`${JSON.stringify({ store, ...program() })}\n`);
@@ -63,6 +70,7 @@ export async function startChild(store: string, cwd: string | undefined): Promis
     throw error;
   } finally {
     stopTimer?.();
+    child.stderr?.destroy(); // A blocked program would not drain it, and the agent ignores a closed pipe.
   }
 }
 

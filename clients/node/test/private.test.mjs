@@ -6,13 +6,13 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, join, resolve } from "node:path";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 import { buildSync } from "esbuild";
 
 import * as holdfast from "../dist/index.js";
+import { until, warningsOf } from "./support.mjs";
 
 const token = (lease) => lease.token;
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -35,7 +35,25 @@ test("the clients of a URL share one agent, from the first lock until the last l
   await assert.rejects(a.withLock("c", token), { code: "closed" });
   assert.equal(agents().length, 1);
   await lease.release();
-  while (agents().length > 0) await sleep(10);
+  await until(() => agents().length === 0);
+});
+
+test("no thread remains after the last close, and the next lease gets a new one", async (t) => {
+  const running = new Set();
+  const count = (worker) => running.add(worker.on("exit", () => running.delete(worker)));
+  process.on("worker", count);
+  t.after(() => process.off("worker", count));
+  const warnings = warningsOf(t);
+  for (const open of [holdfast.testStore, () => holdfast.connect("sqlite:threads")]) {
+    const locks = open();
+    await locks.withLock("k", async () => {
+      await holdfast.connect("sqlite:beside").close();
+      assert.equal(running.size, 1);
+    });
+    await locks.close();
+    assert.equal(running.size, 0);
+  }
+  assert.equal(warnings(), "");
 });
 
 test("a name in one store is not held in another", async (t) => {
@@ -101,7 +119,18 @@ test("close neither waits for nor kills an agent that may be recording an outcom
   await locks.close();
   assert.equal(agents().length, 1);
   process.kill(agents()[0]);
-  while (agents().length > 0) await sleep(10);
+  await until(() => agents().length === 0);
+});
+
+test("an agent that crashes at its start gives its reason, without secrets", async (t) => {
+  const locks = holdfast.connect("redis://user:hunter%32@127.0.0.1:1?sentinel_password=swordfish");
+  t.after(locks.close);
+  const crash = 'read order; echo "fatal error: no memory for hunter2 $order"; yes goroutine | head -n 100000; exit 2';
+  writeFileSync("crashing", `#!/bin/sh\n{ ${crash}; } >&2`, { mode: 0o755 });
+  setEnv(t, "HOLDFAST_COMMAND", resolve("crashing"));
+  const { message } = await locks.withLock("k", token).catch((error) => error);
+  assert.match(message, /code 2: fatal error: no memory/);
+  assert.doesNotMatch(message, /hunter|swordfish|goroutine/);
 });
 
 test("without a store, the module's functions offer sqlite:", async (t) => {
