@@ -1182,8 +1182,12 @@ function onEvent(hook) {
 function emit(event, start) {
   for (const hook of hooks) {
     const complete = { ...event, durationMs: (process.uptime() - start) * 1e3 };
+    Object.defineProperty(complete, "toJSON", { value: toJSON });
     Promise.resolve(complete).then(hook).catch((error) => warnOnce(`a hook for events has failed: ${String(error)}`));
   }
+}
+function toJSON() {
+  return { ...this, token: this.token?.toString() };
 }
 
 // src/lease.ts

@@ -15,9 +15,15 @@ export function onEvent(hook: (event: LockEvent) => unknown): () => void {
 export function emit(event: Omit<LockEvent, "durationMs">, start: number): void {
   for (const hook of hooks) {
     const complete = { ...event, durationMs: (process.uptime() - start) * 1000 };
+    Object.defineProperty(complete, "toJSON", { value: toJSON });
     // A hook runs later, so that it cannot interfere with a change of a lease's state.
     Promise.resolve(complete)
       .then(hook)
       .catch((error) => warnOnce(`a hook for events has failed: ${String(error)}`));
   }
+}
+
+// JSON has no bigint, and a number would round the token.
+function toJSON(this: LockEvent): object {
+  return { ...this, token: this.token?.toString() };
 }

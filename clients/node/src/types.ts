@@ -193,6 +193,7 @@ export interface LockEvent {
   name: string;
   /** How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted. */
   durationMs: number;
+  /** JSON.stringify writes it as a string. */
   token?: bigint;
   /** The code of the error, for "failed" and "lost". */
   code?: string;

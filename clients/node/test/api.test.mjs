@@ -135,3 +135,10 @@ test("an undefined option leaves that of the lock object", async (store) => {
   await store.busy("k");
   await assert.rejects(holdfast.lock("k", noWait).run(token, { waitMs: undefined }), holdfast.HeldError);
 });
+
+test("an event can be written as JSON", async (_, t) => {
+  const lines = [];
+  t.after(holdfast.onEvent((event) => lines.push(JSON.stringify(event))));
+  const expected = await holdfast.withLock("k", token);
+  assert.deepEqual({ ...JSON.parse(lines[0]), durationMs: 0 }, { type: "acquired", name: "k", token: String(expected), durationMs: 0 });
+});
