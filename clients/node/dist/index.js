@@ -181,6 +181,9 @@ init_define_FENCE_STATEMENTS();
 // src/locks.ts
 init_define_FENCE_STATEMENTS();
 
+// src/arguments.ts
+init_define_FENCE_STATEMENTS();
+
 // src/errors.ts
 init_define_FENCE_STATEMENTS();
 var HoldfastError = class extends Error {
@@ -189,8 +192,8 @@ var HoldfastError = class extends Error {
   }
   /** The cause, as in the agent's API. */
   code;
-  constructor(message, code, options) {
-    super(message, options);
+  constructor(message, code, options2) {
+    super(message, options2);
     this.name = new.target.prototype.name;
     this.code = code;
   }
@@ -221,12 +224,99 @@ var UnavailableError = class extends HoldfastError {
   }
 };
 
-// src/private.ts
+// src/warnings.ts
 init_define_FENCE_STATEMENTS();
-var import_node_fs3 = __toESM(require_node_fs());
+var maxRemembered = 1e3;
+var shown = /* @__PURE__ */ new Set();
+function warnOnce(text) {
+  if (shown.has(text)) return;
+  if (shown.size >= maxRemembered) shown.delete(shown.values().next().value);
+  shown.add(text);
+  process.emitWarning(text, "HoldfastWarning");
+}
 
-// src/abort.ts
-init_define_FENCE_STATEMENTS();
+// src/arguments.ts
+function invalid(message) {
+  return new HoldfastError(message, "invalid");
+}
+function plain(value) {
+  if (typeof value !== "object" || value === null) return value;
+  try {
+    return JSON.parse(JSON.stringify(value));
+  } catch {
+    return value;
+  }
+}
+function nameFrom(given) {
+  const name = plain(given);
+  if (typeof name !== "string") throw invalid(`a name must be a string, and this one is ${typeOf(given)}`);
+  if (!new RegExp("\\p{Surrogate}", "u").test(name)) return name;
+  warnOnce("a name has half of a surrogate pair, which counts as U+FFFD; do not cut a name inside a character");
+  return Buffer.from(name).toString();
+}
+function lenientNameFrom(given) {
+  if (given === void 0 || given === null || typeof given === "string") return nameFrom(given);
+  const text = `${given}`;
+  const several = Array.isArray(given) && given.length > 1;
+  if (several || typeof given === "function" || text.startsWith("[object ")) return nameFrom(given);
+  warnOnce(`a name should be a string, and this one is ${typeOf(given)}`);
+  return nameFrom(text);
+}
+function countFrom(label, given) {
+  const count = plain(given);
+  if (!Number.isSafeInteger(count) || count < 1) throw invalid(`${label} must be a whole number of at least 1`);
+  return count;
+}
+function signalFrom(given) {
+  const signal = given ?? void 0;
+  if (signal === void 0 || typeof signal.throwIfAborted === "function") return signal;
+  throw new TypeError("signal must be an AbortSignal, such as controller.signal");
+}
+function warnIgnored(option, reason) {
+  warnOnce(`the option ${JSON.stringify(option)} is ignored; ${reason}`);
+}
+function warnIfNoOptions(given, known) {
+  const isObject = typeof given === "object" && given !== null;
+  if (isObject && (["Object", "Module"].includes(classOf(given)) || known.some((key) => key in given))) return;
+  warnOnce(`${typeOf(given)} as the options is ignored; pass an object with some of ${known.join(", ")}`);
+}
+function lenientOptions(given, known) {
+  if (given === void 0 || given === null) return {};
+  warnIfNoOptions(given, known);
+  if (typeof given !== "object") return {};
+  for (const [key, value] of Object.entries(given)) {
+    if (value !== void 0 && !known.includes(key)) warnIgnored(key, `this call has ${known.join(", ")}`);
+  }
+  return given;
+}
+function warnOfExtra(call, extra) {
+  if (extra.some((argument) => argument !== void 0)) warnOnce(`${call} ignores an argument, because it was given too many`);
+}
+function countingArguments(calls) {
+  const entries = Object.entries(calls);
+  const counting = entries.map(([name, call]) => [
+    name,
+    (...args) => {
+      warnOfExtra(name, args.slice(call.length));
+      return call(...args);
+    }
+  ]);
+  return Object.fromEntries(counting);
+}
+function withoutCallback(name, call) {
+  return function() {
+    if (typeof arguments[0] === "function") warnOnce(`${name} calls no function when it is done; await its result`);
+    return call();
+  };
+}
+function typeOf(value) {
+  if (value === void 0 || value === null) return String(value);
+  const type = typeof value === "object" ? classOf(value) : typeof value;
+  return `${/^[AEIO]/.test(type) ? "an" : "a"} ${type}`;
+}
+function classOf(value) {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
 
 // src/clock.ts
 init_define_FENCE_STATEMENTS();
@@ -257,27 +347,32 @@ function since(start) {
   const { fine: fine2, coarse: coarse2 } = now();
   return Math.max(fine2 - start.fine, coarse2 - start.coarse - coarseStep);
 }
-function after(seconds, action) {
-  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));
+function after(seconds2, action) {
+  return setTimeout(action, Math.ceil(Math.max(seconds2, 0) * 1e3));
 }
-function sleep(seconds, background = false) {
+function sleep(seconds2, background = false) {
   return new Promise((resolve) => {
-    const timer = after(seconds, resolve);
+    const timer = after(seconds2, resolve);
     if (background) timer.unref();
   });
 }
-function timeLimit(seconds, action, keepAlive = false) {
+function timeLimit(seconds2, action, keepAlive = false) {
   let timer;
   const arm = (delay) => {
     const due = process.uptime() + delay;
     timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());
     if (!keepAlive) timer.unref();
   };
-  arm(seconds);
+  arm(seconds2);
   return () => clearTimeout(timer);
 }
 
+// src/private.ts
+init_define_FENCE_STATEMENTS();
+var import_node_fs3 = __toESM(require_node_fs());
+
 // src/abort.ts
+init_define_FENCE_STATEMENTS();
 async function abortable(promise, signal) {
   if (!signal) return promise;
   let wake = () => {
@@ -588,10 +683,10 @@ var Connections = class {
     const stopTimer = timeLimit(timeout2, () => connection.close(new Error("timed out")), !background);
     signal?.addEventListener("abort", abort);
     try {
-      const { status, text, reusable } = await connection.exchange(this.#format(request));
+      const { status, text, reusable: reusable2 } = await connection.exchange(this.#format(request));
       const reply = { status, body: parse2(text), sent };
       if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");
-      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
+      if (reusable2 && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
       else connection.close();
       return reply;
     } catch (error) {
@@ -643,17 +738,6 @@ function parse2(text) {
   } catch {
     return void 0;
   }
-}
-
-// src/warnings.ts
-init_define_FENCE_STATEMENTS();
-var maxRemembered = 1e3;
-var shown = /* @__PURE__ */ new Set();
-function warnOnce(text) {
-  if (shown.has(text)) return;
-  if (shown.size >= maxRemembered) shown.delete(shown.values().next().value);
-  shown.add(text);
-  process.emitWarning(text, "HoldfastWarning");
 }
 
 // src/agent.ts
@@ -911,8 +995,8 @@ var Deadline = class {
   #read(cell) {
     return Number(Atomics.load(this.#cells, cell));
   }
-  #raise(cell, seconds) {
-    const microseconds = Math.floor(seconds * 1e6);
+  #raise(cell, seconds2) {
+    const microseconds = Math.floor(seconds2 * 1e6);
     if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
   }
 };
@@ -1161,6 +1245,44 @@ function closedError() {
   return new HoldfastError("these locks were closed; call connect again", "closed");
 }
 
+// src/queries.ts
+init_define_FENCE_STATEMENTS();
+async function leader(source, name, options2) {
+  const query = new URLSearchParams({ name: lenientNameFrom(name) });
+  const { after: after2, signal } = lenientOptions(options2, ["after", "signal"]);
+  if (after2 !== void 0) query.set("token", tokenFrom(after2));
+  const { token, value } = await get(source(), `/v1/leader?${query.toString()}`, "token", signalFrom(signal));
+  return token === "0" ? void 0 : { value, token: BigInt(token) };
+}
+function tokenFrom(after2) {
+  const token = String(after2);
+  if (!/^[+-]?\d+$/.test(token)) throw invalid("after must be the token of a leader, or 0n for none");
+  if (typeof after2 === "number" && !Number.isSafeInteger(after2)) warnOnce("after is a number that may have been rounded; pass the token as a bigint");
+  return token;
+}
+async function holders(source, name, options2) {
+  const query = new URLSearchParams({ name: lenientNameFrom(name) });
+  const { signal } = lenientOptions(options2, ["signal"]);
+  try {
+    return (await get(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
+  } catch (error) {
+    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
+  }
+}
+async function get(source, path, field, signal) {
+  const limits = { timeout: longestWait, signal };
+  source.enter();
+  try {
+    const agent = await source.agent(limits);
+    return await agent.get(path, field, signal).catch(async (error) => {
+      if (!agent.gone || !hasCode(error, "no_agent")) throw error;
+      return (await source.agent(limits)).get(path, field, signal);
+    });
+  } finally {
+    void source.leave();
+  }
+}
+
 // src/run.ts
 init_define_FENCE_STATEMENTS();
 var import_node_async_hooks2 = __toESM(require_node_async_hooks());
@@ -1173,8 +1295,9 @@ var import_node_crypto2 = __toESM(require_node_crypto());
 // src/events.ts
 init_define_FENCE_STATEMENTS();
 var hooks = /* @__PURE__ */ new Set();
-function onEvent(hook) {
+function onEvent(hook, ...extra) {
   if (typeof hook !== "function") throw new TypeError("the hook must be a function of one event");
+  warnOfExtra("onEvent", extra);
   const entry = (event) => hook(event);
   hooks.add(entry);
   return () => void hooks.delete(entry);
@@ -1229,13 +1352,13 @@ function postgres(client) {
 var [inTransaction, autocommit] = [1, 2];
 function mysql(given) {
   const client = given.promise?.() ?? given;
-  const options = { rowsAsArray: true, nestTables: false, typeCast: (field) => field.string("utf8") };
+  const options2 = { rowsAsArray: true, nestTables: false, typeCast: (field) => field.string("utf8") };
   const literal = (value) => typeof value === "bigint" ? String(value) : `X'${Buffer.from(value).toString("hex")}'`;
   return {
     dialect: "mysql",
     connection: client.connection ?? given,
     async query(statement2, ...values) {
-      const [rows] = await client.query({ ...options, sql: statement2.replace(/\?/g, () => literal(values.shift())) });
+      const [rows] = await client.query({ ...options2, sql: statement2.replace(/\?/g, () => literal(values.shift())) });
       return Array.isArray(rows) ? rows[0]?.[0] : void 0;
     },
     async isOpen() {
@@ -1252,7 +1375,7 @@ var epochShift = 53n;
 var badTableCodes = ["42P01", "42703", "42P10", "ER_NO_SUCH_TABLE", "ER_BAD_FIELD_ERROR"];
 var examined = /* @__PURE__ */ new WeakMap();
 function fenceSchema(dialect, table = defaultTable) {
-  if (!Object.hasOwn(define_FENCE_STATEMENTS_default, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
+  if (!Object.hasOwn(define_FENCE_STATEMENTS_default, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
   return statement(dialect, "create", table);
 }
 function statement(dialect, key, table) {
@@ -1261,22 +1384,22 @@ function statement(dialect, key, table) {
 function partsOf(dialect, table) {
   const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
   if (!name) {
-    throw invalid(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
+    throw invalid2(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
   }
   const quote = dialect === "mysql" ? "`" : '"';
   return { table: quote + table.replace(".", `${quote}.${quote}`) + quote, schema, name };
 }
-async function fence(connection, kind, tokens, options = {}) {
+async function fence(connection, kind, tokens, options2 = {}) {
   const transaction = transactionOn(connection);
   let table = defaultTable;
   try {
-    if (typeof options !== "object" || Object.keys(options).some((key) => key !== "table")) {
+    if (typeof options2 !== "object" || Object.keys(options2).some((key) => key !== "table")) {
       throw new TypeError('fence has only the option table, as in { table: "app.holdfast_fence" }');
     }
-    table = options.table ?? table;
-    if (kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
+    table = options2.table ?? table;
+    if (kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
     if (!await transaction.isOpen(partsOf(transaction.dialect, table).table)) {
-      throw invalid("the connection is not in a transaction; call fence right after BEGIN");
+      throw invalid2("the connection is not in a transaction; call fence right after BEGIN");
     }
     for (const [name, token] of tokens) {
       const newest = await record(transaction, table, kind, name, token);
@@ -1287,14 +1410,14 @@ async function fence(connection, kind, tokens, options = {}) {
     await transaction.query("ROLLBACK").catch(() => {
     });
     if (!badTableCodes.includes(error.code)) throw error;
-    throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
+    throw invalid2(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
 }
 async function record(transaction, table, kind, name, token) {
   const [raise, read] = kind === "read" ? ["record_read", "newest_write"] : ["record", "newest"];
   let newest = await transaction.query(statement(transaction.dialect, raise, table), name, token);
   if (transaction.dialect === "mysql") newest = await transaction.query(statement("mysql", read, table), name);
-  if (!/^-?\d+$/.test(newest ?? "")) throw invalid(`table ${table} has not returned a token; alter it to match fenceSchema`);
+  if (!/^-?\d+$/.test(newest ?? "")) throw invalid2(`table ${table} has not returned a token; alter it to match fenceSchema`);
   return BigInt(newest);
 }
 async function examine(transaction, table) {
@@ -1302,11 +1425,11 @@ async function examine(transaction, table) {
   if (passed.has(table)) return;
   if (transaction.dialect === "mysql") {
     const defect = await transaction.query(statement("mysql", "defect", table));
-    if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
   } else if (!table.includes(".")) {
     const schema = await transaction.query(statement("postgres", "namesake", table));
     if (schema) {
-      throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+      throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }
   }
   examined.set(transaction.connection, passed.add(table));
@@ -1316,7 +1439,7 @@ function stale(name, token, newest) {
   const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : "acquire the lock again, or after a change of store, raise the epoch";
   return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
 }
-function invalid(message, cause) {
+function invalid2(message, cause) {
   return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
 
@@ -1406,7 +1529,7 @@ var RenewedLease = class {
   markInterrupted = () => {
     this.#interrupted = true;
   };
-  fence = (connection, options) => fence(connection, this.#origin.spec.kind, this.tokens, options);
+  fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this.tokens, options2);
   /** Ends the lease as if the store had lost it, and frees its name. */
   async lose() {
     this.#finish("a test has taken it away", "lost");
@@ -1526,9 +1649,6 @@ async function freshGrant(agent, operation, limits) {
 // src/multi.ts
 init_define_FENCE_STATEMENTS();
 async function acquireAll(names, spec, call) {
-  if (names.length === 0 || names.some((name) => typeof name !== "string")) {
-    throw new HoldfastError("the list of names must have at least one, and only strings", "invalid");
-  }
   const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   const start = now();
   const waitLeft = () => spec.wait && Math.max(0, spec.wait - since(start));
@@ -1590,59 +1710,150 @@ var LeaseSet = class {
   }
   check = () => this.#leases.forEach((lease) => lease.check());
   remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
-  fence = (connection, options) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
+  fence = (connection, options2) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options2);
   /** Releases all leases, and returns the first loss. */
   async settle(succeeded, details) {
     return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded, details)))).find((loss) => loss);
   }
 };
 
+// src/target.ts
+init_define_FENCE_STATEMENTS();
+
 // src/options.ts
 init_define_FENCE_STATEMENTS();
-var usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
-var durations = [
-  { option: "ttl", field: "ttl", minMs: 1, maxMs: 36e5 },
-  { option: "wait", field: "wait", minMs: 0, maxMs: 1e12 },
-  { option: "maxHold", field: "max_hold", minMs: 100, maxMs: 1e12 }
-];
-function parseOptions(given = {}) {
-  if (typeof given !== "object") throw new TypeError(usage);
-  const { signal, ...rest } = given;
-  const fields = rest;
-  for (const [key, value] of Object.entries(fields)) {
-    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${key} is ${value}; leave it out for the default`);
-  }
-  for (const { option, field, minMs, maxMs } of durations) {
-    const [seconds, ms] = [fields[option] ?? void 0, fields[`${option}Ms`] ?? void 0];
-    fields[option] = fields[`${option}Ms`] = void 0;
-    if (ms === void 0) {
-      if (looksLikeMilliseconds(seconds)) warnOnce(`${option} is in seconds, but ${seconds} looks like milliseconds; use ${option}Ms`);
-      fields[field] ??= seconds;
-    } else if (seconds !== void 0) {
-      throw new TypeError(`both ${option} and ${option}Ms are given; use one`);
-    } else if (typeof ms !== "number" || ms < minMs || ms > maxMs) {
-      throw new HoldfastError(`${option}Ms must be a number from ${minMs} to ${maxMs}; leave it out for the default`, "invalid");
+var options = {
+  ttlMs: { field: "ttl", read: milliseconds(1, 36e5) },
+  waitMs: { field: "wait", read: milliseconds(0, 1e12) },
+  maxHoldMs: { field: "max_hold", read: milliseconds(100, 1e12) },
+  ttl: { field: "ttl", read: seconds(0, 3600) },
+  wait: { field: "wait", read: seconds(0, 1e9) },
+  maxHold: { field: "max_hold", read: seconds(0.1, 1e9) },
+  signal: { field: "signal", read: (_, value) => signalFrom(value) },
+  fair: { field: "fair", read: flagFrom },
+  permits: { field: "permits", read: countFrom },
+  attempts: { field: "attempts", read: countFrom }
+};
+var agentSpellings = new Map(["ttl", "wait", "maxHold", "fair", "permits", "attempts"].map((option) => [options[option].field, option]));
+var neutralValues = new Map(Object.entries({ fair: false, permits: 1, attempts: 0, limit: 0, value: "", schedule: "" }));
+function parseOptions(given, known, fixed) {
+  if (given === void 0 || given === null) return {};
+  if (typeof given === "function") throw new TypeError("the options are a function; to run a function under a lock, call withLock(name, fn, options)");
+  if (typeof given !== "object") throw new TypeError("the options must be an object, as in { ttlMs: 5000, waitMs: 10_000 }");
+  const accepted = known.flatMap((option) => option.endsWith("Ms") ? [option, option.slice(0, -2)] : [option]);
+  const settings = {};
+  const own = ownOptions(given, accepted);
+  for (const [key, value] of Object.entries(own)) {
+    if (value === void 0) continue;
+    const option = accepted.includes(key) ? key : respelled(key, accepted);
+    if (typeof value === "function" || typeof value === "symbol") {
+      warnIgnored(key, option ? "give its value" : "no option is a callback; to learn of a loss, use lease.signal");
+    } else if (!option) {
+      checkUnknown(key, value, known, fixed);
+    } else if (value === null) {
+      settings[options[option].field] ??= void 0;
     } else {
-      fields[field] = ms / 1e3;
+      if ((own[`${key}Ms`] ?? null) !== null) throw new TypeError(`both ${key} and ${key}Ms are given; use one`);
+      settings[options[option].field] = valueOf(option, value);
     }
   }
-  return { fields, signal };
+  return settings;
+}
+function ownOptions(given, accepted) {
+  warnIfNoOptions(given, accepted);
+  const own = { ...given, signal: given.signal };
+  for (const option of accepted) {
+    const inherited = !(option in own) && given[option] !== void 0;
+    if (inherited) warnIgnored(option, "it is inherited, so pass a plain object");
+  }
+  return own;
+}
+function respelled(key, accepted) {
+  const option = agentSpellings.get(key.toLowerCase());
+  if (!option || !accepted.includes(option)) return void 0;
+  warnOnce(`write the option ${JSON.stringify(key)} as ${option}`);
+  return option;
+}
+function checkUnknown(key, value, known, fixed) {
+  const field = key.toLowerCase();
+  if (fixed.includes(field)) return warnIgnored(key, "the call or another of its arguments sets that");
+  if (neutralValues.has(field) && (value === null || value === neutralValues.get(field))) return;
+  throw invalid(`unknown option ${JSON.stringify(key)}; this call has ${known.join(", ")}`);
+}
+function valueOf(option, value) {
+  if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${option} is ${value}; leave it out for the default`);
+  if (value !== 0 || !["maxHold", "attempts"].includes(option)) return options[option].read(option, value);
+  warnIgnored(option, "0 selects the default, so leave it out");
+  return void 0;
+}
+function flagFrom(option, given) {
+  const flag = plain(given);
+  if (typeof flag !== "boolean") throw invalid(`${option} must be true or false`);
+  return flag;
+}
+function milliseconds(min, max) {
+  return (option, ms) => {
+    if (typeof ms === "number" && ms >= min && ms <= max) return ms / 1e3;
+    throw invalid(`${option} must be a number from ${min} to ${max}; leave it out for the default`);
+  };
+}
+function seconds(min, max) {
+  return (option, given) => {
+    const value = plain(given);
+    if (typeof value !== "number" || value < min || value > max) {
+      throw invalid(`${option} must be a number in seconds, from ${min} to ${max}; for milliseconds, use ${option}Ms`);
+    }
+    if (looksLikeMilliseconds(value)) warnOnce(`${option} is in seconds, but ${value} looks like milliseconds; use ${option}Ms`);
+    return value;
+  };
 }
 function looksLikeMilliseconds(value) {
-  return typeof value === "number" && value >= 500 && (value % 60 !== 0 || value % 500 === 0);
+  return value >= 500 && (value % 60 !== 0 || value % 500 === 0);
+}
+
+// src/target.ts
+var commonOptions = ["ttlMs", "waitMs", "maxHoldMs", "signal"];
+var kindsOptions = { mutex: ["fair"], permit: ["permits"], once: ["attempts"] };
+var kindsWithLists = ["mutex", "read", "write"];
+var fieldReaders = {
+  limit: (given) => countFrom("limit", given),
+  value: valueFrom,
+  schedule: scheduleFrom
+};
+function wishOf({ name, kind, fields = {} }, optionLists) {
+  const names = Array.isArray(name) && kindsWithLists.includes(kind) ? Array.from(name, nameFrom) : void 0;
+  if (names?.length === 0) throw invalid("the list of names must have at least one");
+  const spec = { name: names?.[0] ?? nameFrom(name), kind };
+  for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
+  const fixed = Object.keys(spec);
+  const known = [...commonOptions, ...kindsOptions[kind] ?? []];
+  for (const options2 of optionLists) Object.assign(spec, parseOptions(options2, known, fixed));
+  const { signal, ...rest } = spec;
+  return { spec: rest, names, signal };
+}
+function valueFrom(given) {
+  const value = plain(given) ?? void 0;
+  if (value === void 0 || typeof value === "string") return value;
+  if (typeof value !== "function" && typeof value !== "symbol") throw invalid("an election's value must be a string, such as the leader's address");
+  warnOnce("an election's value is ignored, because it is no string");
+  return void 0;
+}
+function scheduleFrom(given) {
+  const schedule = plain(given);
+  if (typeof schedule !== "string") throw invalid('the schedule must be a cron expression, such as "0 3 * * *"');
+  return schedule;
 }
 
 // src/run.ts
+var usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
 var entered = new import_node_async_hooks2.AsyncLocalStorage();
 function enclosingLeases() {
   return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
 }
-function take(target, options, held, keepAlive) {
-  const { fields, signal } = parseOptions(options);
-  const spec = { ...fields, ...target.fields, name: target.name };
+function take(target, options2, held, keepAlive) {
+  const { spec, names, signal } = wishOf(target, options2);
   const call = { source: target.source(), held, signal, keepAlive };
-  const several = Array.isArray(target.name) && ["mutex", "read", "write"].includes(spec.kind);
-  return several ? acquireAll(target.name, spec, call) : acquire(spec, call);
+  return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
 async function abandon(lease, error) {
   const loss = await lease.settle(false, nameOf(error));
@@ -1656,10 +1867,10 @@ async function release2(lease) {
   const loss = await lease.settle(true);
   if (loss) throw loss;
 }
-async function run(target, work, options) {
+async function run(target, work, ...options2) {
   if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work)) throw new TypeError(usage);
   const outer = enclosingLeases();
-  const lease = await take(target, options, outer, true);
+  const lease = await take(target, options2, outer, true);
   let result;
   try {
     lease.check();
@@ -1673,8 +1884,8 @@ async function run(target, work, options) {
   await release2(lease);
   return result;
 }
-async function hold(target, options, outer = enclosingLeases()) {
-  const lease = await take(target, options, outer, false);
+async function hold(target, options2, outer = enclosingLeases()) {
+  const lease = await take(target, options2, outer, false);
   try {
     lease.check();
   } catch (error) {
@@ -1682,67 +1893,51 @@ async function hold(target, options, outer = enclosingLeases()) {
   }
   let released;
   const releaseOnce = () => released ??= release2(lease);
-  return Object.assign(lease, { release: releaseOnce, [Symbol.asyncDispose]: releaseOnce });
+  return Object.assign(lease, { release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce });
 }
 
 // src/locks.ts
 var standIns = [];
 function locksOn(source) {
-  const target = (name, fields) => ({ source, name, fields });
-  const reusable = (target2, options) => ({
-    run: (work, more) => run(target2, work, merge(options, more)),
-    acquire: async (more) => await hold(target2, merge(options, more))
+  const target = (name, kind, fields) => ({ source, name, kind, fields });
+  return countingArguments({
+    withLock: (name, work, options2) => run(target(name, "mutex"), work, options2),
+    withReadLock: (name, work, options2) => run(target(name, "read"), work, options2),
+    withWriteLock: (name, work, options2) => run(target(name, "write"), work, options2),
+    withSemaphore: (name, limit, work, options2) => run(target(name, "permit", { limit }), work, options2),
+    withElection: (name, value, work, options2) => run(target(name, "election", { value }), work, options2),
+    withTick: (name, schedule, work, options2) => run(target(name, "once", { schedule }), work, options2),
+    acquire: (name, options2) => hold(target(name, "mutex"), [options2]),
+    lock: (name, options2) => reusable(target(name, "mutex"), options2),
+    readLock: (name, options2) => reusable(target(name, "read"), options2),
+    writeLock: (name, options2) => reusable(target(name, "write"), options2),
+    semaphore: (name, limit, options2) => reusable(target(name, "permit", { limit }), options2),
+    election: (name, value, options2) => reusable(target(name, "election", { value }), options2),
+    leader: (name, options2) => leader(source, name, options2),
+    holders: (name, options2) => holders(source, name, options2)
   });
-  const lock2 = (name, options) => reusable(target(name, { kind: "mutex" }), options);
-  return {
-    withLock: (name, work, options) => run(target(name, { kind: "mutex" }), work, options),
-    withReadLock: (name, work, options) => run(target(name, { kind: "read" }), work, options),
-    withWriteLock: (name, work, options) => run(target(name, { kind: "write" }), work, options),
-    withSemaphore: (name, limit, work, options) => run(target(name, { kind: "permit", limit }), work, options),
-    withElection: (name, value, work, options) => run(target(name, { kind: "election", value }), work, options),
-    withTick: (name, schedule, work, options) => run(target(name, { kind: "once", schedule }), work, options),
-    acquire: (name, options) => lock2(name, options).acquire(),
-    lock: lock2,
-    readLock: (name, options) => reusable(target(name, { kind: "read" }), options),
-    writeLock: (name, options) => reusable(target(name, { kind: "write" }), options),
-    semaphore: (name, limit, options) => reusable(target(name, { kind: "permit", limit }), options),
-    election: (name, value, options) => reusable(target(name, { kind: "election", value }), options),
-    leader: async (name, options = {}) => leader(source(), name, options),
-    holders: async (name, options = {}) => holders(source(), name, options.signal)
-  };
 }
-function merge(options = {}, more = {}) {
-  const defined = Object.entries(more ?? {}).filter(([, value]) => value !== void 0);
-  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...Object.fromEntries(defined) };
+var takesNoLock = "this call returns a lock object, and takes no lock; use that object's run or acquire, or call withLock(name, fn) or acquire(name, { ttlMs })";
+function reusable(target, options2) {
+  if (options2 !== void 0 && typeof options2 !== "object") throw new TypeError(takesNoLock);
+  wishOf(target, [options2]);
+  let used = false;
+  const lock2 = countingArguments({
+    run(work, more) {
+      used = true;
+      return run(target, work, options2, more);
+    },
+    acquire(more) {
+      used = true;
+      return hold(target, [options2, more]);
+    }
+  });
+  const warnUnlessUsed = () => void after(0, () => used || warnOnce(`a lock object was awaited: ${takesNoLock}`));
+  return Object.defineProperty(lock2, "then", { get: warnUnlessUsed });
 }
-async function leader(source, name, options) {
-  const query = new URLSearchParams({ name: name ?? "" });
-  if (options.after !== void 0) query.set("token", String(options.after));
-  const { token, value } = await get(source, `/v1/leader?${query.toString()}`, "token", options.signal);
-  return token === "0" ? void 0 : { value, token: BigInt(token) };
-}
-async function holders(source, name, signal) {
-  const query = new URLSearchParams({ name: name ?? "" });
-  try {
-    return (await get(source, `/v1/holders?${query.toString()}`, "holders", signal)).holders;
-  } catch (error) {
-    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
-  }
-}
-async function get(source, path, field, signal) {
-  const limits = { timeout: longestWait, signal };
-  source.enter();
-  try {
-    const agent = await source.agent(limits);
-    return await agent.get(path, field, signal).catch(async (error) => {
-      if (!agent.gone || !hasCode(error, "no_agent")) throw error;
-      return (await source.agent(limits)).get(path, field, signal);
-    });
-  } finally {
-    void source.leave();
-  }
-}
-function connect2(url) {
+function connect2(url, options2, ...extra) {
+  warnOfExtra("connect", extra);
+  lenientOptions(options2, ["releaseAtExit"]);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -1754,7 +1949,7 @@ function connect2(url) {
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source), close, [Symbol.asyncDispose]: close };
+  return { ...locksOn(source), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
 }
 
 // src/source.ts
@@ -1810,7 +2005,8 @@ function sourceInEnvironment() {
 
 // src/testing.ts
 init_define_FENCE_STATEMENTS();
-function testStore() {
+function testStore(...extra) {
+  warnOfExtra("testStore", extra);
   const store = new PrivateStore("memory:", true);
   standIns.push(store);
   let closing;
@@ -1820,20 +2016,24 @@ function testStore() {
     await Promise.all([store.stop(), ...losses]);
   };
   const close = () => closing ??= shutDown();
-  return {
-    ...locksOn(() => store),
-    busy(name, { limit, kind = "mutex" } = {}) {
-      const fields = limit === void 0 ? { kind } : { kind: "permit", limit, permits: limit };
-      return hold({ source: () => store, name, fields }, { wait: 0 }, []);
-    },
-    async lose(name) {
-      const leases2 = [...store.leases].filter((lease) => lease.name === name);
-      if (leases2.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
-      await Promise.all(leases2.map((lease) => lease.lose()));
-    },
-    close,
-    [Symbol.asyncDispose]: close
-  };
+  const controls = countingArguments({
+    busy: (name, options2) => busy(store, name, options2),
+    lose: (name) => lose(store, name)
+  });
+  return { ...locksOn(() => store), ...controls, close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+}
+async function busy(store, name, options2) {
+  const { limit, kind } = lenientOptions(options2, ["limit", "kind"]);
+  const source = () => store;
+  if (limit === void 0) return hold({ source, name, kind: kind ?? "mutex" }, [{ wait: 0 }], []);
+  if (kind !== void 0) warnIgnored("kind", "a name with a limit is a semaphore");
+  return hold({ source, name, kind: "permit", fields: { limit } }, [{ wait: 0, permits: limit }], []);
+}
+async function lose(store, given) {
+  const name = nameFrom(given);
+  const leases2 = [...store.leases].filter((lease) => lease.name === name);
+  if (leases2.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
+  await Promise.all(leases2.map((lease) => lease.lose()));
 }
 
 // src/index.ts

@@ -1,84 +1,74 @@
 // The calls that the module, connect and the store for tests have in common.
 
+import { countingArguments, lenientOptions, warnOfExtra, withoutCallback } from "./arguments";
+import { after } from "./clock";
 import { HoldfastError } from "./errors";
 import { closedError, PrivateStore } from "./private";
-import { hasCode, longestWait } from "./protocol";
-import { hold, run, type Target } from "./run";
+import type { Kind } from "./protocol";
+import { holders, leader } from "./queries";
+import { hold, run } from "./run";
 import type { Source } from "./source";
-import type { Client, Holder, Leader, Lock, Locks, Options } from "./types";
+import { type Target, wishOf } from "./target";
+import type { Client, Lock, Locks, Options } from "./types";
+import { warnOnce } from "./warnings";
 
 /** @internal The stores of tests. The last one takes the place of all others. */
 export const standIns: Source[] = [];
 
 /** @internal */
 export function locksOn(source: () => Source): Locks {
-  type Name = Target["name"];
+  type Name = string | readonly string[];
   type Work = (lease: never) => never;
-  const target = (name: Name, fields: Target["fields"]): Target => ({ source, name, fields });
-  const reusable = (target: Target, options: Options | undefined): Lock<never> => ({
-    run: (work, more) => run(target, work, merge(options, more)),
-    acquire: async (more) => (await hold(target, merge(options, more))) as never,
+  const target = (name: Name, kind: Kind, fields?: Target["fields"]): Target => ({ source, name, kind, fields });
+  return countingArguments<Locks>({
+    withLock: (name: Name, work: Work, options?: Options) => run(target(name, "mutex"), work, options),
+    withReadLock: (name: Name, work: Work, options?: Options) => run(target(name, "read"), work, options),
+    withWriteLock: (name: Name, work: Work, options?: Options) => run(target(name, "write"), work, options),
+    withSemaphore: (name, limit, work, options) => run(target(name, "permit", { limit }), work, options),
+    withElection: (name, value, work, options) => run(target(name, "election", { value }), work, options),
+    withTick: (name, schedule, work, options) => run(target(name, "once", { schedule }), work, options),
+    acquire: (name: Name, options?: Options) => hold(target(name, "mutex"), [options]) as never,
+    lock: (name: Name, options?: Options) => reusable(target(name, "mutex"), options),
+    readLock: (name: Name, options?: Options) => reusable(target(name, "read"), options),
+    writeLock: (name: Name, options?: Options) => reusable(target(name, "write"), options),
+    semaphore: (name, limit, options) => reusable(target(name, "permit", { limit }), options),
+    election: (name, value, options) => reusable(target(name, "election", { value }), options),
+    leader: (name, options) => leader(source, name, options),
+    holders: (name, options) => holders(source, name, options),
   });
-  const lock = (name: Name, options?: Options): Lock<never> => reusable(target(name, { kind: "mutex" }), options);
-  return {
-    withLock: (name: Name, work: Work, options?: Options) => run(target(name, { kind: "mutex" }), work, options),
-    withReadLock: (name: Name, work: Work, options?: Options) => run(target(name, { kind: "read" }), work, options),
-    withWriteLock: (name: Name, work: Work, options?: Options) => run(target(name, { kind: "write" }), work, options),
-    withSemaphore: (name, limit, work, options) => run(target(name, { kind: "permit", limit }), work, options),
-    withElection: (name, value, work, options) => run(target(name, { kind: "election", value }), work, options),
-    withTick: (name, schedule, work, options) => run(target(name, { kind: "once", schedule }), work, options),
-    acquire: (name: Name, options?: Options) => lock(name, options).acquire(),
-    lock,
-    readLock: (name: Name, options?: Options) => reusable(target(name, { kind: "read" }), options),
-    writeLock: (name: Name, options?: Options) => reusable(target(name, { kind: "write" }), options),
-    semaphore: (name, limit, options) => reusable(target(name, { kind: "permit", limit }), options),
-    election: (name, value, options) => reusable(target(name, { kind: "election", value }), options),
-    leader: async (name, options = {}) => leader(source(), name, options),
-    holders: async (name, options = {}) => holders(source(), name, options.signal),
-  };
 }
 
-// What is not an object is passed on, so that the call refuses it.
-function merge(options: Options = {}, more: Options = {}): Options {
-  const defined = Object.entries(more ?? {}).filter(([, value]) => value !== undefined);
-  return [options, more].find((given) => typeof given !== "object") ?? { ...options, ...Object.fromEntries(defined) };
-}
+// In other libraries, a call named lock takes the lock. Code that expects that must not go on in silence.
+const takesNoLock =
+  "this call returns a lock object, and takes no lock; use that object's run or acquire, or call withLock(name, fn) or acquire(name, { ttlMs })";
 
-async function leader(source: Source, name: string, options: { after?: bigint; signal?: AbortSignal }): Promise<Leader | undefined> {
-  const query = new URLSearchParams({ name: name ?? "" }); // The agent refuses an empty name.
-  if (options.after !== undefined) query.set("token", String(options.after));
-  const { token, value } = await get<{ token: string; value: string }>(source, `/v1/leader?${query.toString()}`, "token", options.signal);
-  return token === "0" ? undefined : { value, token: BigInt(token) };
-}
-
-async function holders(source: Source, name: string, signal?: AbortSignal): Promise<Holder[]> {
-  const query = new URLSearchParams({ name: name ?? "" });
-  try {
-    return (await get<{ holders: Holder[] }>(source, `/v1/holders?${query.toString()}`, "holders", signal)).holders;
-  } catch (error) {
-    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
-  }
-}
-
-async function get<T>(source: Source, path: string, field: keyof T & string, signal?: AbortSignal): Promise<T> {
-  const limits = { timeout: longestWait, signal };
-  source.enter();
-  try {
-    const agent = await source.agent(limits);
-    return await agent.get<T>(path, field, signal).catch(async (error: unknown) => {
-      if (!agent.gone || !hasCode(error, "no_agent")) throw error;
-      return (await source.agent(limits)).get<T>(path, field, signal);
-    });
-  } finally {
-    void source.leave();
-  }
+function reusable(target: Target, options: Options | undefined): Lock<never> {
+  if (options !== undefined && typeof options !== "object") throw new TypeError(takesNoLock);
+  wishOf(target, [options]);
+  let used = false;
+  const lock = countingArguments<Lock<never>>({
+    run(work, more) {
+      used = true;
+      return run(target, work, options, more);
+    },
+    acquire(more) {
+      used = true;
+      return hold(target, [options, more]) as never;
+    },
+  });
+  // Each await reads this property. It is no error, because an async function may return the object.
+  const warnUnlessUsed = (): void => void after(0, () => used || warnOnce(`a lock object was awaited: ${takesNoLock}`));
+  return Object.defineProperty(lock, "then", { get: warnUnlessUsed });
 }
 
 /**
  * Returns the locks in the store with the given URL, such as "redis://localhost" or "sqlite:". The first
  * call starts an agent, which all clients of that URL share, and which ends with the program.
  */
-export function connect(url: string | URL): Client {
+export function connect(url: string | URL): Client;
+export function connect(url: string | URL, options?: object, ...extra: unknown[]): Client {
+  warnOfExtra("connect", extra);
+  lenientOptions<Record<string, unknown>>(options as never, ["releaseAtExit"]);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -90,5 +80,5 @@ export function connect(url: string | URL): Client {
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source), close, [Symbol.asyncDispose]: close };
+  return { ...locksOn(source), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
 }

@@ -10,9 +10,6 @@ import type { FenceOptions, MultiLease } from "./types";
 
 /** Acquires all names or none. All languages use the same order, so such calls cannot deadlock each other. */
 export async function acquireAll(names: readonly string[], spec: Spec, call: Call): Promise<LeaseSet> {
-  if (names.length === 0 || names.some((name) => typeof name !== "string")) {
-    throw new HoldfastError("the list of names must have at least one, and only strings", "invalid");
-  }
   const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   const start = now();
   const waitLeft = (): number | undefined => spec.wait && Math.max(0, spec.wait - since(start));

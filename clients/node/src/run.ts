@@ -4,20 +4,14 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
 
 import { acquire } from "./acquire";
+import { withoutCallback } from "./arguments";
 import { LostError } from "./errors";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
-import { parseOptions, usage } from "./options";
-import type { Kind, Spec } from "./protocol";
-import type { Source } from "./source";
-import type { Options, Releasable } from "./types";
+import { type Target, wishOf } from "./target";
+import type { Releasable } from "./types";
 
-/** What a call asks for, apart from its options. */
-export interface Target {
-  source: () => Source;
-  name: string | readonly string[];
-  fields: { kind: Kind } & Record<string, unknown>;
-}
+const usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
 
 export type Held = RenewedLease | LeaseSet;
 
@@ -27,13 +21,10 @@ function enclosingLeases(): RenewedLease[] {
   return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
 }
 
-function take(target: Target, options: Options | undefined, held: RenewedLease[], keepAlive: boolean): Promise<Held> {
-  const { fields, signal } = parseOptions(options);
-  const spec = { ...fields, ...target.fields, name: target.name } as Spec;
+function take(target: Target, options: unknown[], held: RenewedLease[], keepAlive: boolean): Promise<Held> {
+  const { spec, names, signal } = wishOf(target, options);
   const call = { source: target.source(), held, signal, keepAlive };
-  // The agent refuses a list as the name of another kind.
-  const several = Array.isArray(target.name) && ["mutex", "read", "write"].includes(spec.kind);
-  return several ? acquireAll(target.name as string[], spec, call) : acquire(spec, call);
+  return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
 
 async function abandon(lease: Held, error: unknown): Promise<never> {
@@ -52,7 +43,7 @@ async function release(lease: Held): Promise<void> {
   if (loss) throw loss;
 }
 
-export async function run<T>(target: Target, work: (lease: never) => T | PromiseLike<T>, options?: Options): Promise<T> {
+export async function run<T>(target: Target, work: (lease: never) => T | PromiseLike<T>, ...options: unknown[]): Promise<T> {
   if (typeof work !== "function" || types.isGeneratorFunction(work)) throw new TypeError(usage);
   const outer = enclosingLeases();
   const lease = await take(target, options, outer, true);
@@ -71,7 +62,7 @@ export async function run<T>(target: Target, work: (lease: never) => T | Promise
 }
 
 /** With outer, the call has other enclosing leases than those of the calling code. */
-export async function hold(target: Target, options?: Options, outer = enclosingLeases()): Promise<Held & Releasable> {
+export async function hold(target: Target, options: unknown[], outer = enclosingLeases()): Promise<Held & Releasable> {
   const lease = await take(target, options, outer, false);
   try {
     lease.check();
@@ -80,5 +71,5 @@ export async function hold(target: Target, options?: Options, outer = enclosingL
   }
   let released: Promise<void> | undefined;
   const releaseOnce = (): Promise<void> => (released ??= release(lease));
-  return Object.assign(lease, { release: releaseOnce, [Symbol.asyncDispose]: releaseOnce });
+  return Object.assign(lease, { release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce });
 }

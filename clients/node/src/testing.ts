@@ -1,13 +1,16 @@
 // Tests without a server.
 
+import { countingArguments, lenientOptions, nameFrom, warnIgnored, warnOfExtra, withoutCallback } from "./arguments";
 import { HoldfastError } from "./errors";
 import { locksOn, standIns } from "./locks";
 import { PrivateStore } from "./private";
-import { hold, type Target } from "./run";
-import type { TestStore } from "./types";
+import { hold } from "./run";
+import type { Releasable, TestStore } from "./types";
 
 /** Returns an empty store in memory. Until it is closed, it also serves the module's functions and all clients. */
-export function testStore(): TestStore {
+export function testStore(): TestStore;
+export function testStore(...extra: unknown[]): TestStore {
+  warnOfExtra("testStore", extra);
   const store = new PrivateStore("memory:", true); // A test needs no warning about other processes.
   standIns.push(store);
   let closing: Promise<void> | undefined;
@@ -17,18 +20,24 @@ export function testStore(): TestStore {
     await Promise.all([store.stop(), ...losses]);
   };
   const close = (): Promise<void> => (closing ??= shutDown());
-  return {
-    ...locksOn(() => store),
-    busy(name, { limit, kind = "mutex" } = {}) {
-      const fields: Target["fields"] = limit === undefined ? { kind } : { kind: "permit", limit, permits: limit };
-      return hold({ source: () => store, name, fields }, { wait: 0 }, []);
-    },
-    async lose(name) {
-      const leases = [...store.leases].filter((lease) => lease.name === name);
-      if (leases.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
-      await Promise.all(leases.map((lease) => lease.lose()));
-    },
-    close,
-    [Symbol.asyncDispose]: close,
-  };
+  const controls = countingArguments<Pick<TestStore, "busy" | "lose">>({
+    busy: (name, options) => busy(store, name, options),
+    lose: (name) => lose(store, name),
+  });
+  return { ...locksOn(() => store), ...controls, close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+}
+
+async function busy(store: PrivateStore, name: string, options: Parameters<TestStore["busy"]>[1]): Promise<Releasable> {
+  const { limit, kind } = lenientOptions(options, ["limit", "kind"]);
+  const source = (): PrivateStore => store;
+  if (limit === undefined) return hold({ source, name, kind: kind ?? "mutex" }, [{ wait: 0 }], []);
+  if (kind !== undefined) warnIgnored("kind", "a name with a limit is a semaphore");
+  return hold({ source, name, kind: "permit", fields: { limit } }, [{ wait: 0, permits: limit }], []);
+}
+
+async function lose(store: PrivateStore, given: string): Promise<void> {
+  const name = nameFrom(given);
+  const leases = [...store.leases].filter((lease) => lease.name === name);
+  if (leases.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
+  await Promise.all(leases.map((lease) => lease.lose()));
 }

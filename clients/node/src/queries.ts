@@ -1,0 +1,47 @@
+// The calls that only read.
+
+import { invalid, lenientNameFrom, lenientOptions, signalFrom } from "./arguments";
+import { HoldfastError } from "./errors";
+import { hasCode, longestWait } from "./protocol";
+import type { Source } from "./source";
+import type { Holder, Leader, Locks } from "./types";
+import { warnOnce } from "./warnings";
+
+export async function leader(source: () => Source, name: string, options: Parameters<Locks["leader"]>[1]): Promise<Leader | undefined> {
+  const query = new URLSearchParams({ name: lenientNameFrom(name) });
+  const { after, signal } = lenientOptions(options, ["after", "signal"]);
+  if (after !== undefined) query.set("token", tokenFrom(after));
+  const { token, value } = await get<{ token: string; value: string }>(source(), `/v1/leader?${query.toString()}`, "token", signalFrom(signal));
+  return token === "0" ? undefined : { value, token: BigInt(token) };
+}
+
+function tokenFrom(after: bigint | number): string {
+  const token = String(after);
+  if (!/^[+-]?\d+$/.test(token)) throw invalid("after must be the token of a leader, or 0n for none");
+  if (typeof after === "number" && !Number.isSafeInteger(after)) warnOnce("after is a number that may have been rounded; pass the token as a bigint");
+  return token;
+}
+
+export async function holders(source: () => Source, name: string, options: Parameters<Locks["holders"]>[1]): Promise<Holder[]> {
+  const query = new URLSearchParams({ name: lenientNameFrom(name) });
+  const { signal } = lenientOptions(options, ["signal"]);
+  try {
+    return (await get<{ holders: Holder[] }>(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
+  } catch (error) {
+    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
+  }
+}
+
+async function get<T>(source: Source, path: string, field: keyof T & string, signal?: AbortSignal): Promise<T> {
+  const limits = { timeout: longestWait, signal };
+  source.enter();
+  try {
+    const agent = await source.agent(limits);
+    return await agent.get<T>(path, field, signal).catch(async (error: unknown) => {
+      if (!agent.gone || !hasCode(error, "no_agent")) throw error;
+      return (await source.agent(limits)).get<T>(path, field, signal);
+    });
+  } finally {
+    void source.leave();
+  }
+}
