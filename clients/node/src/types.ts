@@ -126,15 +126,15 @@ export interface Locks {
    */
   withLock<T>(this: void, name: string, work: Work<T>, options?: MutexOptions): Promise<T>;
   /** Takes all of the names or none. */
-  withLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
+  withLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
 
   /** Like withLock, but beside other readers. */
   withReadLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
-  withReadLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+  withReadLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
 
   /** Like withLock, for a name that also has readers. */
   withWriteLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
-  withWriteLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+  withWriteLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
 
   /** Like withLock, but holds one or more of `limit` permits. All callers must give the same limit. */
   withSemaphore<T>(this: void, name: string, limit: number, work: Work<T>, options?: SemaphoreOptions): Promise<T>;
@@ -150,15 +150,15 @@ export interface Locks {
 
   /** Returns a lease on a mutex, which the caller must release. */
   acquire(this: void, name: string, options?: MutexOptions): Promise<Lease & Releasable>;
-  acquire(this: void, names: readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
+  acquire(this: void, names: string | readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
 
   /** Returns a mutex without acquiring it. The next four do the same for the other kinds. */
   lock(this: void, name: string, options?: MutexOptions): Lock;
-  lock(this: void, names: readonly string[], options?: MutexOptions): Lock<MultiLease>;
+  lock(this: void, names: string | readonly string[], options?: MutexOptions): Lock<MultiLease>;
   readLock(this: void, name: string, options?: Options): Lock;
-  readLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+  readLock(this: void, names: string | readonly string[], options?: Options): Lock<MultiLease>;
   writeLock(this: void, name: string, options?: Options): Lock;
-  writeLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+  writeLock(this: void, names: string | readonly string[], options?: Options): Lock<MultiLease>;
   semaphore(this: void, name: string, limit: number, options?: SemaphoreOptions): Lock;
   election(this: void, name: string, value: string, options?: Options): Lock;
 
