@@ -44,7 +44,7 @@ func TestNodeClientFollowsTheProtocol(t *testing.T) {
 }
 
 func TestNodeClientWithoutAWrapper(t *testing.T) {
-	for _, name := range []string{"private", "api", "arguments"} {
+	for _, name := range []string{"private", "api", "arguments", "stuck"} {
 		t.Run(name, func(t *testing.T) { newSite(t, "sqlite").run("node " + nodeTests + "/" + name + ".test.mjs") })
 	}
 }

@@ -1589,11 +1589,49 @@ var RenewedLease = class {
   }
 };
 
+// src/stuck.ts
+init_define_FENCE_STATEMENTS();
+var longWait = 10;
+var acquiredAt = /* @__PURE__ */ new WeakMap();
+var dropped = new FinalizationRegistry((lease) => {
+  if (lease.remaining() === 0) return;
+  warnOnce(
+    `the lease on ${JSON.stringify(lease.name)} was dropped without a release, so it stays held until this process ends; release it in a finally block, or use withLock`
+  );
+});
+function watchExplicit(leases2, release3) {
+  for (const lease of leases2) {
+    acquiredAt.set(lease, process.uptime());
+    dropped.register(release3, lease);
+  }
+}
+function watchWait(spec, source) {
+  const patience2 = Math.min(spec.ttl ?? longWait, longWait);
+  const look = () => {
+    const old = (lease) => process.uptime() - (acquiredAt.get(lease) ?? Infinity) >= patience2;
+    const own = [...source.leases].filter((lease) => lease.name === spec.name && old(lease));
+    if (excludes(own, spec)) {
+      warnOnce(`a call has long been waiting for ${JSON.stringify(spec.name)}, which this program holds itself; release the lease from acquire`);
+    } else {
+      timer = after(Math.max(patience2, 0.1), look).unref();
+    }
+  };
+  let timer = after(patience2, look).unref();
+  return () => clearTimeout(timer);
+}
+function excludes(leases2, wanted) {
+  const held = leases2.map((lease) => lease.origin.spec);
+  if (wanted.kind === "read") return held.some(({ kind }) => kind !== "read");
+  if (wanted.kind !== "permit") return held.length > 0;
+  return [...held, wanted].reduce((sum, { permits = 1 }) => sum + permits, 0) > (wanted.limit ?? 0);
+}
+
 // src/acquire.ts
 var maxWithin = 100;
 var maxReplacements = 2;
 async function acquire(spec, call) {
   const start = now();
+  const stopWatching = watchWait(spec, call.source);
   call.source.enter();
   try {
     if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
@@ -1605,6 +1643,7 @@ async function acquire(spec, call) {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
   } finally {
+    stopWatching();
     void call.source.leave();
   }
 }
@@ -1874,7 +1913,7 @@ async function run(target, work, ...options2) {
   let result;
   try {
     lease.check();
-    result = await entered.run(outer.concat(lease instanceof LeaseSet ? lease.leases : lease), work, lease);
+    result = await entered.run(outer.concat(leasesOf(lease)), work, lease);
     if (import_node_util.types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
@@ -1884,8 +1923,13 @@ async function run(target, work, ...options2) {
   await release2(lease);
   return result;
 }
-async function hold(target, options2, outer = enclosingLeases()) {
-  const lease = await take(target, options2, outer, false);
+async function hold(target, ...options2) {
+  return explicit(await take(target, options2, enclosingLeases(), false));
+}
+async function holdAsOther(target, options2) {
+  return explicit(await take(target, [options2], [], false), false);
+}
+async function explicit(lease, watched = true) {
   try {
     lease.check();
   } catch (error) {
@@ -1893,7 +1937,12 @@ async function hold(target, options2, outer = enclosingLeases()) {
   }
   let released;
   const releaseOnce = () => released ??= release2(lease);
-  return Object.assign(lease, { release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce });
+  if (watched) watchExplicit(leasesOf(lease), releaseOnce);
+  const copy = { ...lease, tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  return lease instanceof LeaseSet ? Object.defineProperty(copy, "token", { get: () => lease.token }) : copy;
+}
+function leasesOf(lease) {
+  return lease instanceof LeaseSet ? lease.leases : [lease];
 }
 
 // src/locks.ts
@@ -1907,7 +1956,7 @@ function locksOn(source) {
     withSemaphore: (name, limit, work, options2) => run(target(name, "permit", { limit }), work, options2),
     withElection: (name, value, work, options2) => run(target(name, "election", { value }), work, options2),
     withTick: (name, schedule, work, options2) => run(target(name, "once", { schedule }), work, options2),
-    acquire: (name, options2) => hold(target(name, "mutex"), [options2]),
+    acquire: (name, options2) => hold(target(name, "mutex"), options2),
     lock: (name, options2) => reusable(target(name, "mutex"), options2),
     readLock: (name, options2) => reusable(target(name, "read"), options2),
     writeLock: (name, options2) => reusable(target(name, "write"), options2),
@@ -1929,7 +1978,7 @@ function reusable(target, options2) {
     },
     acquire(more) {
       used = true;
-      return hold(target, [options2, more]);
+      return hold(target, options2, more);
     }
   });
   const warnUnlessUsed = () => void after(0, () => used || warnOnce(`a lock object was awaited: ${takesNoLock}`));
@@ -2025,9 +2074,9 @@ function testStore(...extra) {
 async function busy(store, name, options2) {
   const { limit, kind } = lenientOptions(options2, ["limit", "kind"]);
   const source = () => store;
-  if (limit === void 0) return hold({ source, name, kind: kind ?? "mutex" }, [{ wait: 0 }], []);
+  if (limit === void 0) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { wait: 0 });
   if (kind !== void 0) warnIgnored("kind", "a name with a limit is a semaphore");
-  return hold({ source, name, kind: "permit", fields: { limit } }, [{ wait: 0, permits: limit }], []);
+  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { wait: 0, permits: limit });
 }
 async function lose(store, given) {
   const name = nameFrom(given);

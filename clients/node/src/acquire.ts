@@ -11,6 +11,7 @@ import { type Grant, hasCode, type Limits, longestWait, type Operation, patience
 import { withdraw } from "./release";
 import { startWorker } from "./renewal";
 import type { Source } from "./source";
+import { watchWait } from "./stuck";
 
 const maxWithin = 100;
 const maxReplacements = 2; // of a private agent that has died during one call
@@ -27,6 +28,7 @@ export interface Call {
 
 export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
   const start = now();
+  const stopWatching = watchWait(spec, call.source);
   call.source.enter();
   try {
     if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
@@ -38,6 +40,7 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
   } finally {
+    stopWatching();
     void call.source.leave();
   }
 }

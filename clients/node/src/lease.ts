@@ -28,6 +28,7 @@ export interface Origin {
   signal?: AbortSignal;
 }
 
+/** What a program may call is a property and not a method, so that it also works on a copy. */
 export class RenewedLease implements Lease {
   readonly name: string;
   readonly token: bigint;

@@ -27,7 +27,7 @@ export function locksOn(source: () => Source): Locks {
     withSemaphore: (name, limit, work, options) => run(target(name, "permit", { limit }), work, options),
     withElection: (name, value, work, options) => run(target(name, "election", { value }), work, options),
     withTick: (name, schedule, work, options) => run(target(name, "once", { schedule }), work, options),
-    acquire: (name: Name, options?: Options) => hold(target(name, "mutex"), [options]) as never,
+    acquire: (name: Name, options?: Options) => hold(target(name, "mutex"), options) as never,
     lock: (name: Name, options?: Options) => reusable(target(name, "mutex"), options),
     readLock: (name: Name, options?: Options) => reusable(target(name, "read"), options),
     writeLock: (name: Name, options?: Options) => reusable(target(name, "write"), options),
@@ -53,7 +53,7 @@ function reusable(target: Target, options: Options | undefined): Lock<never> {
     },
     acquire(more) {
       used = true;
-      return hold(target, [options, more]) as never;
+      return hold(target, options, more) as never;
     },
   });
   // Each await reads this property. It is no error, because an async function may return the object.

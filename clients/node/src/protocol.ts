@@ -9,7 +9,7 @@ export const retryDelay = 0.05;
 
 export type Kind = "mutex" | "read" | "write" | "permit" | "election" | "once";
 
-export type Spec = { name: string; kind: Kind; wait?: number } & Record<string, unknown>;
+export type Spec = { name: string; kind: Kind; ttl?: number; wait?: number; limit?: number; permits?: number } & Record<string, unknown>;
 
 export interface Grant {
   token: string;

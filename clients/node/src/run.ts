@@ -8,8 +8,9 @@ import { withoutCallback } from "./arguments";
 import { LostError } from "./errors";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
+import { watchExplicit } from "./stuck";
 import { type Target, wishOf } from "./target";
-import type { Releasable } from "./types";
+import type { Options, Releasable } from "./types";
 
 const usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
 
@@ -50,7 +51,7 @@ export async function run<T>(target: Target, work: (lease: never) => T | Promise
   let result: T;
   try {
     lease.check();
-    result = await entered.run(outer.concat(lease instanceof LeaseSet ? lease.leases : lease), work, lease as never);
+    result = await entered.run(outer.concat(leasesOf(lease)), work, lease as never);
     if (types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
@@ -61,9 +62,17 @@ export async function run<T>(target: Target, work: (lease: never) => T | Promise
   return result;
 }
 
-/** With outer, the call has other enclosing leases than those of the calling code. */
-export async function hold(target: Target, options: unknown[], outer = enclosingLeases()): Promise<Held & Releasable> {
-  const lease = await take(target, options, outer, false);
+export async function hold(target: Target, ...options: unknown[]): Promise<Releasable> {
+  return explicit(await take(target, options, enclosingLeases(), false));
+}
+
+/** Holds a name as another program would, so the leases of the calling code do not matter. */
+export async function holdAsOther(target: Target, options: Options & { permits?: number }): Promise<Releasable> {
+  return explicit(await take(target, [options], [], false), false);
+}
+
+/** Returns an object for the program. Renewal keeps the lease itself reachable, but not this object. */
+async function explicit(lease: Held, watched = true): Promise<Releasable> {
   try {
     lease.check();
   } catch (error) {
@@ -71,5 +80,11 @@ export async function hold(target: Target, options: unknown[], outer = enclosing
   }
   let released: Promise<void> | undefined;
   const releaseOnce = (): Promise<void> => (released ??= release(lease));
-  return Object.assign(lease, { release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce });
+  if (watched) watchExplicit(leasesOf(lease), releaseOnce);
+  const copy = { ...lease, tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  return lease instanceof LeaseSet ? Object.defineProperty(copy, "token", { get: () => lease.token }) : copy;
+}
+
+function leasesOf(lease: Held): RenewedLease[] {
+  return lease instanceof LeaseSet ? lease.leases : [lease];
 }

@@ -4,7 +4,7 @@ import { countingArguments, lenientOptions, nameFrom, warnIgnored, warnOfExtra, 
 import { HoldfastError } from "./errors";
 import { locksOn, standIns } from "./locks";
 import { PrivateStore } from "./private";
-import { hold } from "./run";
+import { holdAsOther } from "./run";
 import type { Releasable, TestStore } from "./types";
 
 /** Returns an empty store in memory. Until it is closed, it also serves the module's functions and all clients. */
@@ -30,9 +30,9 @@ export function testStore(...extra: unknown[]): TestStore {
 async function busy(store: PrivateStore, name: string, options: Parameters<TestStore["busy"]>[1]): Promise<Releasable> {
   const { limit, kind } = lenientOptions(options, ["limit", "kind"]);
   const source = (): PrivateStore => store;
-  if (limit === undefined) return hold({ source, name, kind: kind ?? "mutex" }, [{ wait: 0 }], []);
+  if (limit === undefined) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { wait: 0 });
   if (kind !== undefined) warnIgnored("kind", "a name with a limit is a semaphore");
-  return hold({ source, name, kind: "permit", fields: { limit } }, [{ wait: 0, permits: limit }], []);
+  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { wait: 0, permits: limit });
 }
 
 async function lose(store: PrivateStore, given: string): Promise<void> {
