@@ -157,6 +157,7 @@ __export(index_exports, {
   StaleError: () => StaleError,
   UnavailableError: () => UnavailableError,
   acquire: () => acquire2,
+  adopt: () => adopt,
   connect: () => connect2,
   election: () => election,
   fenceSchema: () => fenceSchema,
@@ -167,8 +168,10 @@ __export(index_exports, {
   readLock: () => readLock,
   semaphore: () => semaphore,
   testStore: () => testStore,
+  withAdopted: () => withAdopted,
   withElection: () => withElection,
   withLock: () => withLock,
+  withOnce: () => withOnce,
   withReadLock: () => withReadLock,
   withSemaphore: () => withSemaphore,
   withTick: () => withTick,
@@ -266,6 +269,11 @@ function countFrom(label, given) {
   const count = plain(given);
   if (!Number.isSafeInteger(count) || count < 1) throw invalid(`${label} must be a whole number of at least 1`);
   return count;
+}
+function flagFrom(option, given) {
+  const flag = plain(given);
+  if (typeof flag !== "boolean") throw invalid(`${option} must be true or false`);
+  return flag;
 }
 function signalFrom(given) {
   const signal = given ?? void 0;
@@ -753,6 +761,8 @@ var Agent = class {
   quiet;
   /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
   batches = true;
+  /** This is known after greet, too. */
+  features = [];
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
   /** The program has stopped waiting for the record of a run, which the agent may still be writing. */
@@ -779,17 +789,25 @@ var Agent = class {
   async #hello(store, timeout2) {
     const body = JSON.stringify({ store: withoutSecrets(store) });
     try {
-      await this.#persist({ method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true }, "version");
+      const reply = await this.#persist({ method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true }, "version");
       this.batches = true;
+      this.features = reply.body?.features ?? [];
     } catch (error) {
       if (!hasCode(error, "not_found")) throw error;
       this.batches = false;
+      this.features = [];
     }
+  }
+  /** Throws unless the agent has a feature that the given call needs. */
+  demand(feature, call) {
+    if (this.features.includes(feature)) return;
+    this.#greeting = void 0;
+    throw new HoldfastError(`${call} needs an agent newer than v0.5.0; upgrade the holdfast command`, "invalid");
   }
   /** Returns the final reply to an operation, or throws its problem. */
   async perform(operation, limits) {
     try {
-      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), "token");
+      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
       const method = operation.op === "acquire" ? "PUT" : "DELETE";
       const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ids: [operation.id], ...limits };
       for (; ; ) {
@@ -1478,6 +1496,16 @@ async function awaitRecord(agent, operation, signal) {
   const { status } = await agent.perform(operation, briefly);
   if (status === 202) throw unconfirmedError();
 }
+async function detach(agent, id) {
+  try {
+    const { body } = await agent.perform({ op: "detach", id, body: {} }, { timeout });
+    return body?.handle;
+  } catch (error) {
+    await agent.perform({ op: "release", id, body: {} }, briefly).catch(() => {
+    });
+    throw error;
+  }
+}
 
 // src/lease.ts
 var RenewedLease = class {
@@ -1492,12 +1520,16 @@ var RenewedLease = class {
   #deadline = new Deadline();
   #context = new import_node_async_hooks.AsyncResource("holdfast.Lease");
   #start = process.uptime();
+  #detachable;
+  #handle;
+  // set from the moment of detach
   #timer;
   #interrupted = false;
   #over = false;
   constructor(origin, grant, sent) {
     const { id, spec, source, agent } = this.#origin = origin;
-    this.name = spec.name;
+    this.name = grant.name ?? spec.name;
+    this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : void 0;
     this.attempt = grant.attempt;
@@ -1530,6 +1562,26 @@ var RenewedLease = class {
     this.#interrupted = true;
   };
   fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this.tokens, options2);
+  detach = async () => {
+    if (this.#handle) return this.#handle;
+    if (!this.#detachable) {
+      throw new HoldfastError("this lease cannot be detached; that needs a mutex, an agent newer than v0.5.0, and neither ZooKeeper nor Redlock", "invalid");
+    }
+    this.check();
+    this.#handle = Promise.resolve().then(() => this.#handOver());
+    this.#finish("it was detached", "detached");
+    return this.#handle;
+  };
+  async #handOver() {
+    try {
+      const handle = await detach(this.#origin.agent, this.#origin.id);
+      this.#conclude("released", "detached");
+      return handle;
+    } catch (error) {
+      this.#conclude("lost", error instanceof HoldfastError ? error.code : "unavailable");
+      throw error;
+    }
+  }
   /** Ends the lease as if the store had lost it, and frees its name. */
   async lose() {
     this.#finish("a test has taken it away", "lost");
@@ -1537,6 +1589,11 @@ var RenewedLease = class {
   }
   /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
   async settle(succeeded, details) {
+    if (this.#handle) {
+      await this.#handle.catch(() => {
+      });
+      return void 0;
+    }
     let loss = this.remaining() > 0 ? void 0 : this.signal.reason;
     this.#finish("it was released", "released");
     const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
@@ -1550,7 +1607,7 @@ var RenewedLease = class {
       }
       if (!loss) this.#warnUnconfirmed(error);
     }
-    this.#conclude(loss?.code);
+    this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
   }
@@ -1560,10 +1617,10 @@ var RenewedLease = class {
     const what = isRun ? `the outcome was not confirmed, so ${name} may run again` : `the release of ${name} was not confirmed`;
     process.emitWarning(`${what}: ${String(cause)}`, "HoldfastWarning");
   }
-  #conclude(code) {
+  #conclude(type, code) {
     if (this.#over) return;
     this.#over = true;
-    emit({ type: code ? "lost" : "released", name: this.name, token: this.token, code }, this.#start);
+    emit({ type, name: this.name, token: this.token, code }, this.#start);
     void this.#origin.source.leave();
   }
   // Timers do not count a suspend, so this looks at the clock each second.
@@ -1584,7 +1641,7 @@ var RenewedLease = class {
     clearTimeout(this.#timer);
     this.#context.runInAsyncScope(() => {
       this.#end.abort(this.#lostError(reason, code));
-      if (code !== "released") this.#conclude(code);
+      if (code !== "released" && !this.#handle) this.#conclude("lost", code);
     });
   }
 };
@@ -1648,8 +1705,7 @@ async function acquire(spec, call) {
   }
 }
 async function waitForGrant(spec, call, start) {
-  const { source, held, earlier = [], signal, keepAlive } = call;
-  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
+  const { source, signal, keepAlive } = call;
   const patient = typeof spec.wait === "number" ? Math.max(spec.wait, 0) : Infinity;
   const limits = { timeout: Math.min(patient + patience + 2, longestWait), signal };
   let replacements = 0;
@@ -1657,10 +1713,10 @@ async function waitForGrant(spec, call, start) {
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
     const [id, batches] = [(0, import_node_crypto2.randomUUID)(), agent.batches];
-    const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
+    const operation = operationFor(agent, id, { ...spec, wait }, call);
     try {
       if (spec.kind !== "election") startWorker();
-      const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
+      const { body, sent } = await freshGrant(agent, operation, limits);
       return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body, sent);
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
@@ -1670,12 +1726,25 @@ async function waitForGrant(spec, call, start) {
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
       if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue;
-      if (!(error instanceof LostError)) throw error;
+      if (!(error instanceof LostError) || operation.op === "adopt") throw error;
       if (!hasCode(error, "abandoned", "expired")) {
         throw new UnavailableError(`the lease ended before it could be used: ${error.message}`, error.code);
       }
     }
   }
+}
+function operationFor(agent, id, spec, call) {
+  const { held, earlier = [], handle } = call;
+  const atExit = call.releaseAtExit && agent.features.includes("release_at_exit") ? true : void 0;
+  if (call.releaseAtExit && !atExit) warnOnce("releaseAtExit has no effect, because it needs an agent newer than v0.5.0; upgrade the holdfast command");
+  if (handle !== void 0) {
+    agent.demand("handles", "adopt");
+    return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
+  }
+  if (spec.every !== void 0) agent.demand("every", "withOnce");
+  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
+  const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
+  return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };
 }
 async function freshGrant(agent, operation, limits) {
   for (let stale2 = 0; stale2 < 3; stale2++) {
@@ -1750,6 +1819,7 @@ var LeaseSet = class {
   check = () => this.#leases.forEach((lease) => lease.check());
   remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
   fence = (connection, options2) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options2);
+  detach = () => Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));
   /** Releases all leases, and returns the first loss. */
   async settle(succeeded, details) {
     return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded, details)))).find((loss) => loss);
@@ -1825,11 +1895,6 @@ function valueOf(option, value) {
   warnIgnored(option, "0 selects the default, so leave it out");
   return void 0;
 }
-function flagFrom(option, given) {
-  const flag = plain(given);
-  if (typeof flag !== "boolean") throw invalid(`${option} must be true or false`);
-  return flag;
-}
 function milliseconds(min, max) {
   return (option, ms) => {
     if (typeof ms === "number" && ms >= min && ms <= max) return ms / 1e3;
@@ -1851,15 +1916,19 @@ function looksLikeMilliseconds(value) {
 }
 
 // src/target.ts
+var longestPeriodMs = 366 * 864e5;
 var commonOptions = ["ttlMs", "waitMs", "maxHoldMs", "signal"];
 var kindsOptions = { mutex: ["fair"], permit: ["permits"], once: ["attempts"] };
 var kindsWithLists = ["mutex", "read", "write"];
 var fieldReaders = {
   limit: (given) => countFrom("limit", given),
   value: valueFrom,
-  schedule: scheduleFrom
+  schedule: scheduleFrom,
+  every: periodFrom
 };
-function wishOf({ name, kind, fields = {} }, optionLists) {
+function wishOf(target, optionLists) {
+  if ("handle" in target) return adoptionOf(target.handle, optionLists[0]);
+  const { name, kind, fields = {} } = target;
   const names = Array.isArray(name) && kindsWithLists.includes(kind) ? Array.from(name, nameFrom) : void 0;
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec = { name: names?.[0] ?? nameFrom(name), kind };
@@ -1869,6 +1938,11 @@ function wishOf({ name, kind, fields = {} }, optionLists) {
   for (const options2 of optionLists) Object.assign(spec, parseOptions(options2, known, fixed));
   const { signal, ...rest } = spec;
   return { spec: rest, names, signal };
+}
+function adoptionOf(handle, options2) {
+  if (typeof handle !== "string") throw invalid(`the handle is ${typeOf(handle)}; pass the string that await lease.detach() returns`);
+  const { signal, ...settings } = parseOptions(options2, ["ttlMs", "maxHoldMs", "signal"], []);
+  return { spec: { ...settings, name: "", kind: "mutex" }, signal, handle };
 }
 function valueFrom(given) {
   const value = plain(given) ?? void 0;
@@ -1882,6 +1956,12 @@ function scheduleFrom(given) {
   if (typeof schedule !== "string") throw invalid('the schedule must be a cron expression, such as "0 3 * * *"');
   return schedule;
 }
+function periodFrom(ms) {
+  const inRange = typeof ms === "number" && ms >= 1e3 && ms <= longestPeriodMs;
+  if (!inRange) throw invalid("everyMs must be a number of milliseconds, from 1000 up to 366 days");
+  if (ms % 60 === 0 && ms % 500 !== 0) warnOnce(`everyMs is in milliseconds, but ${ms} looks like seconds`);
+  return ms / 1e3;
+}
 
 // src/run.ts
 var usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
@@ -1890,8 +1970,8 @@ function enclosingLeases() {
   return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
 }
 function take(target, options2, held, keepAlive) {
-  const { spec, names, signal } = wishOf(target, options2);
-  const call = { source: target.source(), held, signal, keepAlive };
+  const { spec, names, signal, handle } = wishOf(target, options2);
+  const call = { source: target.source(), releaseAtExit: target.releaseAtExit, held, signal, keepAlive, handle };
   return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
 async function abandon(lease, error) {
@@ -1947,8 +2027,8 @@ function leasesOf(lease) {
 
 // src/locks.ts
 var standIns = [];
-function locksOn(source) {
-  const target = (name, kind, fields) => ({ source, name, kind, fields });
+function locksOn(source, releaseAtExit = false) {
+  const target = (name, kind, fields) => ({ source, releaseAtExit, name, kind, fields });
   return countingArguments({
     withLock: (name, work, options2) => run(target(name, "mutex"), work, options2),
     withReadLock: (name, work, options2) => run(target(name, "read"), work, options2),
@@ -1956,6 +2036,9 @@ function locksOn(source) {
     withSemaphore: (name, limit, work, options2) => run(target(name, "permit", { limit }), work, options2),
     withElection: (name, value, work, options2) => run(target(name, "election", { value }), work, options2),
     withTick: (name, schedule, work, options2) => run(target(name, "once", { schedule }), work, options2),
+    withOnce: (name, every, work, options2) => run(target(name, "once", { every }), work, options2),
+    withAdopted: (handle, work, options2) => run({ source, releaseAtExit, handle }, work, options2),
+    adopt: (handle, options2) => hold({ source, releaseAtExit, handle }, options2),
     acquire: (name, options2) => hold(target(name, "mutex"), options2),
     lock: (name, options2) => reusable(target(name, "mutex"), options2),
     readLock: (name, options2) => reusable(target(name, "read"), options2),
@@ -1986,7 +2069,7 @@ function reusable(target, options2) {
 }
 function connect2(url, options2, ...extra) {
   warnOfExtra("connect", extra);
-  lenientOptions(options2, ["releaseAtExit"]);
+  const releaseAtExit = flagFrom("releaseAtExit", lenientOptions(options2, ["releaseAtExit"]).releaseAtExit ?? false);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -1998,7 +2081,7 @@ function connect2(url, options2, ...extra) {
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+  return { ...locksOn(source, releaseAtExit), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
 }
 
 // src/source.ts
@@ -2093,6 +2176,9 @@ var withWriteLock = locks.withWriteLock;
 var withSemaphore = locks.withSemaphore;
 var withElection = locks.withElection;
 var withTick = locks.withTick;
+var withOnce = locks.withOnce;
+var withAdopted = locks.withAdopted;
+var adopt = locks.adopt;
 var acquire2 = locks.acquire;
 var lock = locks.lock;
 var readLock = locks.readLock;
@@ -2110,6 +2196,7 @@ var leader2 = locks.leader;
   StaleError,
   UnavailableError,
   acquire,
+  adopt,
   connect,
   election,
   fenceSchema,
@@ -2120,8 +2207,10 @@ var leader2 = locks.leader;
   readLock,
   semaphore,
   testStore,
+  withAdopted,
   withElection,
   withLock,
+  withOnce,
   withReadLock,
   withSemaphore,
   withTick,

@@ -12,6 +12,7 @@ import { withdraw } from "./release";
 import { startWorker } from "./renewal";
 import type { Source } from "./source";
 import { watchWait } from "./stuck";
+import { warnOnce } from "./warnings";
 
 const maxWithin = 100;
 const maxReplacements = 2; // of a private agent that has died during one call
@@ -24,6 +25,9 @@ export interface Call {
   earlier?: RenewedLease[];
   signal?: AbortSignal;
   keepAlive: boolean;
+  releaseAtExit?: boolean;
+  /** Makes the call an adoption, whose spec has no name. */
+  handle?: string;
 }
 
 export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
@@ -46,8 +50,7 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
 }
 
 async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<RenewedLease> {
-  const { source, held, earlier = [], signal, keepAlive } = call;
-  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
+  const { source, signal, keepAlive } = call;
   const patient = typeof spec.wait === "number" ? Math.max(spec.wait, 0) : Infinity;
   const limits = { timeout: Math.min(patient + patience + 2, longestWait), signal };
   let replacements = 0;
@@ -55,10 +58,10 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
     const [id, batches] = [randomUUID(), agent.batches];
-    const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
+    const operation = operationFor(agent, id, { ...spec, wait }, call);
     try {
       if (spec.kind !== "election") startWorker();
-      const { body, sent } = await freshGrant(agent, { op: "acquire", id, body: { ...spec, wait }, within }, limits);
+      const { body, sent } = await freshGrant(agent, operation, limits);
       return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body as Grant, sent);
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
@@ -68,13 +71,29 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
       if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue; // An older agent has taken over.
-      if (!(error instanceof LostError)) throw error;
+      // An adoption cannot start again, because it has used up its handle.
+      if (!(error instanceof LostError) || operation.op === "adopt") throw error;
       if (!hasCode(error, "abandoned", "expired")) {
         throw new UnavailableError(`the lease ended before it could be used: ${error.message}`, error.code);
       }
       // This process was paused, and has lost its place.
     }
   }
+}
+
+/** Throws if the agent is too old for the call. */
+function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
+  const { held, earlier = [], handle } = call;
+  const atExit = call.releaseAtExit && agent.features.includes("release_at_exit") ? true : undefined;
+  if (call.releaseAtExit && !atExit) warnOnce("releaseAtExit has no effect, because it needs an agent newer than v0.5.0; upgrade the holdfast command");
+  if (handle !== undefined) {
+    agent.demand("handles", "adopt");
+    return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
+  }
+  if (spec.every !== undefined) agent.demand("every", "withOnce");
+  const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
+  const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
+  return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };
 }
 
 async function freshGrant(agent: Agent, operation: Operation, limits: Limits): Promise<Reply<Grant>> {

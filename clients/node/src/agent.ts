@@ -4,12 +4,15 @@ import { awaitShared } from "./abort";
 import { Batcher } from "./batcher";
 import { type Instant, now, since, sleep } from "./clock";
 import { type Address, Connections, type Request } from "./connections";
-import { errorOf, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
+import { HoldfastError } from "./errors";
+import { errorOf, type Feature, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
 import { warnOnce } from "./warnings";
 
 export class Agent {
   /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
   batches = true;
+  /** This is known after greet, too. */
+  features: Feature[] = [];
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
   /** The program has stopped waiting for the record of a run, which the agent may still be writing. */
@@ -48,18 +51,27 @@ export class Agent {
   async #hello(store: string | undefined, timeout: number): Promise<void> {
     const body = JSON.stringify({ store: withoutSecrets(store) });
     try {
-      await this.#persist({ method: "POST", path: "/v1/hello", body, timeout, background: true }, "version");
+      const reply = await this.#persist<{ features: Feature[] }>({ method: "POST", path: "/v1/hello", body, timeout, background: true }, "version");
       this.batches = true;
+      this.features = reply.body?.features ?? [];
     } catch (error) {
       if (!hasCode(error, "not_found")) throw error;
       this.batches = false;
+      this.features = [];
     }
   }
 
+  /** Throws unless the agent has a feature that the given call needs. */
+  demand(feature: Feature, call: string): void {
+    if (this.features.includes(feature)) return;
+    this.#greeting = undefined; // It may be upgraded before the next call.
+    throw new HoldfastError(`${call} needs an agent newer than v0.5.0; upgrade the holdfast command`, "invalid");
+  }
+
   /** Returns the final reply to an operation, or throws its problem. */
-  async perform(operation: Operation, limits: Limits): Promise<Reply<Grant>> {
+  async perform(operation: Operation, limits: Limits): Promise<Reply<Grant & { handle: string }>> {
     try {
-      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), "token");
+      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
       const method = operation.op === "acquire" ? "PUT" : "DELETE";
       const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ids: [operation.id], ...limits };
       for (;;) {

@@ -41,6 +41,12 @@ export function countFrom(label: string, given: unknown): number {
   return count as number;
 }
 
+export function flagFrom(option: string, given: unknown): boolean {
+  const flag = plain(given);
+  if (typeof flag !== "boolean") throw invalid(`${option} must be true or false`);
+  return flag;
+}
+
 export function signalFrom(given: unknown): AbortSignal | undefined {
   const signal = (given ?? undefined) as AbortSignal | undefined;
   // A test's environment may have its own class.

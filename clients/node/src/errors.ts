@@ -22,7 +22,7 @@ export class HeldError extends HoldfastError {
   }
 }
 
-/** Another caller has run this tick, or is running it. */
+/** Another caller has run this tick or period, or is running it. */
 export class NotDueError extends HoldfastError {
   static {
     this.prototype.name = "NotDueError";

@@ -5,11 +5,11 @@ import { AsyncResource } from "node:async_hooks";
 import type { Agent } from "./agent";
 import { after, clearTimeout, type Instant } from "./clock";
 import { Deadline } from "./deadline";
-import { LostError } from "./errors";
+import { HoldfastError, LostError } from "./errors";
 import { emit } from "./events";
 import { fence } from "./fence";
 import { type Grant, hasCode, type Report, type Spec } from "./protocol";
-import { recordOutcome, release } from "./release";
+import { detach, recordOutcome, release } from "./release";
 import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
 import type { Source } from "./source";
 import type { FenceOptions, Lease } from "./types";
@@ -40,13 +40,16 @@ export class RenewedLease implements Lease {
   readonly #deadline = new Deadline();
   readonly #context = new AsyncResource("holdfast.Lease");
   readonly #start = process.uptime();
+  readonly #detachable: boolean;
+  #handle?: Promise<string>; // set from the moment of detach
   #timer?: NodeJS.Timeout;
   #interrupted = false;
   #over = false;
 
   constructor(origin: Origin, grant: Grant, sent: Instant) {
     const { id, spec, source, agent } = (this.#origin = origin);
-    this.name = spec.name;
+    this.name = grant.name ?? spec.name;
+    this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
     this.attempt = grant.attempt;
@@ -88,6 +91,29 @@ export class RenewedLease implements Lease {
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
     fence(connection, this.#origin.spec.kind, this.tokens, options);
 
+  readonly detach = async (): Promise<string> => {
+    if (this.#handle) return this.#handle;
+    if (!this.#detachable) {
+      throw new HoldfastError("this lease cannot be detached; that needs a mutex, an agent newer than v0.5.0, and neither ZooKeeper nor Redlock", "invalid");
+    }
+    this.check();
+    // The signal's listeners may already release the lease, and the request must follow its end.
+    this.#handle = Promise.resolve().then(() => this.#handOver());
+    this.#finish("it was detached", "detached");
+    return this.#handle;
+  };
+
+  async #handOver(): Promise<string> {
+    try {
+      const handle = await detach(this.#origin.agent, this.#origin.id);
+      this.#conclude("released", "detached");
+      return handle;
+    } catch (error) {
+      this.#conclude("lost", error instanceof HoldfastError ? error.code : "unavailable");
+      throw error;
+    }
+  }
+
   /** Ends the lease as if the store had lost it, and frees its name. */
   async lose(): Promise<void> {
     this.#finish("a test has taken it away", "lost");
@@ -96,6 +122,10 @@ export class RenewedLease implements Lease {
 
   /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
   async settle(succeeded: boolean, details?: string): Promise<LostError | undefined> {
+    if (this.#handle) {
+      await this.#handle.catch(() => {}); // The caller of detach gets that error.
+      return undefined;
+    }
     let loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     this.#finish("it was released", "released");
     const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
@@ -110,7 +140,7 @@ export class RenewedLease implements Lease {
       // The work is done, and an error might make the program repeat it.
       if (!loss) this.#warnUnconfirmed(error);
     }
-    this.#conclude(loss?.code);
+    this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
   }
@@ -122,10 +152,10 @@ export class RenewedLease implements Lease {
     process.emitWarning(`${what}: ${String(cause)}`, "HoldfastWarning");
   }
 
-  #conclude(code: string | undefined): void {
+  #conclude(type: "released" | "lost", code: string | undefined): void {
     if (this.#over) return;
     this.#over = true;
-    emit({ type: code ? "lost" : "released", name: this.name, token: this.token, code }, this.#start);
+    emit({ type, name: this.name, token: this.token, code }, this.#start);
     void this.#origin.source.leave();
   }
 
@@ -150,7 +180,7 @@ export class RenewedLease implements Lease {
     // The signal's listeners must not seem to run under the lease of whoever noticed the end.
     this.#context.runInAsyncScope(() => {
       this.#end.abort(this.#lostError(reason, code));
-      if (code !== "released") this.#conclude(code);
+      if (code !== "released" && !this.#handle) this.#conclude("lost", code);
     });
   }
 }

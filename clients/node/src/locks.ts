@@ -1,6 +1,6 @@
 // The calls that the module, connect and the store for tests have in common.
 
-import { countingArguments, lenientOptions, warnOfExtra, withoutCallback } from "./arguments";
+import { countingArguments, flagFrom, lenientOptions, warnOfExtra, withoutCallback } from "./arguments";
 import { after } from "./clock";
 import { HoldfastError } from "./errors";
 import { closedError, PrivateStore } from "./private";
@@ -9,17 +9,17 @@ import { holders, leader } from "./queries";
 import { hold, run } from "./run";
 import type { Source } from "./source";
 import { type Target, wishOf } from "./target";
-import type { Client, Lock, Locks, Options } from "./types";
+import type { Client, ConnectOptions, Lock, Locks, Options } from "./types";
 import { warnOnce } from "./warnings";
 
 /** @internal The stores of tests. The last one takes the place of all others. */
 export const standIns: Source[] = [];
 
 /** @internal */
-export function locksOn(source: () => Source): Locks {
+export function locksOn(source: () => Source, releaseAtExit = false): Locks {
   type Name = string | readonly string[];
   type Work = (lease: never) => never;
-  const target = (name: Name, kind: Kind, fields?: Target["fields"]): Target => ({ source, name, kind, fields });
+  const target = (name: Name, kind: Kind, fields?: Target["fields"]): Target => ({ source, releaseAtExit, name, kind, fields });
   return countingArguments<Locks>({
     withLock: (name: Name, work: Work, options?: Options) => run(target(name, "mutex"), work, options),
     withReadLock: (name: Name, work: Work, options?: Options) => run(target(name, "read"), work, options),
@@ -27,6 +27,9 @@ export function locksOn(source: () => Source): Locks {
     withSemaphore: (name, limit, work, options) => run(target(name, "permit", { limit }), work, options),
     withElection: (name, value, work, options) => run(target(name, "election", { value }), work, options),
     withTick: (name, schedule, work, options) => run(target(name, "once", { schedule }), work, options),
+    withOnce: (name, every, work, options) => run(target(name, "once", { every }), work, options),
+    withAdopted: (handle, work, options) => run({ source, releaseAtExit, handle }, work, options),
+    adopt: (handle, options) => hold({ source, releaseAtExit, handle }, options) as never,
     acquire: (name: Name, options?: Options) => hold(target(name, "mutex"), options) as never,
     lock: (name: Name, options?: Options) => reusable(target(name, "mutex"), options),
     readLock: (name: Name, options?: Options) => reusable(target(name, "read"), options),
@@ -65,10 +68,10 @@ function reusable(target: Target, options: Options | undefined): Lock<never> {
  * Returns the locks in the store with the given URL, such as "redis://localhost" or "sqlite:". The first
  * call starts an agent, which all clients of that URL share, and which ends with the program.
  */
-export function connect(url: string | URL): Client;
-export function connect(url: string | URL, options?: object, ...extra: unknown[]): Client {
+export function connect(url: string | URL, options?: ConnectOptions): Client;
+export function connect(url: string | URL, options?: ConnectOptions, ...extra: unknown[]): Client {
   warnOfExtra("connect", extra);
-  lenientOptions<Record<string, unknown>>(options as never, ["releaseAtExit"]);
+  const releaseAtExit = flagFrom("releaseAtExit", lenientOptions(options, ["releaseAtExit"]).releaseAtExit ?? false);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -80,5 +83,5 @@ export function connect(url: string | URL, options?: object, ...extra: unknown[]
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+  return { ...locksOn(source, releaseAtExit), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
 }

@@ -84,6 +84,9 @@ export class LeaseSet implements MultiLease {
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
     fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
 
+  readonly detach = (): Promise<never> =>
+    Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));
+
   /** Releases all leases, and returns the first loss. */
   async settle(succeeded: boolean, details?: string): Promise<LostError | undefined> {
     return (await Promise.all(this.#leases.map((lease) => lease.settle(succeeded, details)))).find((loss) => loss);

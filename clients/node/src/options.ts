@@ -1,6 +1,6 @@
 // Turns the options of a call into the fields of its request.
 
-import { countFrom, invalid, plain, signalFrom, warnIfNoOptions, warnIgnored } from "./arguments";
+import { countFrom, flagFrom, invalid, plain, signalFrom, warnIfNoOptions, warnIgnored } from "./arguments";
 import { warnOnce } from "./warnings";
 
 /** A field that is present but undefined selects the default. */
@@ -91,12 +91,6 @@ function valueOf(option: string, value: unknown): unknown {
   if (value !== 0 || !["maxHold", "attempts"].includes(option)) return options[option].read(option, value);
   warnIgnored(option, "0 selects the default, so leave it out");
   return undefined;
-}
-
-export function flagFrom(option: string, given: unknown): boolean {
-  const flag = plain(given);
-  if (typeof flag !== "boolean") throw invalid(`${option} must be true or false`);
-  return flag;
 }
 
 function milliseconds(min: number, max: number): Option["read"] {

@@ -9,7 +9,7 @@ export const retryDelay = 0.05;
 
 export type Kind = "mutex" | "read" | "write" | "permit" | "election" | "once";
 
-export type Spec = { name: string; kind: Kind; ttl?: number; wait?: number; limit?: number; permits?: number } & Record<string, unknown>;
+export type Spec = { name: string; kind: Kind; ttl?: number; wait?: number; limit?: number; permits?: number; every?: number } & Record<string, unknown>;
 
 export interface Grant {
   token: string;
@@ -17,6 +17,9 @@ export interface Grant {
   tick?: string;
   attempt?: number;
   final?: boolean;
+  detachable?: boolean;
+  /** For an adoption. */
+  name?: string;
 }
 
 /** The body of a release. It matters only for a run. */
@@ -37,9 +40,12 @@ export interface Reply<T = object> {
   sent: Instant;
 }
 
-/** An acquisition or a release, as a batch has it. */
+/** What agents have gained since v0.5.0. */
+export type Feature = "every" | "handles" | "release_at_exit";
+
+/** A request for one lease, as a batch has it. */
 export interface Operation {
-  op: "acquire" | "release";
+  op: "acquire" | "adopt" | "release" | "detach";
   id: string;
   body: object;
   within?: string[];

@@ -49,3 +49,15 @@ async function awaitRecord(agent: Agent, operation: Operation, signal?: AbortSig
   const { status } = await agent.perform(operation, briefly);
   if (status === 202) throw unconfirmedError();
 }
+
+/** Ends a lease but keeps its lock, and returns the handle. After an error, the lock is released or left to expire. */
+export async function detach(agent: Agent, id: string): Promise<string> {
+  try {
+    const { body } = await agent.perform({ op: "detach", id, body: {} }, { timeout });
+    return body?.handle as string;
+  } catch (error) {
+    // If the agent has detached the lock after all, this changes nothing.
+    await agent.perform({ op: "release", id, body: {} }, briefly).catch(() => {});
+    throw error;
+  }
+}

@@ -9,7 +9,7 @@ import { LostError } from "./errors";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
 import { watchExplicit } from "./stuck";
-import { type Target, wishOf } from "./target";
+import { type Adoption, type Target, wishOf } from "./target";
 import type { Options, Releasable } from "./types";
 
 const usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
@@ -22,9 +22,9 @@ function enclosingLeases(): RenewedLease[] {
   return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
 }
 
-function take(target: Target, options: unknown[], held: RenewedLease[], keepAlive: boolean): Promise<Held> {
-  const { spec, names, signal } = wishOf(target, options);
-  const call = { source: target.source(), held, signal, keepAlive };
+function take(target: Target | Adoption, options: unknown[], held: RenewedLease[], keepAlive: boolean): Promise<Held> {
+  const { spec, names, signal, handle } = wishOf(target, options);
+  const call = { source: target.source(), releaseAtExit: target.releaseAtExit, held, signal, keepAlive, handle };
   return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
 
@@ -44,7 +44,7 @@ async function release(lease: Held): Promise<void> {
   if (loss) throw loss;
 }
 
-export async function run<T>(target: Target, work: (lease: never) => T | PromiseLike<T>, ...options: unknown[]): Promise<T> {
+export async function run<T>(target: Target | Adoption, work: (lease: never) => T | PromiseLike<T>, ...options: unknown[]): Promise<T> {
   if (typeof work !== "function" || types.isGeneratorFunction(work)) throw new TypeError(usage);
   const outer = enclosingLeases();
   const lease = await take(target, options, outer, true);
@@ -62,7 +62,7 @@ export async function run<T>(target: Target, work: (lease: never) => T | Promise
   return result;
 }
 
-export async function hold(target: Target, ...options: unknown[]): Promise<Releasable> {
+export async function hold(target: Target | Adoption, ...options: unknown[]): Promise<Releasable> {
   return explicit(await take(target, options, enclosingLeases(), false));
 }
 

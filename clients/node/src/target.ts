@@ -1,17 +1,26 @@
 // What a call asks for, and how that becomes a request.
 
-import { countFrom, invalid, nameFrom, plain } from "./arguments";
+import { countFrom, invalid, nameFrom, plain, typeOf } from "./arguments";
 import { parseOptions } from "./options";
 import type { Kind, Spec } from "./protocol";
 import type { Source } from "./source";
 import { warnOnce } from "./warnings";
 
-/** The arguments of a call, apart from its options. They have not been checked. */
-export interface Target {
+/** What all calls of a client share. */
+export interface Scope {
   source: () => Source;
+  releaseAtExit?: boolean;
+}
+
+/** The arguments of a call, apart from its options. They have not been checked. */
+export interface Target extends Scope {
   name: unknown;
   kind: Kind;
-  fields?: { limit?: unknown; value?: unknown; schedule?: unknown };
+  fields?: { limit?: unknown; value?: unknown; schedule?: unknown; every?: unknown };
+}
+
+export interface Adoption extends Scope {
+  handle: unknown;
 }
 
 export interface Wish {
@@ -19,8 +28,10 @@ export interface Wish {
   /** Set if the call was given a list. Each of these takes the place of the spec's name. */
   names?: string[];
   signal?: AbortSignal;
+  handle?: string;
 }
 
+const longestPeriodMs = 366 * 86_400_000;
 const commonOptions = ["ttlMs", "waitMs", "maxHoldMs", "signal"];
 const kindsOptions: Partial<Record<Kind, string[]>> = { mutex: ["fair"], permit: ["permits"], once: ["attempts"] };
 const kindsWithLists: Kind[] = ["mutex", "read", "write"];
@@ -29,10 +40,13 @@ const fieldReaders: Record<string, (given: unknown) => unknown> = {
   limit: (given) => countFrom("limit", given),
   value: valueFrom,
   schedule: scheduleFrom,
+  every: periodFrom,
 };
 
 /** Checks all arguments. Later options replace earlier ones. */
-export function wishOf({ name, kind, fields = {} }: Target, optionLists: unknown[]): Wish {
+export function wishOf(target: Target | Adoption, optionLists: unknown[]): Wish {
+  if ("handle" in target) return adoptionOf(target.handle, optionLists[0]);
+  const { name, kind, fields = {} } = target;
   const names = Array.isArray(name) && kindsWithLists.includes(kind) ? Array.from(name, nameFrom) : undefined;
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec: Spec & { signal?: AbortSignal } = { name: names?.[0] ?? nameFrom(name), kind };
@@ -42,6 +56,12 @@ export function wishOf({ name, kind, fields = {} }: Target, optionLists: unknown
   for (const options of optionLists) Object.assign(spec, parseOptions(options, known, fixed));
   const { signal, ...rest } = spec;
   return { spec: rest, names, signal };
+}
+
+function adoptionOf(handle: unknown, options: unknown): Wish {
+  if (typeof handle !== "string") throw invalid(`the handle is ${typeOf(handle)}; pass the string that await lease.detach() returns`);
+  const { signal, ...settings } = parseOptions(options, ["ttlMs", "maxHoldMs", "signal"], []);
+  return { spec: { ...settings, name: "", kind: "mutex" }, signal, handle };
 }
 
 function valueFrom(given: unknown): string | undefined {
@@ -56,4 +76,12 @@ function scheduleFrom(given: unknown): string {
   const schedule = plain(given);
   if (typeof schedule !== "string") throw invalid('the schedule must be a cron expression, such as "0 3 * * *"');
   return schedule;
+}
+
+function periodFrom(ms: unknown): number {
+  const inRange = typeof ms === "number" && ms >= 1000 && ms <= longestPeriodMs;
+  if (!inRange) throw invalid("everyMs must be a number of milliseconds, from 1000 up to 366 days");
+  // An hour in seconds is 3600, and few mean 3.6 s.
+  if (ms % 60 === 0 && ms % 500 !== 0) warnOnce(`everyMs is in milliseconds, but ${ms} looks like seconds`);
+  return ms / 1000;
 }

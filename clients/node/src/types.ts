@@ -37,10 +37,16 @@ export interface Lease extends Hold {
   readonly token: bigint;
   /** For a tick, the instant for which the run was scheduled. */
   readonly tick?: Date;
-  /** For a tick, 1 for its first run, 2 for the second, and so on. */
+  /** For a tick or a period, 1 for its first run, 2 for the second, and so on. */
   readonly attempt?: number;
-  /** Makes a tick count as interrupted although its function returns. Other kinds ignore it. */
+  /** Makes a run count as interrupted although its function returns. Other kinds ignore it. */
   markInterrupted(): void;
+  /**
+   * Ends the lease of a mutex but keeps its lock, and returns a secret handle with which any process can adopt it.
+   * Nothing renews the lock until then, so it lasts for one TTL. After an error with the code invalid, the
+   * lease goes on. After any other, the lock is released or left to expire.
+   */
+  detach(): Promise<string>;
 }
 
 /** The leases on several names. It ends with the first of them. */
@@ -89,8 +95,19 @@ export interface SemaphoreOptions extends Options {
 }
 
 export interface TickOptions extends Options {
-  /** How often the tick may be tried. The default is 1. */
+  /** How often the tick or the period may be tried. The default is 1. */
   attempts?: number;
+}
+
+/** The default TTL is that of the lease that was detached. */
+export type AdoptOptions = Omit<Options, "wait" | "waitMs">;
+
+export interface ConnectOptions {
+  /**
+   * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
+   * expire, because a child process may still work.
+   */
+  releaseAtExit?: boolean;
 }
 
 export type Work<T, L = Lease> = (lease: L) => T | PromiseLike<T>;
@@ -144,9 +161,18 @@ export interface Locks {
 
   /**
    * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
-   * Work that throws counts as a failed attempt.
+   * Work that throws counts as a failed attempt. In an outage, this waits about two TTLs for the outcome's record.
    */
   withTick<T>(this: void, name: string, schedule: string, work: Work<T>, options?: TickOptions): Promise<T>;
+
+  /** Like withTick, but runs work only if `everyMs` has passed since the last run began. */
+  withOnce<T>(this: void, name: string, everyMs: number, work: Work<T>, options?: TickOptions): Promise<T>;
+
+  /** Like withLock, for a lock that was detached. A handle works once. After that or its expiry, this throws LostError. */
+  withAdopted<T>(this: void, handle: string, work: Work<T>, options?: AdoptOptions): Promise<T>;
+
+  /** Like withAdopted, but returns a lease that the caller must release. */
+  adopt(this: void, handle: string, options?: AdoptOptions): Promise<Lease & Releasable>;
 
   /** Returns a lease on a mutex, which the caller must release. */
   acquire(this: void, name: string, options?: MutexOptions): Promise<Lease & Releasable>;
@@ -190,11 +216,12 @@ export interface TestStore extends Locks, Scoped {
 /** What has happened to one name. Each "acquired" is followed by one "released" or "lost". */
 export interface LockEvent {
   type: "acquired" | "failed" | "released" | "lost";
+  /** It is empty for an adoption that has failed. */
   name: string;
   /** How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted. */
   durationMs: number;
   /** JSON.stringify writes it as a string. */
   token?: bigint;
-  /** The code of the error, for "failed" and "lost". */
+  /** The code of the error, for "failed" and "lost". A lock that was handed over is "released" with the code detached. */
   code?: string;
 }

@@ -65,3 +65,20 @@ test("a failed run is recorded with the name of its error, and without its messa
   const failed = { outcome: "failed" };
   assert.deepEqual([...reports.values()], [{ ...failed, details: "RangeError" }, failed, failed, failed]);
 });
+
+test("a period has one success, and a failure is repeated only with attempts", async () => {
+  const fail = () => Promise.reject(new RangeError());
+  const once = (name, work, options) => holdfast.withOnce(name, 5_400_000, work, options);
+  await assert.rejects(once("single", fail), RangeError);
+  await assert.rejects(once("single", assert.fail), holdfast.NotDueError);
+  await assert.rejects(once("twice", fail, { attempts: 2 }), RangeError);
+  assert.deepEqual(await once("twice", (lease) => [lease.attempt, lease.tick], { attempts: 2 }), [2, undefined]);
+  await assert.rejects(once("twice", assert.fail, { attempts: 2 }), holdfast.NotDueError);
+});
+
+test("a period is in milliseconds", async (t) => {
+  const warnings = warningsOf(t);
+  for (const every of [90, "90m", undefined, NaN]) await assert.rejects(holdfast.withOnce("unit", every, assert.fail), /everyMs must be/);
+  await holdfast.withOnce("unit", 5400, () => {});
+  assert.match(warnings(), /5400 looks like seconds/);
+});
