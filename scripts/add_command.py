@@ -1,4 +1,4 @@
-"""Put the command for one system into the clients' wheel and tarball. scripts/release.sh runs this.
+"""Put the command for one system into a wheel and an npm package. scripts/release.sh runs this.
 
     add_command.py OS/ARCH CLIENTS FILES OUT
 
@@ -109,27 +109,35 @@ def write_wheel(pure: Path, system: str, version: str, command: Path, out: Path,
             wheel.writestr(entry, data, zipfile.ZIP_DEFLATED)
 
 
-def write_tarball(pure: Path, system: str, version: str, command: Path, out: Path, epoch: int) -> None:
+def write_tarballs(pure: Path, system: str, version: str, command: Path, out: Path, epoch: int) -> None:
+    """Write the client, which is the same for all systems, and a package with this system's command.
+
+    npm does not choose among the files of one package, but it skips an optional one for another system.
+    """
     with tarfile.open(pure) as source:
         files: Files = {entry.name: data.read() for entry in source if (data := source.extractfile(entry))}
-    files[f"package/bin/{command.name}"] = command.read_bytes()
-    files |= {f"package/{name}": command.with_name(name).read_bytes() for name in LICENSES}
+    client = json.loads(files["package/package.json"]) | {"version": node_version(version)}
+    for name in ("scripts", "devDependencies"):
+        client.pop(name, None)
+    write_tarball(client, files, out, epoch)
+
     platform, cpu = (NODE_NAMES.get(name, name) for name in system.split("/"))
-    package, version = json.loads(files["package/package.json"]), node_version(version)
-    package |= {
-        "version": version,
+    package = {key: client[key] for key in ("version", "license", "private") if key in client} | {
+        "name": f"{client['name']}-{platform}-{cpu}",
+        "description": f"The holdfast command for {platform} on {cpu}, which the Node client starts",
         "os": [platform],
         "cpu": [cpu],
         "bin": {"holdfast": f"bin/{command.name}"},
+        "preferUnplugged": True,  # Yarn must not keep a program in a zip file.
     }
-    package["files"] = sorted({*package["files"], "bin", *LICENSES})
-    for name in ("scripts", "devDependencies"):
-        package.pop(name, None)
-    files["package/package.json"] = (json.dumps(package, indent=2) + "\n").encode()
+    files = {f"package/{name}": command.with_name(name).read_bytes() for name in LICENSES}
+    write_tarball(package, files | {f"package/bin/{command.name}": command.read_bytes()}, out, epoch)
 
-    path = out / f"{package['name']}-{version}-{platform}-{cpu}.tgz"
+
+def write_tarball(package: dict[str, object], files: Files, out: Path, epoch: int) -> None:
+    files = files | {"package/package.json": (json.dumps(package, indent=2) + "\n").encode()}
     with (
-        gzip.GzipFile(path, "wb", 6, mtime=epoch) as packed,
+        gzip.GzipFile(out / f"{package['name']}-{package['version']}.tgz", "wb", 6, mtime=epoch) as packed,
         tarfile.open(fileobj=packed, mode="w") as tarball,
     ):
         for name, content in sorted(files.items()):
@@ -143,7 +151,7 @@ def main(system: str, clients: str, archive: str, out: str) -> None:
     version, epoch = os.environ["VERSION"].removeprefix("v"), int(os.environ["SOURCE_DATE_EPOCH"])
     (wheel,), (tarball,) = Path(clients).glob("*.whl"), Path(clients).glob("*.tgz")
     write_wheel(wheel, system, version, command, Path(out), epoch)
-    write_tarball(tarball, system, version, command, Path(out), epoch)
+    write_tarballs(tarball, system, version, command, Path(out), epoch)
 
 
 if __name__ == "__main__":

@@ -65,7 +65,7 @@ func installTools(t *testing.T) string {
 	return dir + ":" + dir + "/node_modules/" + node + "/bin:" + dir + "/node_modules/.bin"
 }
 
-func checkClients(t *testing.T, wheel, tarball, archive, commit string) {
+func checkClients(t *testing.T, wheel, release, archive, commit string) {
 	path, redis, unpacked := installTools(t), "redis://"+redistest.Start(t, redistest.Spec{}).Addr(), t.TempDir()
 	run(t, unpacked, nil, "tar", "-xzf", archive, "--strip-components=1")
 	clone := filepath.Join(t.TempDir(), "clone")
@@ -103,16 +103,17 @@ func checkClients(t *testing.T, wheel, tarball, archive, commit string) {
 		p.sh("venv/bin/" + pipInstall(t, filepath.Dir(wheel)))
 		p.checkLocks("venv/bin/holdfast", "venv/bin/python app.py")
 	})
-	for installer, install := range map[string]string{"npm": "npm install --offline ", "pnpm": "pnpm add --offline --store-dir store "} {
+	for installer, install := range map[string]string{"npm": "npm install --offline", "pnpm": "pnpm add --offline --store-dir store"} {
 		t.Run(installer, func(t *testing.T) {
 			p := newProject(t)
-			p.sh(install + tarball)
+			vendorNodePackages(t, release, p.dir)
+			p.sh(npmInstall(t, install))
 			p.checkLocks("node_modules/.bin/holdfast", "node app.mjs")
-			checkFiles(p, "node_modules/holdfast/")
+			checkFiles(p, "node_modules/holdfast-linux-*/")
 			find(t, p.dir, "node_modules/holdfast/README.md")
 
 			p = newProject(t)
-			p.sh(install + clone + "/clients/node")
+			p.sh(install + " " + clone + "/clients/node")
 			checkSource(p, "node app.mjs")
 		})
 	}

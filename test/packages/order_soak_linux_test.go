@@ -94,7 +94,7 @@ func TestLaterBuildsSortHigher(t *testing.T) {
 		const less = `const [, npm, a, b] = process.argv; console.log(module.constructor.createRequire(fs.realpathSync(npm))("semver").compare(a, b))`
 		checkOrder(t, withSource, func(dir string) string {
 			var manifest struct{ Version string }
-			servertest.Check(t, json.Unmarshal([]byte(run(t, dir, nil, "tar", "-xzOf", find(t, dir, "*.tgz"), "package/package.json")), &manifest))
+			servertest.Check(t, json.Unmarshal([]byte(run(t, dir, nil, "tar", "-xzOf", find(t, dir, "holdfast-[0-9]*.tgz"), "package/package.json")), &manifest))
 			return manifest.Version
 		}, func(a, b string) bool { return run(t, work, nil, "node", "-e", less, npm, a, b) == "-1" })
 	})

@@ -23,8 +23,8 @@ func TestRelease(t *testing.T) {
 	}
 	dir, commit := t.TempDir(), lastCommit(t)
 	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION="}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
-	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 5 {
-		t.Errorf("checksums:\n%s\nwant those of an archive and four packages", got)
+	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 6 {
+		t.Errorf("checksums:\n%s\nwant those of an archive and five packages", got)
 	}
 	archive, deb, rpm := find(t, dir, "*.tar.gz"), find(t, dir, "*.deb"), find(t, dir, "*.rpm")
 
@@ -49,7 +49,7 @@ func TestRelease(t *testing.T) {
 		checkVersions(t, program)
 		checkManual(t, filepath.Dir(program))
 	})
-	t.Run("clients", func(t *testing.T) { checkClients(t, find(t, dir, "*.whl"), find(t, dir, "*.tgz"), archive, commit) })
+	t.Run("clients", func(t *testing.T) { checkClients(t, find(t, dir, "*.whl"), dir, archive, commit) })
 	t.Run("deb", func(t *testing.T) {
 		root := installDeb(t, deb)
 		checkCommand(t, filepath.Join(root, "usr/bin/holdfast"), commit)

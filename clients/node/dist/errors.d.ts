@@ -10,7 +10,7 @@ export declare class HoldfastError extends Error {
 /** Another owner held the lock for the whole of `wait`. */
 export declare class HeldError extends HoldfastError {
 }
-/** Another caller has run this tick, or is running it. */
+/** Another caller has run this tick or period, or is running it. */
 export declare class NotDueError extends HoldfastError {
 }
 /** The lease has ended, so another owner may have the lock. */

@@ -858,13 +858,31 @@ init_define_FENCE_STATEMENTS();
 var import_node_fs2 = __toESM(require_node_fs());
 var import_node_module = __toESM(require_node_module());
 var import_node_path2 = __toESM(require_node_path());
-var fileName = process.platform === "win32" ? "holdfast.exe" : "holdfast";
+
+// src/next.ts
+init_define_FENCE_STATEMENTS();
+var pathsInNextBuild = [besideTheClient, inTheProject, inWebpacksOutput];
+function besideTheClient(system2, extension2) {
+  return require("path").join(__dirname, `../../holdfast-${system2}/bin/holdfast${extension2}`);
+}
+function inTheProject(system2, extension2) {
+  return require("path").join(process.cwd(), `node_modules/holdfast-${system2}/bin/holdfast${extension2}`);
+}
+function inWebpacksOutput(system2, extension2) {
+  return __non_webpack_require__("path").join(process.cwd(), `node_modules/holdfast-${system2}/bin/holdfast${extension2}`);
+}
+
+// src/command.ts
+var system = `${process.platform}-${process.arch}`;
+var extension = process.platform === "win32" ? ".exe" : "";
+var systemPackage = `holdfast-${system}`;
+var fileName = `holdfast${extension}`;
 function findCommand() {
   const given = process.env.HOLDFAST_COMMAND?.trim();
-  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || onPath();
+  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || inNextBuild() || onPath();
   if (found) return found;
   throw new UnavailableError(
-    `the holdfast command was not found in HOLDFAST_COMMAND, as bin/${fileName} in the package, or on PATH; install the package for this system, or set HOLDFAST_COMMAND to the command's path`,
+    `the holdfast command was not found in HOLDFAST_COMMAND, in the package ${systemPackage}, or on PATH; install that package, and keep node_modules/${systemPackage} beside a bundle, or set HOLDFAST_COMMAND to the command's path`,
     "no_agent"
   );
 }
@@ -876,20 +894,24 @@ function attempt(find) {
   }
 }
 function besideThisFile() {
-  const root = (0, import_node_path2.dirname)(__dirname);
-  const { name } = JSON.parse((0, import_node_fs2.readFileSync)((0, import_node_path2.join)(root, "package.json"), "utf8"));
-  return name === "holdfast" ? inPackage(root) : void 0;
+  return installedFor(__filename);
 }
 function besideTheProgram() {
-  return inPackage((0, import_node_path2.dirname)((0, import_node_module.createRequire)((0, import_node_fs2.realpathSync)(process.argv[1])).resolve("holdfast/package.json")));
+  return installedFor((0, import_node_fs2.realpathSync)(process.argv[1]));
 }
-function inPackage(root) {
-  const path = (0, import_node_path2.join)(root, "bin", fileName);
+function installedFor(importer) {
+  return runnable((0, import_node_module.createRequire)(importer).resolve(`${systemPackage}/bin/${fileName}`));
+}
+function inNextBuild() {
+  if (!process.env.NEXT_RUNTIME) return void 0;
+  return pathsInNextBuild.map((path) => attempt(() => runnable(path(system, extension)))).find((found) => found);
+}
+function runnable(path) {
   if (!attempt(() => executable(path))) (0, import_node_fs2.chmodSync)(path, 493);
   return executable(path);
 }
 function onPath() {
-  const folders = (process.env.PATH ?? "").split(import_node_path2.delimiter).filter((folder) => (0, import_node_path2.isAbsolute)(folder));
+  const folders = (process.env.PATH ?? process.env.Path ?? "").split(import_node_path2.delimiter).filter((folder) => (0, import_node_path2.isAbsolute)(folder));
   return folders.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 function executable(path) {

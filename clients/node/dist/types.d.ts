@@ -32,10 +32,16 @@ export interface Lease extends Hold {
     readonly token: bigint;
     /** For a tick, the instant for which the run was scheduled. */
     readonly tick?: Date;
-    /** For a tick, 1 for its first run, 2 for the second, and so on. */
+    /** For a tick or a period, 1 for its first run, 2 for the second, and so on. */
     readonly attempt?: number;
-    /** Makes a tick count as interrupted although its function returns. Other kinds ignore it. */
+    /** Makes a run count as interrupted although its function returns. Other kinds ignore it. */
     markInterrupted(): void;
+    /**
+     * Ends the lease of a mutex but keeps its lock, and returns a secret handle with which any process can adopt it.
+     * Nothing renews the lock until then, so it lasts for one TTL. After an error with the code invalid, the
+     * lease goes on. After any other, the lock is released or left to expire.
+     */
+    detach(): Promise<string>;
 }
 /** The leases on several names. It ends with the first of them. */
 export interface MultiLease extends Hold {
@@ -65,7 +71,7 @@ export interface Options {
     wait?: number;
     /** Like maxHoldMs, in seconds. */
     maxHold?: number;
-    /** Ends the wait. It has no effect once the lease is granted. */
+    /** Ends the wait for the lease, and that for the record of a run. It does not end the lease. */
     signal?: AbortSignal;
 }
 export interface MutexOptions extends Options {
@@ -77,8 +83,17 @@ export interface SemaphoreOptions extends Options {
     permits?: number;
 }
 export interface TickOptions extends Options {
-    /** How often the tick may be tried. The default is 1. */
+    /** How often the tick or the period may be tried. The default is 1. */
     attempts?: number;
+}
+/** The default TTL is that of the lease that was detached. */
+export type AdoptOptions = Omit<Options, "wait" | "waitMs">;
+export interface ConnectOptions {
+    /**
+     * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
+     * expire, because a child process may still work.
+     */
+    releaseAtExit?: boolean;
 }
 export type Work<T, L = Lease> = (lease: L) => T | PromiseLike<T>;
 /** A name and its options. It has no state, so any number of callers can use it at once. */
@@ -109,32 +124,38 @@ export interface Locks {
      */
     withLock<T>(this: void, name: string, work: Work<T>, options?: MutexOptions): Promise<T>;
     /** Takes all of the names or none. */
-    withLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
+    withLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
     /** Like withLock, but beside other readers. */
     withReadLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
-    withReadLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+    withReadLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
     /** Like withLock, for a name that also has readers. */
     withWriteLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
-    withWriteLock<T>(this: void, names: readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
+    withWriteLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
     /** Like withLock, but holds one or more of `limit` permits. All callers must give the same limit. */
     withSemaphore<T>(this: void, name: string, limit: number, work: Work<T>, options?: SemaphoreOptions): Promise<T>;
     /** Like withLock, but as the leader of an election, who publishes `value`. A blocked event loop loses it. */
     withElection<T>(this: void, name: string, value: string, work: Work<T>, options?: Options): Promise<T>;
     /**
      * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
-     * Work that throws counts as a failed attempt.
+     * Work that throws counts as a failed attempt. In an outage, this waits about two TTLs for the outcome's record.
      */
     withTick<T>(this: void, name: string, schedule: string, work: Work<T>, options?: TickOptions): Promise<T>;
+    /** Like withTick, but runs work only if `everyMs` has passed since the last run began. */
+    withOnce<T>(this: void, name: string, everyMs: number, work: Work<T>, options?: TickOptions): Promise<T>;
+    /** Like withLock, for a lock that was detached. A handle works once. After that or its expiry, this throws LostError. */
+    withAdopted<T>(this: void, handle: string, work: Work<T>, options?: AdoptOptions): Promise<T>;
+    /** Like withAdopted, but returns a lease that the caller must release. */
+    adopt(this: void, handle: string, options?: AdoptOptions): Promise<Lease & Releasable>;
     /** Returns a lease on a mutex, which the caller must release. */
     acquire(this: void, name: string, options?: MutexOptions): Promise<Lease & Releasable>;
-    acquire(this: void, names: readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
+    acquire(this: void, names: string | readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
     /** Returns a mutex without acquiring it. The next four do the same for the other kinds. */
     lock(this: void, name: string, options?: MutexOptions): Lock;
-    lock(this: void, names: readonly string[], options?: MutexOptions): Lock<MultiLease>;
+    lock(this: void, names: string | readonly string[], options?: MutexOptions): Lock<MultiLease>;
     readLock(this: void, name: string, options?: Options): Lock;
-    readLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+    readLock(this: void, names: string | readonly string[], options?: Options): Lock<MultiLease>;
     writeLock(this: void, name: string, options?: Options): Lock;
-    writeLock(this: void, names: readonly string[], options?: Options): Lock<MultiLease>;
+    writeLock(this: void, names: string | readonly string[], options?: Options): Lock<MultiLease>;
     semaphore(this: void, name: string, limit: number, options?: SemaphoreOptions): Lock;
     election(this: void, name: string, value: string, options?: Options): Lock;
     /**
@@ -169,10 +190,12 @@ export interface TestStore extends Locks, Scoped {
 /** What has happened to one name. Each "acquired" is followed by one "released" or "lost". */
 export interface LockEvent {
     type: "acquired" | "failed" | "released" | "lost";
+    /** It is empty for an adoption that has failed. */
     name: string;
     /** How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted. */
     durationMs: number;
+    /** JSON.stringify writes it as a string. */
     token?: bigint;
-    /** The code of the error, for "failed" and "lost". */
+    /** The code of the error, for "failed" and "lost". A lock that was handed over is "released" with the code detached. */
     code?: string;
 }

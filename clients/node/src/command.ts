@@ -1,20 +1,24 @@
 // Finds the holdfast command.
 
-import { accessSync, chmodSync, constants, readFileSync, realpathSync, statSync } from "node:fs";
+import { accessSync, chmodSync, constants, realpathSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
-import { delimiter, dirname, isAbsolute, join } from "node:path";
+import { delimiter, isAbsolute, join } from "node:path";
 
 import { UnavailableError } from "./errors";
+import { pathsInNextBuild } from "./next";
 
-const fileName = process.platform === "win32" ? "holdfast.exe" : "holdfast";
+const system = `${process.platform}-${process.arch}`;
+const extension = process.platform === "win32" ? ".exe" : "";
+const systemPackage = `holdfast-${system}`;
+const fileName = `holdfast${extension}`;
 
 export function findCommand(): string {
   const given = process.env.HOLDFAST_COMMAND?.trim();
-  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || onPath();
+  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || inNextBuild() || onPath();
   if (found) return found;
   throw new UnavailableError(
-    `the holdfast command was not found in HOLDFAST_COMMAND, as bin/${fileName} in the package, or on PATH; ` +
-      "install the package for this system, or set HOLDFAST_COMMAND to the command's path",
+    `the holdfast command was not found in HOLDFAST_COMMAND, in the package ${systemPackage}, or on PATH; install that package, ` +
+      `and keep node_modules/${systemPackage} beside a bundle, or set HOLDFAST_COMMAND to the command's path`,
     "no_agent",
   );
 }
@@ -27,25 +31,33 @@ function attempt(find: () => string | undefined): string | undefined {
   }
 }
 
-// In a bundle, __dirname is missing or names a folder of the program.
-function besideThisFile(): string | undefined {
-  const root = dirname(__dirname);
-  const { name } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { name?: string };
-  return name === "holdfast" ? inPackage(root) : undefined;
+// In a bundle, __filename is missing or names a file of the program.
+function besideThisFile(): string {
+  return installedFor(__filename);
 }
 
 function besideTheProgram(): string {
-  return inPackage(dirname(createRequire(realpathSync(process.argv[1])).resolve("holdfast/package.json")));
+  return installedFor(realpathSync(process.argv[1]));
 }
 
-function inPackage(root: string): string {
-  const path = join(root, "bin", fileName);
+function installedFor(importer: string): string {
+  return runnable(createRequire(importer).resolve(`${systemPackage}/bin/${fileName}`));
+}
+
+// Other programs must not run a file from whatever folder they were started in.
+function inNextBuild(): string | undefined {
+  if (!process.env.NEXT_RUNTIME) return undefined;
+  return pathsInNextBuild.map((path) => attempt(() => runnable(path(system, extension)))).find((found) => found);
+}
+
+function runnable(path: string): string {
   if (!attempt(() => executable(path))) chmodSync(path, 0o755); // Some installers and archives drop the mode.
   return executable(path);
 }
 
 function onPath(): string | undefined {
-  const folders = (process.env.PATH ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
+  // In a worker thread on Windows, the case of a variable's name matters.
+  const folders = (process.env.PATH ?? process.env.Path ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
   return folders.map((folder) => join(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 

@@ -144,8 +144,9 @@ test("a test library can replace the module's functions", (t) => {
 
 test("a program finds the packaged command and exits with a lease, also as a bundle", async () => {
   for (const part of ["dist", "package.json"]) cpSync(join(root, part), join("node_modules/holdfast", part), { recursive: true });
-  mkdirSync("node_modules/holdfast/bin");
-  writeFileSync("node_modules/holdfast/bin/holdfast", `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o644 });
+  const bin = `node_modules/holdfast-${process.platform}-${process.arch}/bin`;
+  mkdirSync(bin, { recursive: true });
+  writeFileSync(`${bin}/holdfast`, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o644 });
   writeFileSync("app.mjs", `import { acquire } from "holdfast";
     acquire("k").then(() => acquire("k", { waitMs: 0 })).catch((error) => console.log(error.name));`);
   for (const [outfile, format] of [["out/app.cjs", "cjs"], ["out/app.mjs", "esm"]]) {

@@ -1,0 +1,122 @@
+//go:build soak
+
+package packages
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+// npmInstall returns the manual's commands for the tarballs in vendor, with the given installer.
+func npmInstall(t *testing.T, installer string) string {
+	lines := regexp.MustCompile(`(?m)^npm install .*vendor/.*$`).FindAllString(readFile(t, checkout+"/docs/install.md"), -1)
+	return strings.ReplaceAll(strings.Join(lines, "\n"), "npm install", installer)
+}
+
+// addCommand writes the clients' packages for a system into dir. program is its command.
+func addCommand(t *testing.T, dir, system, program string) {
+	work := t.TempDir()
+	run(t, checkout, nil, "scripts/clients.sh", "pack", work)
+	for _, name := range []string{"LICENSE", "THIRD_PARTY_LICENSES"} {
+		servertest.WriteFile(t, work, name, "")
+	}
+	for _, name := range []string{"holdfast", "holdfast.exe"} {
+		servertest.Check(t, os.Symlink(program, filepath.Join(work, name)))
+	}
+	run(t, checkout, []string{"VERSION=v1.2.3", "SOURCE_DATE_EPOCH=0"}, "python3", "scripts/add_command.py", system, work, work, dir)
+}
+
+// vendorNodePackages copies a release's tarballs into a project, and adds one for a Mac with an empty command.
+func vendorNodePackages(t *testing.T, release, project string) {
+	others := t.TempDir()
+	addCommand(t, others, "darwin/arm64", os.DevNull)
+	run(t, project, nil, "sh", "-ec", `mkdir vendor; cp "$1"/*.tgz "$2"/holdfast-darwin-*.tgz vendor`, "sh", release, others)
+}
+
+func TestOneNodeProjectInstallsOnEverySystem(t *testing.T) {
+	testutil.NeedCommand(t, "npm")
+	release, dir := t.TempDir(), t.TempDir()
+	for _, system := range []string{"linux/amd64", "windows/amd64"} {
+		addCommand(t, release, system, os.DevNull)
+	}
+	vendorNodePackages(t, release, dir)
+	servertest.WriteFile(t, dir, "package.json", "{}")
+	run(t, dir, nil, "sh", "-ec", npmInstall(t, "npm install --offline"))
+	for _, system := range [][2]string{{"linux", "x64"}, {"darwin", "arm64"}, {"win32", "x64"}} {
+		clone := t.TempDir()
+		run(t, dir, nil, "cp", "-R", "package.json", "package-lock.json", "vendor", clone)
+		run(t, clone, nil, "npm", "ci", "--offline", "--cache", t.TempDir(), "--os", system[0], "--cpu", system[1])
+		want := "holdfast-" + system[0] + "-" + system[1]
+		if got := run(t, clone, nil, "ls", "node_modules"); got != "holdfast\n"+want {
+			t.Errorf("installed %q, want the client and %s", got, want)
+		}
+		find(t, clone, "node_modules/"+want+"/bin/holdfast*")
+		// A dependency by name would be fetched from a registry, where a stranger may own that name.
+		for _, name := range []string{"holdfast", want} {
+			if text := readFile(t, filepath.Join(clone, "node_modules", name, "package.json")); strings.Contains(text, "ependencies") {
+				t.Errorf("%s has dependencies:\n%s", name, text)
+			}
+		}
+	}
+}
+
+func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
+	testutil.NeedCommand(t, "npm")
+	dir, env := t.TempDir(), []string{"NEXT_TELEMETRY_DISABLED=1"}
+	servertest.Check(t, os.MkdirAll(dir+"/vendor", 0o755))
+	servertest.Check(t, os.MkdirAll(dir+"/app/lock", 0o755))
+	addCommand(t, dir+"/vendor", "linux/"+runtime.GOARCH, servertest.Command(t))
+	servertest.WriteFile(t, dir, "package.json", "{}")
+	servertest.WriteFile(t, dir, "next.config.js", `module.exports = { output: "standalone" };`)
+	servertest.WriteFile(t, dir, "app/lock/route.js", `import { withLock } from "holdfast";`, `export const dynamic = "force-dynamic";`,
+		`export const GET = async () => new Response(await withLock("job", () => "locked").catch(String));`)
+	run(t, dir, nil, "sh", "-ec", npmInstall(t, "npm install --offline"))
+	run(t, dir, nil, "npm", "install", "--ignore-scripts", "next@16.5.3", "react@19.3.1", "react-dom@19.3.1")
+
+	for _, bundler := range []string{"turbopack", "webpack"} {
+		t.Run(bundler, func(t *testing.T) {
+			out := run(t, dir, env, "sh", "-ec", "rm -rf .next; node_modules/.bin/next build --"+bundler+" 2>&1")
+			if strings.Contains(out, "holdfast/") || strings.Contains(out, "holdfast-linux") {
+				t.Errorf("the build complains about the client:\n%s", out)
+			}
+			image := t.TempDir()
+			run(t, dir, nil, "cp", "-a", ".next/standalone/.", image)
+			if got := askNextServer(t, image, "/lock"); got != "locked" {
+				t.Errorf("the route returned %q", got)
+			}
+		})
+	}
+}
+
+// askNextServer starts a standalone build with nothing on its PATH, and returns the body of a route.
+func askNextServer(t *testing.T, dir, route string) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	servertest.Check(t, err)
+	address := listener.Addr().String()
+	servertest.Check(t, listener.Close())
+	host, port, _ := net.SplitHostPort(address)
+	server := exec.CommandContext(t.Context(), "node", filepath.Join(dir, "server.js"))
+	server.Env = []string{"HOSTNAME=" + host, "PORT=" + port, "HOLDFAST_STORE=memory:", "NEXT_TELEMETRY_DISABLED=1"}
+	servertest.Check(t, server.Start())
+	t.Cleanup(func() { _ = server.Wait() })
+	var reply *http.Response
+	testutil.Eventually(t, "the server answers", func() bool {
+		reply, err = http.Get("http://" + address + route)
+		return err == nil
+	})
+	defer reply.Body.Close()
+	body, err := io.ReadAll(reply.Body)
+	servertest.Check(t, err)
+	return string(body)
+}
