@@ -18,7 +18,7 @@ const nodeTests = `"$ROOT/clients/node/test"`
 // linkNodePackages lets the site's programs import the client and the packages of its tests.
 func (s *site) linkNodePackages() {
 	s.run(`mkdir node_modules; ln -s "$ROOT/clients/node" node_modules/holdfast
-		for name in pg ioredis redlock; do ln -s "$ROOT/clients/node/node_modules/$name" node_modules; done`)
+		for name in pg ioredis redlock node-cron; do ln -s "$ROOT/clients/node/node_modules/$name" node_modules; done`)
 }
 
 // nodeExamples returns the JavaScript blocks of a page, with the site's store in the place of localhost.
@@ -49,6 +49,27 @@ func TestNodeClientWithoutAWrapper(t *testing.T) {
 	}
 }
 
+func TestNodeReleasesAtExitOnlyTheLocksOfTheClientThatAsks(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]string{"exit": "", "crash": `throw new Error()`, "kill": `process.kill(process.pid, "SIGKILL")`} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, "redis")
+			s.linkNodePackages()
+			servertest.WriteFile(t, s.dir, "app.mjs", `import { connect } from "holdfast";
+				const [url, long] = [process.env.HOLDFAST_STORE, { ttlMs: 600_000 }];
+				const [asking, other] = [connect(url, { releaseAtExit: true }), connect(url)];
+				await other.acquire("other", long);
+				await asking.withLock("detached", (lease) => lease.detach(), long);
+				await asking.adopt(await other.withLock("adopted", (lease) => lease.detach(), long));
+				await asking.acquire(["a", "b"], long);
+				console.log("held");`, end)
+			s.run(`node app.mjs 2>&1 | grep -x held
+				for name in a b adopted; do holdfast run --wait 30s $name -- true; done
+				for name in other detached; do holdfast run --no-wait $name -- false || test $? = 75; done`)
+		})
+	}
+}
+
 func TestNodeFence(t *testing.T) {
 	for dialect, database := range map[fence.Dialect]func(testing.TB) string{
 		fence.Postgres: func(tb testing.TB) string { return pgtest.Shared(tb).DatabaseURL(tb) },
@@ -62,12 +83,28 @@ func TestNodeFence(t *testing.T) {
 	}
 }
 
+// usesOfTheNodeGuide supplies and calls the functions of the guide's examples.
+const usesOfTheNodeGuide = `
+const done = [], queued = [];
+const sendInvoices = () => done.push("invoices"), writeExport = (id) => done.push(id);
+await task.execute();
+await task.execute();
+await task.destroy();
+const queue = { add: () => Promise.reject(new RangeError()) };
+await assert.rejects(requestExport(7), RangeError);
+queue.add = (_, job) => queued.push(JSON.stringify(job));
+await requestExport(7);
+await assert.rejects(requestExport(7), holdfast.HeldError);
+await runExport(JSON.parse(queued[0]));
+await assert.rejects(runExport(JSON.parse(queued[0])), holdfast.LostError);
+assert.deepEqual(done, ["invoices", 7]);`
+
 func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	s, database := newSite(t, "redis"), pgtest.Shared(t).DatabaseURL(t)
 	s.env = append(s.env, "DATABASE_URL="+database)
 	pgtest.Exec(t, database, "CREATE TABLE invoices AS SELECT 42 AS id, false AS paid")
 	s.linkNodePackages()
-	servertest.WriteFile(t, s.dir, "guide.mjs", s.nodeExamples("docs/guides/node.md")...)
+	servertest.WriteFile(t, s.dir, "guide.mjs", append(s.nodeExamples("docs/guides/node.md"), usesOfTheNodeGuide)...)
 	servertest.WriteFile(t, s.dir, "readme.mjs", s.nodeExamples("clients/node/README.md")...)
 	if out := s.run("node guide.mjs; node readme.mjs"); strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
 		t.Errorf("want three tokens and an event in:\n%s", out)
