@@ -119,6 +119,7 @@ func TestSignalEndsAnAgentsWaitForAnOutcome(t *testing.T) {
 	agent := strings.Fields(e.read("agent"))
 	askAgent(t, agent[0], agent[1], "PUT"+lease+`{"name": "job", "kind": "once", "every": 3600, "ttl": 600}`)
 	links[0].Refuse()
+	links[0].Reset()
 	askAgent(t, agent[0], agent[1], "DELETE"+lease+`{"outcome": "succeeded"}`)
 	e.write("stop", "")
 	r.awaitStderr("outcomes are not recorded yet: 1")
