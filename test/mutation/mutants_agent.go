@@ -20,10 +20,22 @@ var agentAndShardMutants = []mutant{
 		{agent + "handler.go", "a.find(id, true)", "a.find(id, false)"},
 	}},
 	{"a tick that nobody has collected counts", test{agent, "TestUncollectedTickIsUndone"}, []edit{
-		{agent + "call.go", "r.Outcome = notStarted", ""},
+		{agent + "call_end.go", "r.Outcome = notStarted", ""},
 	}},
 	{"polls keep a grant that nobody collects", test{agent, "TestPollsDoNotKeepAGrantThatNobodyCollects"}, []edit{
 		{agent + "call.go", "c.poller = nil", ""},
+	}},
+	{"an agent does not wait for an outcome", test{agent, "TestOutcomeIsAwaitedThroughAnOutage"}, []edit{
+		{agent + "call_end.go", "c.spec.Kind == kindOnce && r.matters()", "false"},
+	}},
+	{"an adoption that nobody collects is released", test{agent, "TestAdoptionThatNobodyCollectsExpires"}, []edit{
+		{agent + "call_end.go", `c.spec.handle != "" && r.Outcome == notStarted`, "false"},
+	}},
+	{"the wrapper takes a caller's pid on trust", test{"cmd/holdfast/", "TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant"}, []edit{
+		{"cmd/holdfast/internal/cli/agentcmd/program.go", " && proc.MayOwnConnection(pid, from, to)", ""},
+	}},
+	{"the wrapper's exit frees another process's lock on SQLite", test{"cmd/holdfast/", "TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant"}, []edit{
+		{"cmd/holdfast/internal/cli/agentcmd/program_supervisor.go", "if v.exitWouldFreeLeases() {", "if false {"},
 	}},
 	{"SQLite frees the locks of a killed private agent", test{"store/sqlitestore/", "TestKilledProxyKeepsItsLocksUntilTheyExpire"}, []edit{
 		{"store/sqlitestore/opendb.go", "if s.info.Proxy {", "if false {"},
