@@ -1545,6 +1545,7 @@ var RenewedLease = class {
   #detachable;
   #handle;
   // set from the moment of detach
+  #released;
   #timer;
   #interrupted = false;
   #over = false;
@@ -1609,16 +1610,20 @@ var RenewedLease = class {
     this.#finish("a test has taken it away", "lost");
     await this.settle(false);
   }
-  /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
+  /** Tells the agent how the work has ended, unless that was done. Returns the loss of the lease, if there was one. */
   async settle(succeeded, details) {
     if (this.#handle) {
       await this.#handle.catch(() => {
       });
       return void 0;
     }
-    let loss = this.remaining() > 0 ? void 0 : this.signal.reason;
-    this.#finish("it was released", "released");
+    const loss = this.remaining() > 0 ? void 0 : this.signal.reason;
     const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
+    this.#released ??= Promise.resolve().then(() => this.#release(report, loss));
+    this.#finish("it was released", "released");
+    return this.#released;
+  }
+  async #release(report, loss) {
     const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {

@@ -42,6 +42,7 @@ export class RenewedLease implements Lease {
   readonly #start = process.uptime();
   readonly #detachable: boolean;
   #handle?: Promise<string>; // set from the moment of detach
+  #released?: Promise<LostError | undefined>;
   #timer?: NodeJS.Timeout;
   #interrupted = false;
   #over = false;
@@ -120,15 +121,21 @@ export class RenewedLease implements Lease {
     await this.settle(false);
   }
 
-  /** Tells the agent how the work has ended. Returns the loss of the lease, if there was one. */
+  /** Tells the agent how the work has ended, unless that was done. Returns the loss of the lease, if there was one. */
   async settle(succeeded: boolean, details?: string): Promise<LostError | undefined> {
     if (this.#handle) {
       await this.#handle.catch(() => {}); // The caller of detach gets that error.
       return undefined;
     }
-    let loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
-    this.#finish("it was released", "released");
+    const loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
     const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
+    // The signal's listeners may call this again, so the result is set before the lease ends.
+    this.#released ??= Promise.resolve().then(() => this.#release(report, loss));
+    this.#finish("it was released", "released");
+    return this.#released;
+  }
+
+  async #release(report: Report, loss: LostError | undefined): Promise<LostError | undefined> {
     const { id, spec, source, agent, signal } = this.#origin;
     source.enter();
     try {

@@ -1,6 +1,7 @@
 // These tests need the command on the PATH. test/clients runs them.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test as nodeTest } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 
@@ -44,6 +45,18 @@ test("a test can take a lease away", async (store) => {
   };
   await assert.rejects(holdfast.withLock("k", work), (error) => error.code === "lost" && !error.cause);
   await assert.rejects(store.lose("free"), { code: "not_held" });
+});
+
+test("a lease that two callers end at once is released once", async (store) => {
+  const lease = await holdfast.acquire("k");
+  let second;
+  lease.signal.addEventListener("abort", () => (second = lease.release()));
+  await lease.release();
+  await second;
+  let started = false;
+  const call = holdfast.withLock("k", ({ signal }) => ((started = true), once(signal, "abort")));
+  await until(() => started);
+  await Promise.all([store.lose("k"), assert.rejects(call, holdfast.LostError)]);
 });
 
 test("a lock object can be run and acquired again and again", async (store) => {
