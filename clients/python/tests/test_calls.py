@@ -1,6 +1,7 @@
 """Explicit calls, shared lock objects, several names, events and the module for tests."""
 
 import asyncio
+import concurrent.futures
 import contextlib
 import contextvars
 import os
@@ -87,6 +88,32 @@ class Calls(unittest.TestCase):
         self.assertRaises(holdfast.Error, holdfast.lock, [])
         self.assertRaises(TypeError, holdfast.lock, b"name")
         self.assertRaises(TypeError, holdfast.semaphore, ["a", "b"], 2)
+
+    def test_call_starts_again_if_it_loses_a_name_while_it_waits_for_the_next(self):
+        async def take():
+            async with holdfast.lock(["a", "b", "c"], wait=60) as lease:
+                return list(lease.tokens)
+
+        events = queue.SimpleQueue()
+        self.addCleanup(holdfast.on_event(lambda event: events.put(f"{event.type} {event.name}")))
+        for call in (holdfast.lock(["a", "b", "c"])(lambda: list("abc")), lambda: asyncio.run(take())):
+            with concurrent.futures.ThreadPoolExecutor() as pool, self.locks.busy("c"):
+                result = pool.submit(call)
+                while events.get(timeout=20) != "acquired b":
+                    pass
+                self.locks.lose("a")
+                got = {events.get(timeout=20) for _ in range(4)}
+            self.assertEqual(got, {"lost a", "released b", "acquired a", "acquired b"})
+            self.assertEqual(result.result(), ["a", "b", "c"])
+            while not events.empty():
+                events.get()
+
+    def test_call_without_time_to_start_again_is_unavailable(self):
+        self.addCleanup(
+            holdfast.on_event(lambda e: (e.type, e.name) == ("acquired", "b") and self.locks.lose("a"))
+        )
+        self.assertRaises(holdfast.UnavailableError, holdfast.lock(["a", "b"], wait=0).acquire)
+        self.assertTrue(free("a"))
 
     def test_decorator_takes_its_name_from_the_arguments(self):
         @holdfast.lock(lambda number: f"invoice:{number}")

@@ -9,9 +9,9 @@ from ._clock import now
 from ._errors import Error, LostError, UnavailableError
 from ._hold import Hold
 from ._lease import Lease
-from ._report import Event, emit, hooks
+from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
-from ._store import Store
+from ._threads import Latch
 
 MAX_WITHIN = 100
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
@@ -22,41 +22,63 @@ async def acquire(
 ) -> None:
     """Add a hold on each name to the lease, or release it. within has the IDs of the enclosing holds.
 
+    If a name is lost during the wait for the next, release the others and start again.
     After an interrupt or a cancellation, the caller must abandon the lease.
     """
-    store, start = lease._store, now()
-    try:
-        for name in names:
-            began = now()
-            try:
-                session, hold = await _acquire(store, {**spec, "name": name}, start, within, loop)
-            except Error as error:
+    start = now()
+    while True:
+        try:
+            return await _acquire_each(lease, names, spec, start, within, loop)
+        except Error:
+            loss = lease._loss()
+            if not loss or lease._inherited() or _time_left(spec, start) == 0:
+                await lease._release(lease._stop(), None, loop)
+                raise
+        if loss.code == "max_hold":
+            warn_once(
+                "max_hold has passed for one name during the wait for the next, so the call starts again"
+            )
+        await lease._start_again(loop)
+
+
+def _time_left(spec: dict[str, Any], start: float) -> float | None:
+    wait = spec.get("wait")
+    return round(max(0, wait - (now() - start)), 3) if wait and wait > 0 else wait
+
+
+async def _acquire_each(
+    lease: Lease, names: list[str], spec: dict[str, Any], start: float, within: list[str], loop: Loop
+) -> None:
+    for name in names:
+        began = now()
+        try:
+            session, hold = await _acquire(lease, {**spec, "name": name}, start, within, loop)
+        except Error as error:
+            if not lease._loss():
                 emit(Event("failed", name, now() - began, code=error.code))
                 raise
-            lease._add(session, hold)
-            if hooks:
-                emit(Event("acquired", name, now() - began, hold.token))
-            within = [hold.id, *within[: MAX_WITHIN - 1]]
-        if len(names) > 1 and (loss := lease._loss()):
-            raise _unusable(loss)
-    except Error:
-        await lease._release(lease._stop(), None, loop)
-        raise
+            break
+        lease._add(session, hold)
+        if hooks:
+            emit(Event("acquired", name, now() - began, hold.token))
+        within = [hold.id, *within[: MAX_WITHIN - 1]]
+    if len(names) > 1 and (loss := lease._loss()):
+        raise _unusable(loss)
 
 
 async def _acquire(
-    store: Store, spec: dict[str, Any], start: float, within: list[str], loop: Loop
+    lease: Lease, spec: dict[str, Any], start: float, within: list[str], loop: Loop
 ) -> tuple[Session, Hold]:
-    wait, restarts = spec.get("wait"), 0
+    """Wait for one name, until the lease loses an earlier one."""
+    until, restarts = lease._ended.latch if lease._holds else None, 0
     while True:
-        session = await store.open(loop)
-        if wait and wait > 0:
-            spec = spec | {"wait": round(max(0, wait - (now() - start)), 3)}
-        request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": spec}
+        session = await lease._store.open(loop)
+        body = spec | {"wait": _time_left(spec, start)} if spec.get("wait") else spec
+        request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
         if within:
             request["within"] = within
         try:
-            return session, await _collect(session, request, loop)
+            return session, await _collect(session, request, loop, until)
         except LostError as loss:
             if loss.code not in ("abandoned", "expired"):  # With those, a pause has cost the call its place.
                 session.withdraw(request["id"], loop)
@@ -66,17 +88,18 @@ async def _acquire(
                 session.withdraw(request["id"], loop)
                 raise
         except BaseException as error:
-            if not isinstance(error, Error):  # The agent has not refused.
+            refused = isinstance(error, Error) and not lease._loss()
+            if not refused:
                 session.withdraw(request["id"], loop)
             raise
 
 
-async def _collect(session: Session, request: dict[str, Any], loop: Loop) -> Hold:
+async def _collect(session: Session, request: dict[str, Any], loop: Loop, until: Latch | None) -> Hold:
     wait = request["body"].get("wait")
     timeout = LONG_TIMEOUT if wait is None else min(max(wait, 0) + PATIENCE + 2, LONG_TIMEOUT)
     for _ in range(3):
         call = Call(request, timeout)
-        grant = await session.ask(call, loop)
+        grant = await session.ask(call, loop, until)
         if "token" not in grant or "valid" not in grant:
             raise session.agent.stranger(200)
         if now() - call.sent < grant["valid"] / 2:

@@ -47,7 +47,7 @@ class Call:
         self.records = (
             False  # It is a release that waits for as long as the agent tries to record an outcome.
         )
-        self.on_result: Job = lambda: None
+        self.done = Latch()  # It opens when result is set.
         self.result: Reply | Exception | None = None
         self.started = self.sent = now()
         self.give_up: float | None = None  # set while there is no reply
@@ -88,12 +88,10 @@ class Caller:
 
     def run(self, call: Call) -> None:
         """Wait for the call's result. Without contention, no other thread takes part."""
-        done = Latch()
-        call.on_result = done.open
         try:
             if job := self._prepare(call):
                 job()
-            while not done.wait(1):  # Windows interrupts no wait for a lock.
+            while not call.done.wait(1):  # Windows interrupts no wait for a lock.
                 notice_fork()  # A signal handler may have forked.
                 if self._agent.gone():
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
@@ -104,7 +102,7 @@ class Caller:
             raise
 
     def start(self, call: Call) -> None:
-        """Begin the call. Its on_result is called once, on any thread."""
+        """Begin the call, and do not wait."""
         if job := self._prepare(call):
             self._spawn(call, job)
 
@@ -114,6 +112,8 @@ class Caller:
     def _prepare(self, call: Call) -> Job | None:
         """Return the job that sends the call on a connection of its own, or else queue it for a batch."""
         with locking(self._mutex):
+            if call.result is not None:
+                return None
             self._calls[call.id] = call
         if call.releases:
             _unsent.add(call)
@@ -145,7 +145,7 @@ class Caller:
                 del self._calls[call.id]
             for calls in (self._accepted, self._accepted_releases, _unsent):
                 calls.discard(call)
-        call.on_result()
+        call.done.open()
 
     def _guard(self, calls: Iterable[Call], job: Job) -> None:
         """Pass an unexpected error of a background thread to the calls, which would wait forever."""

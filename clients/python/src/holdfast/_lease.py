@@ -1,55 +1,25 @@
 """A granted lease, as the program sees it, and its release."""
 
 import asyncio
-import contextlib
 import datetime
-import math
 import threading
-from collections.abc import Callable
 from typing import Any
 
 from . import _fence
 from ._agent import PATIENCE, Reply
 from ._caller import Call
 from ._clock import now
+from ._ended import Ended
 from ._errors import Error, LostError
 from ._fork import notice_fork
 from ._hold import Hold
-from ._report import Event, emit, emit_later, hooks, log
+from ._report import Event, emit, hooks, log
 from ._session import Loop, Session, complete
 from ._store import Store
-from ._threads import Latch
 
 _RELEASE_TIMEOUT = PATIENCE + 2
 _UNCONFIRMED = "the release of %r was not confirmed: %s"
 _UNRECORDED = "the outcome of %r was not confirmed, so its work may run again: %s"
-
-
-class _Ended(threading.Event):
-    """An event that also reads the clock, so that it is right after a suspend or a fork.
-
-    It has none of its base's state, which no real thread could use after a patch by gevent.
-    """
-
-    def __init__(self, holds: list[Hold]) -> None:
-        self._holds, self._latch = holds, Latch()
-
-    def is_set(self) -> bool:
-        return self._latch.is_open or any(hold.loss() for hold in self._holds)
-
-    def set(self) -> None:
-        self._latch.open()
-
-    def clear(self) -> None:
-        """Do nothing, because nothing revives a lease."""
-
-    def wait(self, timeout: float | None = None) -> bool:
-        end = math.inf if timeout is None else now() + timeout
-        while not self.is_set():
-            if (left := end - now()) <= 0:
-                return False
-            self._latch.wait(min(left, 1.0))
-        return True
 
 
 class Lease:
@@ -64,14 +34,16 @@ class Lease:
 
     def __init__(self, store: Store, kind: str) -> None:
         self._store, self._kind = store, kind
-        self._holds: list[Hold] = []
-        self._sessions: list[Session] = []  # one for each hold
-        self.ended = _Ended(self._holds)
-        self._on_loss: Callable[[], object] = lambda: None
+        self._clear()
         self._interrupted = self._in_block = False
         self._open = [None]  # The one call that pops this item releases the lease.
-        self._stopped: list[Hold] = []  # the holds that were valid to the end
         store.use()
+
+    def _clear(self) -> None:
+        self._holds: list[Hold] = []
+        self._sessions: list[Session] = []  # one for each hold
+        self._stopped: list[Hold] = []  # the holds that were valid to the end
+        self.ended = self._ended = Ended(self._holds)
 
     def __repr__(self) -> str:
         holds = ", ".join(f"{hold.name!r} with token {hold.token}" for hold in self._holds)
@@ -134,18 +106,11 @@ class Lease:
     def _add(self, session: Session, hold: Hold) -> None:
         self._sessions.append(session)
         self._holds.append(hold)
-        hold.on_loss = self._lost
+        hold.on_loss = self._ended.lose
         if tick := hold.grant.get("tick"):
             self.tick = datetime.datetime.fromisoformat(tick.replace("Z", "+00:00"))
         self.attempt = hold.grant.get("attempt")
         session.renewer.add(hold)
-
-    def _lost(self, hold: Hold, code: str) -> None:
-        self.ended.set()
-        self._on_loss()
-        if hooks:
-            with contextlib.suppress(RuntimeError):  # No thread is left.
-                emit_later(Event("lost", hold.name, now() - hold.began, hold.token, code))
 
     def _loss(self) -> LostError | None:
         for hold in self._holds:
@@ -187,7 +152,8 @@ class Lease:
                 for session, hold in zip(self._sessions, self._holds, strict=False):
                     session.withdraw(hold.id, loop)
             finally:
-                self._close({})
+                self._store.leave()
+                self._emit_ends({})
 
     async def _release(
         self, loss: LostError | None, error: BaseException | None, loop: Loop
@@ -195,6 +161,21 @@ class Lease:
         """Tell the agent how the work has ended. Return the loss, or one that the agent knows of."""
         if not self._take():
             return loss
+        try:
+            return await self._release_holds(loss, error, loop)
+        finally:
+            self._store.leave()
+
+    async def _start_again(self, loop: Loop) -> None:
+        """Release the holds of a lease that no code has seen, and make it new."""
+        try:
+            await self._release_holds(self._stop(), None, loop)
+        finally:
+            self._clear()
+
+    async def _release_holds(
+        self, loss: LostError | None, error: BaseException | None, loop: Loop
+    ) -> LostError | None:
         codes: dict[Hold, str] = {}
         left = list(zip(self._sessions, self._holds, strict=False))
         try:
@@ -214,7 +195,7 @@ class Lease:
         finally:
             for session, hold in left:
                 session.withdraw(hold.id, loop)
-            self._close(codes)
+            self._emit_ends(codes)
         return loss
 
     async def _record(
@@ -234,8 +215,7 @@ class Lease:
             if isinstance(call.result, Reply) and call.result.status != 503:
                 session.recording.discard(hold.id)
 
-    def _close(self, codes: dict[Hold, str]) -> None:
-        self._store.leave()
+    def _emit_ends(self, codes: dict[Hold, str]) -> None:
         for hold in self._stopped if hooks else ():
             code = codes.get(hold, "")
             emit(Event("lost" if code else "released", hold.name, now() - hold.began, hold.token, code))

@@ -183,7 +183,7 @@ class Lock:
         await self._fill(block.lease, self._spec, loop)
         if loop:
             cancel = functools.partial(_cancel, block, asyncio.current_task())
-            block.lease._on_loss = lambda: post(loop, cancel)
+            block.lease._ended.on_loss = lambda: post(loop, cancel)
         block.lease.check()
         block.enter()
         self._blocks[block] = frame
@@ -196,7 +196,7 @@ class Lock:
 
     def _leave(self, block: Block) -> None:
         block.leave()
-        block.lease._on_loss = lambda: None
+        block.lease._ended.on_loss = lambda: None
         if frame := self._blocks.get(block):
             if others := [other for other in self._frames.get(frame, ()) if other is not block]:
                 self._frames[frame] = others

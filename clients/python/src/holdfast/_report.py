@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Literal
 
 from ._fork import at_fork
+from ._green import Job
 from ._threads import start_thread
 
 log = logging.getLogger("holdfast")
@@ -39,7 +40,7 @@ class Event:
 Hook = Callable[[Event], object]
 
 hooks: dict[object, Hook] = {}
-_later: list["_queue.SimpleQueue[Event]"] = []
+_later: list["_queue.SimpleQueue[Job]"] = []
 at_fork(_later.clear)
 
 
@@ -63,15 +64,18 @@ def emit(event: Event) -> None:
             log.exception("a hook for events has failed")
 
 
-def emit_later(event: Event) -> None:
-    """Emit the event on a thread of its own, so that a slow hook cannot delay renewals."""
+def later(job: Job) -> None:
+    """Run job on a thread of its own, so that a slow hook or log cannot delay renewals."""
     if not _later:
-        events: _queue.SimpleQueue[Event] = _queue.SimpleQueue()
+        jobs: _queue.SimpleQueue[Job] = _queue.SimpleQueue()
 
         def deliver() -> None:
             while True:
-                emit(events.get())
+                jobs.get()()
 
-        start_thread(deliver, "holdfast events")
-        _later.append(events)
-    _later[0].put(event)
+        try:
+            start_thread(deliver, "holdfast events")
+        except RuntimeError:  # No thread is left.
+            return
+        _later.append(jobs)
+    _later[0].put(job)

@@ -4,13 +4,14 @@ import asyncio
 import contextlib
 import sys
 import weakref
-from collections.abc import Callable, Coroutine
+from collections.abc import Coroutine
 from typing import Any, TypeVar
 
 from ._agent import Agent
 from ._caller import Call, Caller
 from ._green import Hub, Job, current_hub
 from ._renewer import Renewer
+from ._threads import Latch
 
 _T = TypeVar("_T")
 
@@ -37,15 +38,15 @@ def post(loop: Loop | Hub, job: Job) -> bool:
     return False
 
 
-def signal(loop: asyncio.AbstractEventLoop) -> tuple["asyncio.Future[None]", Callable[..., object]]:
-    """Return a future, and a function with which any thread can complete it."""
+async def opened(latch: Latch, loop: asyncio.AbstractEventLoop) -> None:
     future = loop.create_future()
 
     def finish() -> None:
         if not future.done():
             future.set_result(None)
 
-    return future, lambda *_: post(loop, finish)
+    latch.notify(lambda: post(loop, finish))
+    await future
 
 
 def _run_here(job: Job) -> bool:
@@ -73,14 +74,15 @@ class Session:
             self._loops[owner] = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
         return self._loops[owner]
 
-    async def ask(self, call: Call, loop: Loop) -> dict[str, Any]:
-        """Return the fields of the call's result. A release goes on if this is interrupted."""
+    async def ask(self, call: Call, loop: Loop, until: Latch | None = None) -> dict[str, Any]:
+        """Return the result's fields, or fail when until opens. A release outlasts an interrupt."""
         caller = self._caller(loop)
+        if until:
+            until.notify(lambda: caller.forget(call))
         try:
             if loop and not sys.is_finalizing():
-                done, call.on_result = signal(loop)
                 caller.start(call)
-                await done
+                await opened(call.done, loop)
             else:
                 caller.run(call)
         except BaseException:

@@ -11,7 +11,7 @@ from ._caller import flush
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._private import PrivateAgent
-from ._session import Loop, Session, signal
+from ._session import Loop, Session, opened
 from ._threads import Task, in_background, locking
 
 _HELLO_TIMEOUT = 7.0
@@ -81,9 +81,7 @@ class Store:
                 return session
             opening = self._begin_opening(setting)
             if loop:
-                done, finish = signal(loop)
-                opening.done.notify(finish)
-                await done
+                await opened(opening.done, loop)
             try:
                 session = opening.result()
             except Error as error:  # The calls share it.

@@ -1,0 +1,45 @@
+"""The end of a lease. The renewer refers to this and not to the lease, which the program may drop."""
+
+import math
+import threading
+
+from ._clock import now
+from ._green import Job
+from ._hold import Hold
+from ._report import Event, emit, hooks, later
+from ._threads import Latch
+
+
+class Ended(threading.Event):
+    """An event that also reads the clock, so that it is right after a suspend or a fork.
+
+    It has none of its base's state, which no real thread could use after a patch by gevent.
+    """
+
+    def __init__(self, holds: list[Hold]) -> None:
+        self._holds, self.latch = holds, Latch()
+        self.on_loss: Job = lambda: None
+
+    def is_set(self) -> bool:
+        return self.latch.is_open or any(hold.loss() for hold in self._holds)
+
+    def set(self) -> None:
+        self.latch.open()
+
+    def clear(self) -> None:
+        """Do nothing, because nothing revives a lease."""
+
+    def wait(self, timeout: float | None = None) -> bool:
+        end = math.inf if timeout is None else now() + timeout
+        while not self.is_set():
+            if (left := end - now()) <= 0:
+                return False
+            self.latch.wait(min(left, 1.0))
+        return True
+
+    def lose(self, hold: Hold, code: str) -> None:
+        self.set()
+        self.on_loss()
+        if hooks:
+            event = Event("lost", hold.name, now() - hold.began, hold.token, code)
+            later(lambda: emit(event))
