@@ -12,7 +12,7 @@ from ._acquire import MAX_WITHIN
 from ._errors import Error, HeldError
 from ._fork import at_fork
 from ._lease import Lease
-from ._session import Loop
+from ._session import Loop, running_loop
 from ._store import Store
 from ._threads import locking
 
@@ -28,13 +28,6 @@ def _after_fork() -> None:
 
 
 at_fork(_after_fork)
-
-
-def running_loop() -> Loop:
-    try:
-        return asyncio.get_running_loop()
-    except RuntimeError:
-        return None
 
 
 class Block:

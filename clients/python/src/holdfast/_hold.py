@@ -1,6 +1,7 @@
 """The grant of one name, and its local deadline."""
 
 import _thread
+import math
 import os
 from collections.abc import Callable
 from typing import Any
@@ -20,6 +21,7 @@ class Hold:
         self.id, self.name, self.token, self.grant = key, name, int(grant["token"]), grant
         self.began = now()
         self.on_loss: Callable[[Hold, str], object] = lambda hold, code: None
+        self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
         self._pid = os.getpid()
         self._mutex = _thread.RLock()  # guards the fields below
         self._end: tuple[str, str] | None = None  # the message and the code

@@ -2,6 +2,7 @@
 
 import asyncio
 import datetime
+import sys
 import threading
 from typing import Any
 
@@ -13,11 +14,15 @@ from ._ended import Ended
 from ._errors import Error, LostError
 from ._fork import notice_fork
 from ._hold import Hold
-from ._report import Event, emit, hooks, log
+from ._report import Event, emit, hooks, log, warn_once
 from ._session import Loop, Session, complete
 from ._store import Store
 
 _RELEASE_TIMEOUT = PATIENCE + 2
+_DROPPED = (
+    "the lease on %s was dropped without a release, and is still renewed; "
+    "use a with block, or keep the lease in a variable if it should last"
+)
 _UNCONFIRMED = "the release of %r was not confirmed: %s"
 _UNRECORDED = "the outcome of %r was not confirmed, so its work may run again: %s"
 
@@ -48,6 +53,11 @@ class Lease:
     def __repr__(self) -> str:
         holds = ", ".join(f"{hold.name!r} with token {hold.token}" for hold in self._holds)
         return f"<holdfast.Lease {holds}>"
+
+    def __del__(self) -> None:
+        # The renewals go on, because a program may mean to keep the lock until it exits.
+        if self._open and self._holds and not sys.is_finalizing() and not self._loss():
+            warn_once(_DROPPED % ", ".join(repr(hold.name) for hold in self._holds))
 
     @property
     def name(self) -> str:

@@ -12,11 +12,13 @@ from types import FrameType
 from typing import Any, NoReturn, ParamSpec, TypeVar, cast
 
 from ._acquire import acquire
-from ._block import Block, enclosing, refuse_nested, running_loop, within
+from ._block import Block, enclosing, refuse_nested, within
+from ._clock import now
 from ._errors import Error, HeldError, LostError
 from ._lease import Lease
+from ._own import LONG_WAIT, own_holds, remember
 from ._report import warn_once
-from ._session import Loop, complete, post
+from ._session import Loop, complete, post, running_loop
 from ._store import Store
 
 _P = ParamSpec("_P")
@@ -160,7 +162,14 @@ class Lock:
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
             refuse_nested(lease._store, name, spec.get("wait") == 0, None if loop else running_loop())
-        await acquire(lease, self._names, spec, within(lease._store), loop)
+        own = own_holds(lease._store, self._names)
+        for hold in own:
+            hold.warn_at = now() + LONG_WAIT
+        try:
+            await acquire(lease, self._names, spec, within(lease._store), loop)
+        finally:
+            for hold in own:
+                hold.warn_at = math.inf
 
     async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
         if spec["kind"] == "once":  # A release in a finally clause would report failed work as a success.
@@ -168,6 +177,7 @@ class Lock:
         lease = self._new_lease()
         try:
             await self._fill(lease, spec, loop)
+            remember(lease._store, lease._holds, loop)
         except BaseException:
             lease._abandon(loop)
             raise

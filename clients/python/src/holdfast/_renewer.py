@@ -3,18 +3,22 @@
 import _queue
 import _thread
 import contextlib
+import functools
 import math
 
 from ._agent import RETRY_DELAY, Agent, Reply
 from ._clock import now
 from ._hold import PERIOD, Hold
 from ._http import Connection
-from ._report import warn_once
+from ._report import later, warn_once
 from ._threads import exiting, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
 _MAX_TIMEOUT = 60.0
+_OWN_LEASE = (
+    "a call is waiting for %r behind a lease that its own thread or task has acquired and not released"
+)
 
 
 class Renewer:
@@ -99,6 +103,10 @@ class Renewer:
             else:
                 holds.append(hold)
         time = now()
+        for hold in holds:
+            if hold.warn_at <= time:
+                hold.warn_at = math.inf
+                later(functools.partial(warn_once, _OWN_LEASE % hold.name))
         if self._busy < _MAX_SENDERS and any(hold.renew_at <= time for hold in holds):
             self._renew([hold for hold in holds if hold.renew_at <= time + PERIOD * 0.75], time)
         times = [hold.deadline for hold in holds]

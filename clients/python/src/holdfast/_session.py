@@ -19,6 +19,13 @@ Loop = asyncio.AbstractEventLoop | None
 """The event loop that awaits a coroutine of this package. With None, it blocks instead; see complete."""
 
 
+def running_loop() -> Loop:
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
+
+
 def complete(coroutine: Coroutine[Any, Any, _T]) -> _T:
     """Run a coroutine that was given no loop, and so is never suspended."""
     try:

@@ -14,6 +14,7 @@ from ._caller import Call
 from ._client import Client
 from ._errors import Error
 from ._fork import notice_fork
+from ._own import forget
 from ._session import complete
 from ._store import Store, stand_ins
 
@@ -30,6 +31,7 @@ class Locks(Client):
             self.lock(name, wait=0) if limit is None else self.semaphore(name, limit, permits=limit, wait=0)
         )
         lease = contextvars.Context().run(lock.acquire)
+        forget(lease._only())  # The test's own calls may wait for it.
         try:
             yield
         finally:
