@@ -9,11 +9,10 @@
 The module's own functions use the agent in HOLDFAST_AGENT, or else the store in HOLDFAST_STORE.
 """
 
-from ._block import current_lease
 from ._client import Client, Holder, Leader, connect
 from ._errors import Error, HeldError, LostError, NotDueError, StaleError, UnavailableError
 from ._fence import fence_schema
-from ._lease import Lease
+from ._lease import Lease, current_lease
 from ._lock import Lock
 from ._report import Event, on_event
 

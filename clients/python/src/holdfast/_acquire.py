@@ -4,6 +4,7 @@ import os
 from typing import Any
 
 from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
+from ._block import MAX_WITHIN
 from ._caller import Call
 from ._clock import now
 from ._errors import Error, LostError, UnavailableError
@@ -13,7 +14,6 @@ from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
 from ._threads import Latch
 
-MAX_WITHIN = 100
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
 
 

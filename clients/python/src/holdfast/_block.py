@@ -3,18 +3,22 @@
 import _thread
 import asyncio
 import contextvars
+import functools
 import itertools
 import threading
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from ._acquire import MAX_WITHIN
-from ._errors import Error, HeldError
+from ._errors import Error, HeldError, LostError
 from ._fork import at_fork
-from ._lease import Lease
-from ._session import Loop, running_loop
+from ._session import Loop, post, running_loop
 from ._store import Store
 from ._threads import locking
+
+if TYPE_CHECKING:
+    from ._lease import Lease
+
+MAX_WITHIN = 100
 
 _innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
 _probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")
@@ -33,29 +37,69 @@ at_fork(_after_fork)
 class Block:
     """Code that runs under a lease."""
 
-    def __init__(self, lease: Lease) -> None:
+    def __init__(self, lease: "Lease") -> None:
         self.lease, self.running = lease, False
-        self.canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
         self.outer: Block | None = None
         self.thread, self.loop = threading.get_ident(), running_loop()
+        self._canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
         self._keys: list[tuple[Store, str]] = []
 
-    def enter(self) -> None:
+    def enter(self, loop: Loop) -> None:
+        """Begin the block, or raise LostError. With a loop, a later loss cancels the current task."""
+        if loop:
+            cancel = functools.partial(self._cancel, asyncio.current_task())
+            self.lease._ended.on_loss = lambda: post(loop, cancel)
+        self.lease.check()
         self._keys = [(self.lease._store, hold.name) for hold in self.lease._holds]
         self.outer = next(enclosing(), None)
-        self.running = self.lease._in_block = True
+        self.running = True
         _innermost.set(self)
         with locking(_mutex):
             for key in self._keys:
                 _holders.setdefault(key, set()).add(self)
 
-    def leave(self) -> None:
+    def _cancel(self, task: "asyncio.Task[Any] | None") -> None:
+        if self.running and not self._canceled and task and task.cancel():
+            self._canceled = task
+
+    async def exit(self, error: BaseException | None, loop: Loop) -> None:
+        """End the block, which has raised error, and release its lease."""
+        loss = self.lease._stop()
+        self._leave()
+        if self._canceled and _uncancel(self._canceled) == 0 and isinstance(error, asyncio.CancelledError):
+            error = None  # Nobody else has canceled the task.
+        _raise_loss(await self.lease._release(loss, error, loop), error)
+
+    def discard(self, loop: Loop) -> None:
+        """End a block whose code has not run."""
+        try:
+            self.lease._abandon(loop)
+        finally:
+            self._leave()
+
+    def _leave(self) -> None:
+        self.lease._ended.on_loss = lambda: None
         self.running, self.loop = False, None
         with locking(_mutex):
             for key in self._keys:
                 _holders.get(key, set()).discard(self)
                 if not _holders.get(key):
                     _holders.pop(key, None)
+
+
+def _uncancel(task: "asyncio.Task[Any]") -> int:
+    return task.uncancel() if hasattr(task, "uncancel") else 0  # Python 3.10 does not count cancellations.
+
+
+def _raise_loss(loss: LostError | None, error: BaseException | None) -> None:
+    """Raise the loss, unless the block is ending with a LostError, a cancellation or an interrupt."""
+    if loss is None or isinstance(error, LostError):
+        return
+    if isinstance(error, SystemExit):
+        if not error.code and loss.code != "forked":  # A child may exit through its parent's block.
+            raise loss
+    elif error is None or isinstance(error, Exception):
+        raise loss
 
 
 def enclosing() -> Iterator[Block]:
@@ -67,13 +111,6 @@ def enclosing() -> Iterator[Block]:
         elif inner:  # Blocks may end in any order, and the chain must not grow.
             inner.outer = block.outer
         block = block.outer
-
-
-def current_lease() -> Lease:
-    """Return the lease of the innermost block or decorated function."""
-    for block in enclosing():
-        return block.lease
-    raise Error("this code does not run under a lock", "not_held")
 
 
 def _inherited_context() -> bool:

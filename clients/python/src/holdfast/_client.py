@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 import urllib.parse
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any
 
 from ._agent import LONG_TIMEOUT
+from ._arguments import Options, queried_name, store_url
 from ._errors import Error
 from ._fork import notice_fork
 from ._lock import Lock, Name, Names
@@ -15,14 +16,6 @@ from ._store import Store, default_store, stand_ins, store_at
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
-
-
-class Options(TypedDict, total=False):
-    """The options of every kind; see Client.lock."""
-
-    ttl: float
-    wait: float | None
-    max_hold: float | None
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,6 +42,8 @@ class Client:
 
     def __init__(self, store: Store | None) -> None:
         """Without a store, each call uses the one that the environment names."""
+        if not isinstance(store, Store | None):
+            raise TypeError('get a client from connect, as in holdfast.connect("redis://localhost")')
         self._own, self._open = store, [None]
         if store:
             store.use()
@@ -110,20 +105,25 @@ class Client:
 
         With ``after``, which is a leader's token or 0 for none, wait up to 20 seconds for a change.
         """
-        reply = self._get("/v1/leader", {"name": name} | ({} if after is None else {"token": str(after)}))
+        query = {"name": queried_name(name)}
+        if after is not None:
+            if not (token := str(after)).removeprefix("-").isdecimal():
+                raise Error("after must be a leader's token, or 0 for no leader", "invalid")
+            query["token"] = token.encode()
+        reply = self._get("/v1/leader", query)
         return None if reply["token"] == "0" else Leader(reply["value"], int(reply["token"]))
 
     def holders(self, name: str) -> list[Holder]:
         """Return who holds a lock, for display. That can change at once, so use try_acquire to act on it."""
         try:
-            found = self._get("/v1/holders", {"name": name})["holders"]
+            found = self._get("/v1/holders", {"name": queried_name(name)})["holders"]
         except Error as error:
             if error.code == "not_found":
                 raise Error("holders needs an agent newer than v0.4.0; upgrade it", error.code) from None
             raise
         return [Holder(h["kind"], h["host"], h["pid"], h["program"], h["label"]) for h in found]
 
-    def _get(self, path: str, query: dict[str, str]) -> dict[str, Any]:
+    def _get(self, path: str, query: dict[str, bytes]) -> dict[str, Any]:
         store = self._store()
         store.use()
         try:
@@ -143,10 +143,4 @@ def connect(url: str) -> Client:
 
     Its first call starts a private agent, which all clients of this process and URL share.
     """
-    if not isinstance(url, str):
-        raise TypeError('the URL must be a string, as in holdfast.connect("redis://localhost")')
-    if not url.strip():
-        raise Error(
-            "the URL is empty; give one such as redis://localhost, or sqlite: for this machine", "invalid"
-        )
-    return Client(store_at(url.strip()))
+    return Client(store_at(store_url(url)))

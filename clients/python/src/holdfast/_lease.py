@@ -4,10 +4,11 @@ import asyncio
 import datetime
 import sys
 import threading
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _fence
 from ._agent import PATIENCE, Reply
+from ._block import Block, enclosing
 from ._caller import Call
 from ._clock import now
 from ._ended import Ended
@@ -17,6 +18,9 @@ from ._hold import Hold
 from ._report import Event, emit, hooks, log, warn_once
 from ._session import Loop, Session, complete
 from ._store import Store
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 _RELEASE_TIMEOUT = PATIENCE + 2
 _DROPPED = (
@@ -40,7 +44,9 @@ class Lease:
     def __init__(self, store: Store, kind: str) -> None:
         self._store, self._kind = store, kind
         self._clear()
-        self._interrupted = self._in_block = False
+        self._interrupted = False
+        self._in_block = False  # A block of a Lock has acquired it.
+        self._block: Block | None = None  # set inside a with statement on the lease itself
         self._open = [None]  # The one call that pops this item releases the lease.
         store.use()
 
@@ -107,6 +113,37 @@ class Lease:
             raise Error("this lease belongs to a block, whose end releases it", "invalid")
         if self._open and (loss := await self._release(self._stop(), None, loop)):
             raise loss
+
+    def __enter__(self) -> "Self":
+        """Begin a block that releases the lease at its end, like a block of its lock."""
+        self._enter(None)
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        complete(self._exit(error, None))
+
+    async def __aenter__(self) -> "Self":
+        self._enter(asyncio.get_running_loop())
+        return self
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        await self._exit(error, asyncio.get_running_loop())
+
+    def _enter(self, loop: Loop) -> None:
+        if self._in_block or self._block:
+            raise Error("this lease belongs to a block already", "invalid")
+        block = Block(self)
+        try:
+            block.enter(loop)
+            self._block = block
+        except BaseException:
+            block.discard(loop)
+            raise
+
+    async def _exit(self, error: BaseException | None, loop: Loop) -> None:
+        block, self._block = self._block, None
+        if block:
+            await block.exit(error, loop)
 
     def _only(self) -> Hold:
         if len(self._holds) > 1:
@@ -235,6 +272,13 @@ class Lease:
             return {"outcome": "interrupted" if self._interrupted else "succeeded"}
         outcome = "failed" if isinstance(cause, Exception) else "interrupted"
         return {"outcome": outcome, "details": type(cause).__name__}  # The message may contain secrets.
+
+
+def current_lease() -> Lease:
+    """Return the lease of the innermost block or decorated function."""
+    for block in enclosing():
+        return block.lease
+    raise Error("this code does not run under a lock", "not_held")
 
 
 def _is_interrupt(error: BaseException | None) -> bool:

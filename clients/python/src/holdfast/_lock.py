@@ -1,5 +1,7 @@
 """The blocks, decorators and calls that acquire a lease."""
 
+from __future__ import annotations
+
 import asyncio
 import contextlib
 import functools
@@ -9,17 +11,30 @@ import re
 import sys
 from collections.abc import Callable, Collection, Mapping
 from types import FrameType
-from typing import Any, NoReturn, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast
 
 from ._acquire import acquire
+from ._arguments import (
+    LEASE_OPTIONS,
+    NAME_NEEDED,
+    OPTIONS,
+    LeaseOptions,
+    Options,
+    check_options,
+    check_spec,
+    sorted_names,
+)
 from ._block import Block, enclosing, refuse_nested, within
 from ._clock import now
-from ._errors import Error, HeldError, LostError
+from ._errors import Error, HeldError
 from ._lease import Lease
 from ._own import LONG_WAIT, own_holds, remember
 from ._report import warn_once
-from ._session import Loop, complete, post, running_loop
+from ._session import Loop, complete, running_loop
 from ._store import Store
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
@@ -31,7 +46,6 @@ Names = str | Collection[str] | Callable[..., str | Collection[str]]
 _RUNS_LATER = (
     "the function's body would run after the release; put a with block around the code that consumes it"
 )
-_NAME_NEEDED = 'the name must be a string, as in holdfast.lock("report")'
 
 
 class Lock:
@@ -44,11 +58,7 @@ class Lock:
     def __init__(
         self, store: Callable[[], Store], name: Names, spec: dict[str, Any], options: Mapping[str, object]
     ) -> None:
-        for key, value in options.items():
-            if key not in ("ttl", "wait", "max_hold"):
-                raise TypeError(f"unknown option {key!r}; use ttl, wait or max_hold")
-            if value is not None and not (isinstance(value, int | float) and math.isfinite(value)):
-                raise TypeError(f"{key} must be a finite number of seconds, or None for the default")
+        check_options(options, OPTIONS)
         self._store, self._spec = store, {**spec, **options}
         self._namer = name if callable(name) else None
         self._names = [] if self._namer else self._sorted(name)
@@ -56,32 +66,37 @@ class Lock:
         self._blocks: dict[Block, FrameType] = {}
 
     def _sorted(self, name: object) -> list[str]:
-        """Return the names in the order in which all clients take them, that of their UTF-8."""
-        if isinstance(name, str):
-            return [name]
-        if not isinstance(name, Collection) or not all(isinstance(each, str) for each in name):
-            raise TypeError(_NAME_NEEDED)
-        if self._spec["kind"] not in ("mutex", "read", "write"):
-            raise TypeError("only lock, read_lock and write_lock take several names")
-        if not name:
-            raise Error("the list of names is empty", "invalid")
-        return sorted(set(name))
+        return sorted_names(name, self._spec["kind"] in ("mutex", "read", "write"))
 
-    def acquire(self) -> Lease:
-        """Wait for the lock, and return a lease that is renewed until any thread calls its release."""
-        return complete(self._acquire(self._spec, None))
+    def acquire(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
+        """Wait for the lock, and return a lease that is renewed until any thread calls its release.
 
-    async def acquire_async(self) -> Lease:
-        """Like acquire, for a coroutine. A loss cancels nothing."""
-        return await self._acquire(self._spec, asyncio.get_running_loop())
+        The options replace those of the lock for this call. The lease is also a context manager.
+        """
+        return complete(self._acquire(self._with(refused, options, OPTIONS), None))
 
-    def try_acquire(self) -> Lease | None:
+    async def acquire_async(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
+        """Like acquire, for a coroutine. A loss cancels only a block on the lease."""
+        return await self._acquire(self._with(refused, options, OPTIONS), asyncio.get_running_loop())
+
+    def try_acquire(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like acquire, but return None at once if the lock is held."""
-        return complete(self._try(None))
+        return complete(self._try(options, None))
 
-    async def try_acquire_async(self) -> Lease | None:
+    async def try_acquire_async(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like try_acquire, for a coroutine."""
-        return await self._try(asyncio.get_running_loop())
+        return await self._try(options, asyncio.get_running_loop())
+
+    def _with(
+        self, refused: tuple[object, ...], options: Mapping[str, object], known: tuple[str, ...]
+    ) -> dict[str, Any]:
+        """Return the spec with the options of one call."""
+        if refused:
+            raise TypeError(
+                "acquire takes only named options, such as wait=10; to try once, call try_acquire"
+            )
+        check_options(options, known)
+        return {**self._spec, **options}
 
     def release(self) -> NoReturn:
         """Refuse the habit of other libraries. Any number of callers share this object."""
@@ -119,7 +134,7 @@ class Lock:
 
     def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
         if not callable(function):  # as after @holdfast.lock without a name
-            raise TypeError(_NAME_NEEDED if self._namer else "a lock can decorate only a function")
+            raise TypeError(NAME_NEEDED if self._namer else "a lock can decorate only a function")
         inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
             raise TypeError(_RUNS_LATER)
@@ -156,10 +171,11 @@ class Lock:
 
     def _new_lease(self) -> Lease:
         if self._namer:
-            raise TypeError("only a decorator takes a function as its name; " + _NAME_NEEDED)
+            raise TypeError("only a decorator takes a function as its name; " + NAME_NEEDED)
         return Lease(self._store(), self._spec["kind"])
 
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
+        check_spec(spec)
         for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
             refuse_nested(lease._store, name, spec.get("wait") == 0, None if loop else running_loop())
         own = own_holds(lease._store, self._names)
@@ -183,30 +199,25 @@ class Lock:
             raise
         return lease
 
-    async def _try(self, loop: Loop) -> Lease | None:
+    async def _try(self, options: Mapping[str, object], loop: Loop) -> Lease | None:
         try:
-            return await self._acquire(self._spec | {"wait": 0}, loop)
+            return await self._acquire(self._with((), options, LEASE_OPTIONS) | {"wait": 0}, loop)
         except HeldError:
             return None
 
     async def _enter(self, block: Block, frame: FrameType, loop: Loop) -> Lease:
         await self._fill(block.lease, self._spec, loop)
-        if loop:
-            cancel = functools.partial(_cancel, block, asyncio.current_task())
-            block.lease._ended.on_loss = lambda: post(loop, cancel)
-        block.lease.check()
-        block.enter()
+        block.lease._in_block = True
+        block.enter(loop)
         self._blocks[block] = frame
         self._frames.setdefault(frame, []).append(block)
         return block.lease
 
     def _discard(self, block: Block, loop: Loop) -> None:
-        self._leave(block)
-        block.lease._abandon(loop)
+        self._forget(block)
+        block.discard(loop)
 
-    def _leave(self, block: Block) -> None:
-        block.leave()
-        block.lease._ended.on_loss = lambda: None
+    def _forget(self, block: Block) -> None:
         if frame := self._blocks.get(block):
             if others := [other for other in self._frames.get(frame, ()) if other is not block]:
                 self._frames[frame] = others
@@ -227,34 +238,11 @@ class Lock:
         raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
 
     async def _exit(self, block: Block, error: BaseException | None, loop: Loop) -> None:
-        loss = block.lease._stop()
-        self._leave(block)
-        if block.canceled and _uncancel(block.canceled) == 0 and isinstance(error, asyncio.CancelledError):
-            error = None  # Nobody else has canceled the task.
-        _raise_loss(await block.lease._release(loss, error, loop), error)
+        self._forget(block)
+        await block.exit(error, loop)
 
 
 def _finished(result: _T, awaitable: bool) -> _T:
     if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(_RUNS_LATER)
     return result
-
-
-def _cancel(block: Block, task: "asyncio.Task[Any] | None") -> None:
-    if block.running and not block.canceled and task and task.cancel():
-        block.canceled = task
-
-
-def _uncancel(task: "asyncio.Task[Any]") -> int:
-    return task.uncancel() if hasattr(task, "uncancel") else 0  # Python 3.10 does not count cancellations.
-
-
-def _raise_loss(loss: LostError | None, error: BaseException | None) -> None:
-    """Raise the loss, unless the block is ending with a LostError, a cancellation or an interrupt."""
-    if loss is None or isinstance(error, LostError):
-        return
-    if isinstance(error, SystemExit):
-        if not error.code and loss.code != "forked":  # A child may exit through its parent's block.
-            raise loss
-    elif error is None or isinstance(error, Exception):
-        raise loss

@@ -2,6 +2,7 @@
 
 import _queue
 import dataclasses
+import inspect
 import logging
 from collections.abc import Callable
 from typing import Literal
@@ -48,6 +49,8 @@ def on_event(hook: Hook) -> Callable[[], None]:
     """Call hook with each Event of this process, on any thread. Return a function that removes the hook."""
     if not callable(hook):
         raise TypeError("the hook must be a function of one event")
+    if inspect.iscoroutinefunction(hook) or inspect.isgeneratorfunction(hook):
+        warn_once("the body of this hook will never run, because nothing awaits it; use a plain function")
     hooks[key := object()] = hook
 
     def remove() -> None:
