@@ -87,6 +87,28 @@ class PrivateAgents(unittest.TestCase):
         """
         subprocess.run([sys.executable, "-c", program, self.url], check=True, timeout=120)
 
+    def command(self, script):
+        path = self.folder / "command"
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o700)
+        return mock.patch.dict(os.environ, HOLDFAST_COMMAND=str(path))
+
+    def test_crash_at_the_start_gives_its_reason_but_no_secret(self):
+        url = "redis://user:p%40ss@127.0.0.1:1?token=t0ken"
+        crash = f"echo 'fatal error: out of memory {url} p@ss t0ken' >&2; seq 50000 >&2; exit 2"
+        with self.command(crash), holdfast.connect(url) as locks:
+            with self.assertRaises(holdfast.UnavailableError) as caught:
+                locks.lock("k").acquire()
+        self.assertRegex(
+            str(caught.exception), r"code 2 before it was ready: fatal error: out of memory[ .]*$"
+        )
+
+    def test_agent_that_writes_to_its_standard_error_starts(self):
+        noise = "seq 50000 >&2; echo '{}' >&2; printf unfinished >&2"
+        with self.command(f'{noise}; exec holdfast "$@"'), holdfast.connect(self.url) as locks:
+            with locks.lock("k") as lease:
+                self.assertGreater(lease.remaining(), 0)
+
     def test_failed_start_gives_its_cause_and_is_tried_again(self):
         with holdfast.connect("nosuch://user:secret@127.0.0.1:1") as locks:
             with self.assertRaises(holdfast.Error) as caught:

@@ -4,9 +4,11 @@ import contextlib
 import json
 import math
 import os
+import re
 import shutil
 import subprocess
 import sys
+import urllib.parse
 from typing import Any
 
 from ._agent import Agent, encode, program
@@ -17,6 +19,8 @@ from ._threads import Latch, in_background, sleep
 
 _START_LIMIT = 60.0
 _EXIT_LIMIT = 5.0
+_MAX_OUTPUT = 1 << 20
+_MAX_REASON = 200
 _USAGE = 64  # the exit code for an unknown flag
 
 
@@ -37,6 +41,19 @@ def find_command() -> str:
     )
 
 
+def _reason(output: bytearray, url: str) -> str:
+    """Return the first line of a crash, without any URL, or any password or parameter of the store's."""
+    line = output.decode(errors="replace").strip().partition("\n")[0]
+    line = re.sub(r"\S*(://|@)\S*", "...", line[: 10 * _MAX_REASON])
+    user = url.partition("//")[2].rpartition("@")[0]
+    secrets = {*user.split(":", 1), *re.findall(r"=([^&]+)", url)}
+    secrets |= {urllib.parse.unquote(secret) for secret in secrets}
+    for secret in sorted(filter(None, secrets), key=len, reverse=True):
+        line = re.sub(rf"(?<![^\W_]){re.escape(secret)}(?![^\W_])", "...", line)
+    line = "".join(filter(str.isprintable, line))[:_MAX_REASON]
+    return line and f": {line}"
+
+
 class PrivateAgent:
     """The agent exits at the end of its input, so only this process may keep that pipe open."""
 
@@ -53,7 +70,7 @@ class PrivateAgent:
                     [command, "agent", "--private"],
                     stdin=reader,
                     stdout=subprocess.PIPE,
-                    stderr=subprocess.DEVNULL,
+                    stderr=subprocess.STDOUT,
                     cwd=folder,
                     **options,
                 )
@@ -72,31 +89,45 @@ class PrivateAgent:
             raise
 
     def _greet(self, command: str, url: str) -> Agent:
-        assert self._process.stdout
         answered = Latch()
         with contextlib.suppress(RuntimeError):  # No thread is left.
             in_background(lambda: None if answered.wait(_START_LIMIT) else self._process.kill())
         try:
             with contextlib.suppress(OSError):  # If it has exited, its output or its code says why.
                 os.write(self._input, encode({"store": url, **program()}) + b"\n")
-            with self._process.stdout as output:
-                line = output.readline(1 << 16)
-            with contextlib.suppress(KeyError, TypeError, ValueError):
-                fields = json.loads(line)
-                if "url" in fields:
-                    return Agent(fields["url"], fields["token"], lambda: self._process.poll() is not None)
-                kind = Error if fields["code"] == "invalid" else UnavailableError
-                raise kind(fields["error"], fields["code"])
-            code = None if line else self._wait()
+            answer, other = self._read_answer()
         finally:
             answered.open()
+        if "url" in answer:
+            return Agent(answer["url"], answer["token"], lambda: self._process.poll() is not None)
+        if answer:
+            raise (Error if answer["code"] == "invalid" else UnavailableError)(
+                answer["error"], answer["code"]
+            )
+        code = self._wait(_EXIT_LIMIT)
         if code == _USAGE:
             problem = "is too old to be a private agent; use a version after v0.4.0"
-        elif code is None:
+        elif not code:
             problem = "did not answer as an agent; set HOLDFAST_COMMAND to Holdfast's command"
         else:
-            problem = f"has exited with code {code} before it was ready"
+            problem = f"has exited with code {code} before it was ready{_reason(other, url)}"
         raise UnavailableError(f"{command} {problem}", "no_agent")
+
+    def _read_answer(self) -> tuple[dict[str, Any], bytearray]:
+        """Return the agent's answer, which is empty if there is none, and what it has written before.
+
+        Its standard error shares the pipe, so that it cannot fill up unread. Later writes just fail.
+        """
+        assert self._process.stdout
+        other = bytearray()
+        with self._process.stdout as output:
+            while len(other) < _MAX_OUTPUT and (line := output.readline(_MAX_OUTPUT)):
+                with contextlib.suppress(ValueError):
+                    fields = json.loads(line[line.index(b"{") :])
+                    if {"url", "token"} <= fields.keys() or {"code", "error"} <= fields.keys():
+                        return fields, other
+                other += line
+        return {}, other
 
     def stop(self) -> None:
         """End the process, and wait for it."""
