@@ -17,10 +17,12 @@ from ._lock import Lock
 from ._report import Event, on_event
 
 _default = Client(None)
+adopt = _default.adopt
 elect = _default.elect
 holders = _default.holders
 leader = _default.leader
 lock = _default.lock
+once = _default.once
 read_lock = _default.read_lock
 semaphore = _default.semaphore
 tick = _default.tick
@@ -39,6 +41,7 @@ __all__ = [
     "NotDueError",
     "StaleError",
     "UnavailableError",
+    "adopt",
     "connect",
     "current_lease",
     "elect",
@@ -47,6 +50,7 @@ __all__ = [
     "leader",
     "lock",
     "on_event",
+    "once",
     "read_lock",
     "semaphore",
     "tick",

@@ -73,13 +73,13 @@ async def _acquire(
     until, restarts = lease._ended.latch if lease._holds else None, 0
     while True:
         session = await lease._store.open(loop)
-        body = spec | {"wait": _time_left(spec, start)} if spec.get("wait") else spec
-        request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
-        if within:
-            request["within"] = within
+        request = _request(session, spec, start, within)
         try:
             return session, await _collect(session, request, loop, until)
         except LostError as loss:
+            if "handle" in spec:  # It works only once.
+                session.withdraw(request["id"], loop)
+                raise
             if loss.code not in ("abandoned", "expired"):  # With those, a pause has cost the call its place.
                 session.withdraw(request["id"], loop)
                 raise _unusable(loss) from None
@@ -87,11 +87,37 @@ async def _acquire(
             if not session.agent.gone() or (restarts := restarts + 1) > _MAX_RESTARTS:
                 session.withdraw(request["id"], loop)
                 raise
-        except BaseException as error:
-            refused = isinstance(error, Error) and not lease._loss()
-            if not refused:
+        except Error as error:
+            if lease._loss():  # That has ended the wait, and the agent has not refused.
                 session.withdraw(request["id"], loop)
+            elif error.code in ("invalid", "not_found"):
+                _blame_old_agent(session, spec)
             raise
+        except BaseException:
+            session.withdraw(request["id"], loop)
+            raise
+
+
+def _request(session: Session, spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
+    body = dict(spec)
+    request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
+    if "release_at_exit" in body and "release_at_exit" not in session.features:
+        warn_once("release_at_exit needs an agent newer than v0.5.0, so locks will expire instead")
+        del body["release_at_exit"]
+    if "handle" in body:
+        del body["name"], body["kind"]
+        return request | {"op": "adopt"}
+    if body.get("wait"):
+        body["wait"] = _time_left(spec, start)
+    if within:
+        request["within"] = within
+    return request
+
+
+def _blame_old_agent(session: Session, spec: dict[str, Any]) -> None:
+    for field, feature, call in (("every", "every", "once"), ("handle", "handles", "adopt")):
+        if field in spec and feature not in session.features:
+            raise Error(f"{call} needs an agent newer than v0.5.0; upgrade it", "invalid") from None
 
 
 async def _collect(session: Session, request: dict[str, Any], loop: Loop, until: Latch | None) -> Hold:
@@ -103,7 +129,7 @@ async def _collect(session: Session, request: dict[str, Any], loop: Loop, until:
         if "token" not in grant or "valid" not in grant:
             raise session.agent.stranger(200)
         if now() - call.sent < grant["valid"] / 2:
-            return Hold(call.id, request["body"]["name"], grant, call.sent)
+            return Hold(call.id, request["body"].get("name") or grant["name"], grant, call.sent)
     raise LostError("the agent's replies take too long for this ttl", "unavailable")
 
 

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Collection, Mapping
-from typing import Any, TypedDict
+from typing import Any, Protocol, TypedDict
 
 from ._errors import Error
 from ._report import warn_once
@@ -107,8 +107,14 @@ def _warn_of_surrogates(what: str, text: str) -> None:
             warn_once(f"{what} {text!r} is not valid Unicode, so the agent replaces some of its characters")
 
 
+class PydanticURL(Protocol):
+    """A value such as a RedisDsn."""
+
+    def unicode_string(self) -> str: ...
+
+
 def store_url(url: object) -> str:
-    if text := getattr(url, "unicode_string", None):  # a URL of pydantic, such as RedisDsn
+    if text := getattr(url, "unicode_string", None):
         url = text()
     if not isinstance(url, str):
         raise TypeError('the URL must be a string, as in holdfast.connect("redis://localhost")')

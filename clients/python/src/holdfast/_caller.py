@@ -23,6 +23,13 @@ _RELEASE_LIMIT = 4.0  # for how long a block waits for the store to confirm its 
 _MAX_LINGERING = 4
 _MAX_REQUESTS, _MAX_BYTES = 1000, 1 << 20
 
+_ROUTES = {
+    "acquire": ("PUT", ""),
+    "adopt": ("PUT", "/adopt"),
+    "detach": ("POST", "/detach"),
+    "release": ("DELETE", ""),
+}
+
 _unsent: set["Call"] = set()  # the releases that no agent has received yet
 at_fork(_unsent.clear)
 
@@ -37,7 +44,7 @@ def flush() -> None:
 
 
 class Call:
-    """A request to acquire or release, which is repeated until it has a result."""
+    """A request for one lease, which is repeated until it has a result."""
 
     def __init__(self, request: dict[str, Any], timeout: float, patient: bool = True) -> None:
         """A call that is not patient is sent once, and 202 counts as its result."""
@@ -133,7 +140,7 @@ class Caller:
         return linger
 
     def forget(self, call: Call) -> None:
-        """Stop repeating an acquisition."""
+        """Stop repeating a call."""
         self._finish(call, Error("the wait was canceled", "abandoned"))
 
     def _finish(self, call: Call, result: Reply | Exception) -> None:
@@ -274,7 +281,8 @@ class Caller:
 
     def _send_alone(self, call: Call) -> None:
         """Use the routes for single leases, on which a call occupies a connection but needs no poll."""
-        method, path = "DELETE" if call.releases else "PUT", "/v1/leases/" + call.id
+        method, suffix = _ROUTES[call.request["op"]]
+        path = f"/v1/leases/{call.id}{suffix}"
         body = encode(call.request["body"]) if "body" in call.request else b""
         send = self._agent.persist if call.patient else self._agent.send
         try:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import dataclasses
 import urllib.parse
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from ._agent import LONG_TIMEOUT
-from ._arguments import Options, queried_name, store_url
+from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
 from ._errors import Error
 from ._fork import notice_fork
 from ._lock import Lock, Name, Names
@@ -40,11 +41,12 @@ class Holder:
 class Client:
     """The locks of one store; see connect. It is safe for threads and tasks, and across a fork."""
 
-    def __init__(self, store: Store | None) -> None:
+    def __init__(self, store: Store | None, *, release_at_exit: bool = False) -> None:
         """Without a store, each call uses the one that the environment names."""
         if not isinstance(store, Store | None):
             raise TypeError('get a client from connect, as in holdfast.connect("redis://localhost")')
         self._own, self._open = store, [None]
+        self._common = {"release_at_exit": True} if release_at_exit else {}  # a part of each spec
         if store:
             store.use()
 
@@ -74,23 +76,23 @@ class Client:
         wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
         max_hold: when the lease ends even if it is renewed. The default is never.
         """
-        return Lock(self._store, name, {"kind": "mutex", "fair": fair}, options)
+        return self._lock(name, {"kind": "mutex", "fair": fair}, options)
 
     def read_lock(self, name: Names, **options: Unpack[Options]) -> Lock:
         """Return a lock that readers share, and that excludes writers and the mutex of this name."""
-        return Lock(self._store, name, {"kind": "read"}, options)
+        return self._lock(name, {"kind": "read"}, options)
 
     def write_lock(self, name: Names, **options: Unpack[Options]) -> Lock:
         """Return a lock that excludes readers and other writers."""
-        return Lock(self._store, name, {"kind": "write"}, options)
+        return self._lock(name, {"kind": "write"}, options)
 
     def semaphore(self, name: Name, limit: int, *, permits: int = 1, **options: Unpack[Options]) -> Lock:
         """Return a lock on some of ``limit`` permits. All callers must give the same limit."""
-        return Lock(self._store, name, {"kind": "permit", "limit": limit, "permits": permits}, options)
+        return self._lock(name, {"kind": "permit", "limit": limit, "permits": permits}, options)
 
     def elect(self, name: Name, value: str = "", **options: Unpack[Options]) -> Lock:
         """Return a lock whose holder is the leader, and publishes ``value``."""
-        return Lock(self._store, name, {"kind": "election", "value": value}, options)
+        return self._lock(name, {"kind": "election", "value": value}, options)
 
     def tick(self, name: Name, schedule: str, *, attempts: int = 1, **options: Unpack[Options]) -> Lock:
         """Return a lock that one caller gets for each tick of a cron expression. The others get NotDueError.
@@ -98,7 +100,29 @@ class Client:
         A block that raises an exception counts as a failed attempt. After the last one, callers get an
         Error with the code "exhausted".
         """
-        return Lock(self._store, name, {"kind": "once", "schedule": schedule, "attempts": attempts}, options)
+        return self._lock(name, {"kind": "once", "schedule": schedule, "attempts": attempts}, options)
+
+    def once(
+        self, name: Name, every: float, *, attempts: int | None = None, **options: Unpack[Options]
+    ) -> Lock:
+        """Return a lock that one caller gets in each period of ``every`` seconds, used like a tick's.
+
+        A period begins with a run. A failed run uses it up too, unless ``attempts`` allows more.
+        """
+        if every is None:
+            raise TypeError("every must be a number of seconds")
+        spec = {"kind": "once", "every": every} | ({} if attempts is None else {"attempts": attempts})
+        return self._lock(name, spec, options)
+
+    def adopt(self, handle: str, **options: Unpack[LeaseOptions]) -> Lock:
+        """Return a lock that takes over a mutex from Lease.detach, with its name and token.
+
+        A handle works once. LostError is raised if it was used, or if its lock has expired or was released.
+        The default ``ttl`` is that of the detached lease.
+        """
+        if not isinstance(handle, str):
+            raise TypeError(f"the handle must be the string from detach, not {type(handle).__name__}")
+        return self._lock("", {"kind": "mutex", "handle": handle}, options)  # The grant has the name.
 
     def leader(self, name: str, *, after: int | None = None) -> Leader | None:
         """Return the leader of an election, or None.
@@ -123,6 +147,9 @@ class Client:
             raise
         return [Holder(h["kind"], h["host"], h["pid"], h["program"], h["label"]) for h in found]
 
+    def _lock(self, name: Names, spec: dict[str, Any], options: Mapping[str, object]) -> Lock:
+        return Lock(self._store, name, spec | self._common, options)
+
     def _get(self, path: str, query: dict[str, bytes]) -> dict[str, Any]:
         store = self._store()
         store.use()
@@ -138,9 +165,14 @@ class Client:
         return stand_ins[-1] if stand_ins else self._own or default_store()
 
 
-def connect(url: str) -> Client:
+def connect(url: str | PydanticURL, *, release_at_exit: bool = False) -> Client:
     """Return a client for the store at a URL such as ``redis://localhost`` or ``sqlite:``.
 
     Its first call starts a private agent, which all clients of this process and URL share.
+
+    With ``release_at_exit``, that agent frees this client's locks when the process has exited, also after a
+    signal or a crash. Otherwise they expire, which gives a subprocess that still works more time.
     """
-    return Client(store_at(store_url(url)))
+    if not isinstance(release_at_exit, bool):
+        raise TypeError("release_at_exit must be True or False")
+    return Client(store_at(store_url(url)), release_at_exit=release_at_exit)

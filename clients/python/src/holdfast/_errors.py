@@ -11,7 +11,7 @@ class HeldError(Error):
 
 
 class NotDueError(Error):
-    """Another caller has run this tick, or is running it."""
+    """Another caller has run this tick or period, or is running it."""
 
 
 class LostError(Error):

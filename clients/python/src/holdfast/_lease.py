@@ -37,7 +37,7 @@ class Lease:
     tick: datetime.datetime | None = None
     """For a tick, the instant for which the run was scheduled."""
     attempt: int | None = None
-    """For a tick, 1 for its first run, 2 for the second, and so on."""
+    """For a tick or a period, 1 for its first run, 2 for the second, and so on."""
     ended: threading.Event
     """Set when the lease is lost or released. Use ``ended.wait(seconds)`` in place of a sleep."""
 
@@ -45,6 +45,7 @@ class Lease:
         self._store, self._kind = store, kind
         self._clear()
         self._interrupted = False
+        self._handle = ""  # set once it is detached; it is a secret
         self._in_block = False  # A block of a Lock has acquired it.
         self._block: Block | None = None  # set inside a with statement on the lease itself
         self._open = [None]  # The one call that pops this item releases the lease.
@@ -89,7 +90,7 @@ class Lease:
         return 0.0 if self._loss() else max(0.0, min(hold.deadline for hold in self._holds) - now())
 
     def mark_interrupted(self) -> None:
-        """Make a tick whose block ends normally count as interrupted, so that another attempt may follow."""
+        """Make a run whose block ends normally count as interrupted, so that another attempt may follow."""
         self._interrupted = True
 
     def fence(self, cursor: Any, *, table: str = _fence.TABLE) -> None:
@@ -113,6 +114,49 @@ class Lease:
             raise Error("this lease belongs to a block, whose end releases it", "invalid")
         if self._open and (loss := await self._release(self._stop(), None, loop)):
             raise loss
+
+    def detach(self) -> str:
+        """End the lease of a mutex but keep the lock, and return a secret handle for Client.adopt.
+
+        Nothing renews the lock, which lasts for one TTL. A block then ends without a release. After an Error
+        with the code "invalid", the lease continues. After any other, the lock is released or expires.
+        """
+        return complete(self._detach(None))
+
+    async def detach_async(self) -> str:
+        """Like detach, for a coroutine."""
+        return await self._detach(asyncio.get_running_loop())
+
+    async def _detach(self, loop: Loop) -> str:
+        if self._handle:
+            return self._handle
+        self.check()
+        session, hold = self._sessions[0], self._holds[0]
+        if self._kind != "mutex" or len(self._holds) > 1:
+            raise Error("only the lease of a mutex with one name can be detached", "invalid")
+        if not hold.grant.get("detachable"):
+            cause = "this store cannot" if "handles" in session.features else "an agent up to v0.5.0 cannot"
+            raise Error(f"{cause} detach a lock", "invalid")
+        # Once the request is sent, another process may own the lock, so the lease must end first.
+        if loss := self._stop("detached"):
+            raise loss
+        if not self._take():
+            raise LostError(f"the lease on {hold.name!r} has ended: it was released", "released")
+        codes: dict[Hold, str] = {}
+        try:
+            reply = await session.ask(Call({"op": "detach", "id": hold.id}, _RELEASE_TIMEOUT), loop)
+            if not isinstance(handle := reply.get("handle"), str):
+                raise session.agent.stranger(200)
+            self._handle, codes[hold] = handle, "detached"
+            return handle
+        except BaseException as error:
+            if isinstance(error, LostError):
+                codes[hold] = error.code
+            session.withdraw(hold.id, loop, "failed")  # This changes nothing if the lock is detached.
+            raise
+        finally:
+            self._store.leave()
+            self._emit_ends(codes)
 
     def __enter__(self) -> "Self":
         """Begin a block that releases the lease at its end, like a block of its lock."""
@@ -168,14 +212,14 @@ class Lease:
     def _inherited(self) -> bool:
         return bool(self._holds) and self._holds[0].inherited()
 
-    def _stop(self) -> LostError | None:
+    def _stop(self, how: str = "released") -> LostError | None:
         """End the lease because its work has ended, and return its loss if that came first."""
         if self._inherited():
             notice_fork()
             return self._loss()
         loss = None
         for session, hold in zip(self._sessions, self._holds, strict=False):
-            if not hold.loss() and hold.end("it was released", "released", lost=False):
+            if not hold.loss() and hold.end(f"it was {how}", how, lost=False):
                 self._stopped.append(hold)
             elif hold not in self._stopped:
                 loss = loss or hold.loss()
@@ -265,7 +309,8 @@ class Lease:
     def _emit_ends(self, codes: dict[Hold, str]) -> None:
         for hold in self._stopped if hooks else ():
             code = codes.get(hold, "")
-            emit(Event("lost" if code else "released", hold.name, now() - hold.began, hold.token, code))
+            lost = code not in ("", "detached")
+            emit(Event("lost" if lost else "released", hold.name, now() - hold.began, hold.token, code))
 
     def _report(self, cause: BaseException | None) -> dict[str, str]:
         if cause is None or isinstance(cause, SystemExit) and not cause.code:

@@ -58,7 +58,8 @@ class Lock:
     def __init__(
         self, store: Callable[[], Store], name: Names, spec: dict[str, Any], options: Mapping[str, object]
     ) -> None:
-        check_options(options, OPTIONS)
+        self._known = LEASE_OPTIONS if "handle" in spec else OPTIONS
+        check_options(options, self._known)
         self._store, self._spec = store, {**spec, **options}
         self._namer = name if callable(name) else None
         self._names = [] if self._namer else self._sorted(name)
@@ -73,11 +74,11 @@ class Lock:
 
         The options replace those of the lock for this call. The lease is also a context manager.
         """
-        return complete(self._acquire(self._with(refused, options, OPTIONS), None))
+        return complete(self._acquire(self._with(refused, options, self._known), None))
 
     async def acquire_async(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
         """Like acquire, for a coroutine. A loss cancels only a block on the lease."""
-        return await self._acquire(self._with(refused, options, OPTIONS), asyncio.get_running_loop())
+        return await self._acquire(self._with(refused, options, self._known), asyncio.get_running_loop())
 
     def try_acquire(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like acquire, but return None at once if the lock is held."""
@@ -189,7 +190,7 @@ class Lock:
 
     async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
         if spec["kind"] == "once":  # A release in a finally clause would report failed work as a success.
-            raise TypeError("a tick needs a with block or a decorator, which learns how the work has ended")
+            raise TypeError("tick and once need a with block or a decorator, to learn how the work has ended")
         lease = self._new_lease()
         try:
             await self._fill(lease, spec, loop)
@@ -200,8 +201,9 @@ class Lock:
         return lease
 
     async def _try(self, options: Mapping[str, object], loop: Loop) -> Lease | None:
+        spec = self._with((), options, LEASE_OPTIONS)
         try:
-            return await self._acquire(self._with((), options, LEASE_OPTIONS) | {"wait": 0}, loop)
+            return await self._acquire(spec if "handle" in spec else spec | {"wait": 0}, loop)
         except HeldError:
             return None
 

@@ -35,7 +35,7 @@ class Event:
     """How long the call has waited, for "acquired" and "failed". Otherwise, how long the lease has lasted."""
     token: int | None = None
     code: str = ""
-    """The code of the error, for "failed" and "lost"."""
+    """The code of the error, for "failed" and "lost". It is "detached" if "released" stands for that."""
 
 
 Hook = Callable[[Event], object]

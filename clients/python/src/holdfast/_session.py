@@ -64,6 +64,7 @@ def _run_here(job: Job) -> bool:
 class Session:
     def __init__(self, agent: Agent) -> None:
         self.agent, self.renewer = agent, Renewer(agent)
+        self.features: list[str] = []  # what the agent can do beyond v0.5.0
         self.recording: set[str] = (
             set()
         )  # the IDs of the runs whose outcomes the agent may still be recording
@@ -98,9 +99,9 @@ class Session:
             raise
         return call.fields()
 
-    def withdraw(self, key: str, loop: Loop) -> None:
+    def withdraw(self, key: str, loop: Loop, outcome: str = "not_started") -> None:
         """End a wait, or a hold that no code has used. The agent also ends those whose caller is silent."""
-        call = Call({"op": "release", "id": key, "body": {"outcome": "not_started"}}, 1.0, patient=False)
+        call = Call({"op": "release", "id": key, "body": {"outcome": outcome}}, 1.0, patient=False)
         if loop and not sys.is_finalizing():
             self._caller(loop).start(call)
         else:
