@@ -4,6 +4,7 @@ package clients
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +26,8 @@ func (s *site) pythonExamples(page string) (blocks []string) {
 
 func TestExamplesOfThePythonGuideRun(t *testing.T) {
 	s := newSite(t, "sqlite")
-	servertest.WriteFile(t, s.dir, "guide.py", s.pythonExamples("docs/guides/python.md")...)
+	needsFramework := func(block string) bool { return strings.HasPrefix(block, "# ") } // The soak runs those.
+	servertest.WriteFile(t, s.dir, "guide.py", slices.DeleteFunc(s.pythonExamples("docs/guides/python.md"), needsFramework)...)
 	servertest.WriteFile(t, s.dir, "readme.py", s.pythonExamples("clients/python/README.md")...)
 	out := s.run(`sql() { python3 -c 'import sqlite3, sys; print(sqlite3.connect("shop.db").execute(sys.argv[1]).fetchall())' "$1"; }
 		sql 'CREATE TABLE invoices AS SELECT 42 AS id, false AS paid'

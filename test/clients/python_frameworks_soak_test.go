@@ -4,8 +4,24 @@ package clients
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
+
+// Each example that needs a framework begins with the name of its file.
+func TestExamplesOfThePythonGuideRunInTheirFrameworks(t *testing.T) {
+	s := newPythonSite(t, "sqlite")
+	const prelude = "import holdfast, os\nlocks = holdfast.connect(os.environ['HOLDFAST_STORE'])"
+	for _, block := range s.pythonExamples("docs/guides/python.md") {
+		first, _, _ := strings.Cut(block, "\n")
+		if file, named := strings.CutPrefix(first, "# "); named {
+			servertest.WriteFile(t, s.dir, file, prelude, block)
+		}
+	}
+	s.run("python3 -m unittest guide_frameworks")
+}
 
 func TestPythonLocksHoweverGreenletsArePatchedIn(t *testing.T) {
 	t.Parallel()

@@ -1,0 +1,82 @@
+"""Runs the examples of the Python guide that need a framework. They are files in the working directory."""
+
+import asyncio
+import datetime
+import logging
+import queue
+import threading
+import time
+import unittest
+from unittest import mock
+
+import api
+import celery
+import exports
+import httpx
+import jobs
+from apscheduler.events import EVENT_JOB_ERROR, EVENT_JOB_EXECUTED
+from celery.contrib.testing.worker import start_worker
+from django.conf import settings
+
+import holdfast
+import holdfast.testing
+
+settings.configure()
+
+
+class FastAPI(unittest.IsolatedAsyncioTestCase):
+    async def pay(self):
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(api.app), base_url="http://app") as client:
+            return (await client.post("/invoices/42/pay")).status_code
+
+    async def test_more_requests_than_threads_take_turns(self):
+        tokens = []
+        api.charge = lambda number, token: (time.sleep(0.002), tokens.append(token))
+        self.assertEqual(await asyncio.gather(*(self.pay() for _ in range(60))), [200] * 60)
+        self.assertEqual(tokens, sorted(set(tokens)))
+
+    async def test_busy_and_lost_locks_have_their_statuses(self):
+        with holdfast.testing.store() as store:
+            api.charge = lambda number, token: store.lose("invoice:42")
+            self.assertEqual(await self.pay(), 503)
+            with mock.patch.object(api.locks, "lock", lambda name, wait: store.lock(name, wait=0)):
+                with store.busy("invoice:42"):
+                    self.assertEqual(await self.pay(), 409)
+
+
+class Scheduler(unittest.TestCase):
+    def test_second_start_of_a_tick_is_skipped(self):
+        events, jobs.send_report = queue.SimpleQueue(), mock.Mock()
+        jobs.scheduler.add_listener(events.put, EVENT_JOB_EXECUTED | EVENT_JOB_ERROR)
+        (job,) = jobs.scheduler.get_jobs()
+        for _ in range(2):
+            job.modify(next_run_time=datetime.datetime.now(datetime.timezone.utc), misfire_grace_time=None)
+            self.assertIsNone(events.get(timeout=60).exception)
+        jobs.send_report.assert_called_once()
+
+
+class Exports(unittest.TestCase):
+    def test_lock_lasts_until_the_task_ends_and_no_log_has_its_handle(self):
+        worker = celery.Celery(broker="memory://", broker_transport_options={"polling_interval": 0.05})
+        proceed, ended, handles = threading.Event(), queue.SimpleQueue(), []
+        exports.write_export = mock.Mock(side_effect=lambda: proceed.wait(60))
+
+        @celery.signals.task_postrun.connect
+        def report(args, state, **_):
+            handles.append(args[0])
+            ended.put(state)
+
+        with start_worker(worker, perform_ping_check=False), self.assertLogs("celery", logging.INFO) as logs:
+            self.assertEqual([exports.start_export(None).status_code for _ in range(2)], [202, 409])
+            proceed.set()
+            self.assertEqual(ended.get(timeout=60), "SUCCESS")
+            exports.export.apply_async(handles[:1], argsrepr="(hidden)")
+            self.assertEqual(ended.get(timeout=60), "FAILURE")
+        exports.write_export.assert_called_once()
+        self.assertNotIn(handles[0][4:20], repr([logs.output, *map(vars, logs.records)]))
+
+    def test_lock_is_released_if_the_task_cannot_be_queued(self):
+        with mock.patch.object(exports, "export") as export:
+            export.apply_async.side_effect = OSError
+            self.assertRaises(OSError, exports.start_export, None)
+        self.assertEqual(exports.locks.holders("export"), [])
