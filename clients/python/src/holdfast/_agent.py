@@ -20,6 +20,7 @@ LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.
 PATIENCE = 3.0  # for how long a request without a reply is repeated
 RETRY_DELAY = 0.05
 _MAX_IDLE = 8
+_ENCODER = json.JSONEncoder(allow_nan=False)
 _BATCH = "/v1/batch"
 _PORTS = {"http": 80, "https": 443}
 _HOW_TO_START = "start this program with: holdfast agent -- python3 app.py"
@@ -46,14 +47,14 @@ class Reply(NamedTuple):
 
 def encode(fields: object) -> bytes:
     try:
-        return json.dumps(fields, allow_nan=False).encode()
+        return _ENCODER.encode(fields).encode()
     except ValueError:  # It would spoil the other requests of its batch.
         raise Error("an option is not a finite number", "invalid") from None
 
 
 def _decode(text: bytes) -> object:
     try:
-        return json.loads(text) if text else None
+        return json.loads(text.decode()) if text else None
     except (json.JSONDecodeError, UnicodeDecodeError):
         return None
 

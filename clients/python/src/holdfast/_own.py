@@ -30,9 +30,9 @@ def remember(store: Store, holds: list[Hold], loop: Loop) -> None:
         _holds[store, hold.name, _caller(loop)] = hold
 
 
-def forget(hold: Hold) -> None:
-    for key in [key for key, other in _holds.items() if other is hold]:
-        del _holds[key]
+def forget(store: Store, name: str) -> None:
+    """Stop counting a hold as that of the calling thread."""
+    _holds.pop((store, name, _caller(None)), None)
 
 
 def own_holds(store: Store, names: list[str]) -> list[Hold]:

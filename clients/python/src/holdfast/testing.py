@@ -31,7 +31,7 @@ class Locks(Client):
             self.lock(name, wait=0) if limit is None else self.semaphore(name, limit, permits=limit, wait=0)
         )
         lease = contextvars.Context().run(lock.acquire)
-        forget(lease._only())  # The test's own calls may wait for it.
+        forget(lease._store, lease.name)  # The test's own calls may wait for it.
         try:
             yield
         finally:
