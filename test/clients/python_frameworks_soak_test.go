@@ -23,6 +23,15 @@ func TestExamplesOfThePythonGuideRunInTheirFrameworks(t *testing.T) {
 	s.run("python3 -m unittest guide_frameworks")
 }
 
+func TestPythonChildLocksAfterItsParentHasKeptOtherThreadsFromRunning(t *testing.T) {
+	t.Parallel()
+	for agent, wrapper := range map[string]string{"private": "", "shared": "holdfast agent -- "} {
+		t.Run(agent, func(t *testing.T) {
+			newSite(t, "sqlite").run(wrapper + `python3 "$ROOT/test/clients/testdata/late_fork.py"`)
+		})
+	}
+}
+
 func TestPythonLocksHoweverGreenletsArePatchedIn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ library, patch, when string }{

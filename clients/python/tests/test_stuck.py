@@ -59,7 +59,8 @@ class StuckLocks(unittest.TestCase):
 
     def test_dropped_lease_warns_once_and_stays_renewed(self):
         holdfast.lock("released").acquire().release()
-        holds = [holdfast.semaphore("k", 2).acquire()._holds[0] for _ in range(2)]
+        with mock.patch("holdfast._lock.LONG_WAIT", 600):  # The second call comes behind its own lease.
+            holds = [holdfast.semaphore("k", 2).acquire()._holds[0] for _ in range(2)]
         self.assertIn("the lease on 'k' was dropped", self.warning())
         self.assertTrue(self.records.empty())
         self.assertEqual(self.locks._store().session.renewer.holds(), holds)

@@ -243,7 +243,7 @@ class Caller:
     def _start_poll(self) -> None:
         try:
             with locking(self._mutex):
-                if self._polling or not self._accepted:
+                if self._polling or not any(call.parked for call in self._accepted):
                     return
                 self._polling = True
             in_background(self._poll)

@@ -16,6 +16,9 @@ from ._threads import exiting, locking, start_thread
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
 _MAX_TIMEOUT = 60.0
+# Up to this many holds, the clock stops with the last one, because the program may still be loading and about
+# to fork. Later it stops after an idle period, so that a free lock need not wake it twice.
+_FEW = 100
 _OWN_LEASE = (
     "a call is waiting for %r behind a lease that its own thread or task has acquired and not released"
 )
@@ -32,13 +35,13 @@ class Renewer:
         self._holds: dict[str, Hold] = {}
         self._wake_at = math.inf
         self._watching = self._retired = False
-        self._used = False  # A hold was added since the last step.
+        self._added = self._seen = 0  # how many holds were added, in all and until the last step
         self._senders = self._busy = 0
 
     def add(self, hold: Hold) -> None:
         with locking(self._mutex):
             self._holds[hold.id] = hold
-            self._used = True
+            self._added += 1
             if not self._watching and exiting():
                 warn_once("Python is exiting and starts no thread, so new leases are not renewed")
             elif not self._watching:
@@ -50,6 +53,9 @@ class Renewer:
     def remove(self, hold: Hold) -> None:
         with locking(self._mutex):
             self._holds.pop(hold.id, None)
+            if not self._holds and self._added <= _FEW:
+                self._seen = self._added
+                self._alarm.put(None)
 
     def holds(self) -> list[Hold]:
         with locking(self._mutex):
@@ -93,9 +99,10 @@ class Renewer:
     def _step(self) -> float:
         """End the holds that have expired, renew those that are due, and return the time of the next step."""
         with locking(self._mutex):
-            used, self._used = self._used, False
-            if not used and not self._holds:
-                return math.inf  # A child that is forked in C hangs if this thread runs at that moment.
+            idle = not self._holds and self._seen == self._added
+            self._seen = self._added
+        if idle:
+            return math.inf
         holds = []
         for hold in self.holds():
             if hold.loss():

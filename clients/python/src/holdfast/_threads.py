@@ -2,6 +2,9 @@
 
 They are real threads also under gevent and eventlet, so they may share only the locks of _thread.RLock and
 the queues of _queue, which are never patched.
+
+No thread of an idle program wakes by itself. A child that is forked in C hangs if another thread had or
+wanted the interpreter's lock at that moment, and some servers keep that lock from their start to each fork.
 """
 
 import _queue
@@ -17,7 +20,7 @@ from ._green import Job, Waiter, current_hub, unpatched_start
 
 _T = TypeVar("_T")
 
-_IDLE_LIMIT = 5.0
+_MAX_IDLE = 8
 _REFUSES_THREADS_EARLY = (3, 12) <= sys.version_info < (3, 12, 3)  # as soon as the main thread has ended
 
 _idle: list["_queue.SimpleQueue[Job]"] = []  # the inboxes of the idle threads
@@ -56,15 +59,10 @@ def in_background(job: Job) -> None:
 
 def _serve(inbox: "_queue.SimpleQueue[Job]") -> None:
     while True:
-        try:
-            job = inbox.get(timeout=_IDLE_LIMIT)
-        except _queue.Empty:
-            with contextlib.suppress(ValueError):  # A job is on its way.
-                return _idle.remove(inbox)
-        else:
-            job()
-            del job  # It may refer to a lease that the program drops.
-            _idle.append(inbox)
+        inbox.get()()
+        if len(_idle) >= _MAX_IDLE:
+            return
+        _idle.append(inbox)
 
 
 class Latch:
