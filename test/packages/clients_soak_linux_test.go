@@ -108,7 +108,8 @@ func checkClients(t *testing.T, wheel, release, archive, commit string) {
 			p := newProject(t)
 			vendorNodePackages(t, release, p.dir)
 			p.sh(npmInstall(t, install))
-			p.checkLocks("node_modules/.bin/holdfast", "node app.mjs")
+			command := map[string]string{"npm": "node_modules/.bin/holdfast", "pnpm": "node_modules/holdfast-linux-*/bin/holdfast"}
+			p.checkLocks(command[installer], "node app.mjs")
 			checkFiles(p, "node_modules/holdfast-linux-*/")
 			find(t, p.dir, "node_modules/holdfast/README.md")
 

@@ -73,6 +73,11 @@ func TestOneNodeProjectInstallsOnEverySystem(t *testing.T) {
 
 func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
 	testutil.NeedCommand(t, "npm")
+	t.Run("npm", func(t *testing.T) { checkNext(t, "npm install", "turbopack", "webpack") })
+	t.Run("pnpm", func(t *testing.T) { checkNext(t, "npx --yes pnpm@10.34.9 add --store-dir "+t.TempDir(), "turbopack") })
+}
+
+func checkNext(t *testing.T, installer string, bundlers ...string) {
 	dir, env := t.TempDir(), []string{"NEXT_TELEMETRY_DISABLED=1"}
 	servertest.Check(t, os.MkdirAll(dir+"/vendor", 0o755))
 	servertest.Check(t, os.MkdirAll(dir+"/app/lock", 0o755))
@@ -81,10 +86,9 @@ func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
 	servertest.WriteFile(t, dir, "next.config.js", `module.exports = { output: "standalone" };`)
 	servertest.WriteFile(t, dir, "app/lock/route.js", `import { withLock } from "holdfast";`, `export const dynamic = "force-dynamic";`,
 		`export const GET = async () => new Response(await withLock("job", () => "locked").catch(String));`)
-	run(t, dir, nil, "sh", "-ec", npmInstall(t, "npm install --offline"))
-	run(t, dir, nil, "npm", "install", "--ignore-scripts", "next@16.5.3", "react@19.3.1", "react-dom@19.3.1")
+	run(t, dir, nil, "sh", "-ec", npmInstall(t, installer)+"\n"+installer+" --ignore-scripts next@16.5.3 react@19.3.1 react-dom@19.3.1")
 
-	for _, bundler := range []string{"turbopack", "webpack"} {
+	for _, bundler := range bundlers {
 		t.Run(bundler, func(t *testing.T) {
 			out := run(t, dir, env, "sh", "-ec", "rm -rf .next; node_modules/.bin/next build --"+bundler+" 2>&1")
 			if strings.Contains(out, "holdfast/") || strings.Contains(out, "holdfast-linux") {

@@ -377,7 +377,7 @@ function timeLimit(seconds2, action, keepAlive = false) {
 
 // src/private.ts
 init_define_FENCE_STATEMENTS();
-var import_node_fs3 = __toESM(require_node_fs());
+var import_node_fs4 = __toESM(require_node_fs());
 
 // src/abort.ts
 init_define_FENCE_STATEMENTS();
@@ -855,21 +855,30 @@ var import_node_child_process = __toESM(require_node_child_process());
 
 // src/command.ts
 init_define_FENCE_STATEMENTS();
-var import_node_fs2 = __toESM(require_node_fs());
+var import_node_fs3 = __toESM(require_node_fs());
 var import_node_module = __toESM(require_node_module());
 var import_node_path2 = __toESM(require_node_path());
 
 // src/next.ts
 init_define_FENCE_STATEMENTS();
-var pathsInNextBuild = [besideTheClient, inTheProject, inWebpacksOutput];
+var import_node_fs2 = __toESM(require_node_fs());
+var pathsInNextBuild = [besideTheClient, abovePnpmsFolder, inTheProject, inWebpacksOutput, inPnpmsFolder];
 function besideTheClient(system2, extension2) {
   return require("path").join(__dirname, `../../holdfast-${system2}/bin/holdfast${extension2}`);
+}
+function abovePnpmsFolder() {
+  return require("path").join(__dirname, `../../../../../holdfast-${process.platform}-${process.arch}/bin/holdfast`);
 }
 function inTheProject(system2, extension2) {
   return require("path").join(process.cwd(), `node_modules/holdfast-${system2}/bin/holdfast${extension2}`);
 }
 function inWebpacksOutput(system2, extension2) {
   return __non_webpack_require__("path").join(process.cwd(), `node_modules/holdfast-${system2}/bin/holdfast${extension2}`);
+}
+function inPnpmsFolder(system2, extension2) {
+  const folder = [process.cwd(), "node_modules", ".pnpm"].join("/");
+  const id = (0, import_node_fs2.readdirSync)(folder).find((name) => name.startsWith(`holdfast-${system2}@`));
+  return [folder, id, "node_modules", `holdfast-${system2}`, "bin", `holdfast${extension2}`].join("/");
 }
 
 // src/command.ts
@@ -897,7 +906,7 @@ function besideThisFile() {
   return installedFor(__filename);
 }
 function besideTheProgram() {
-  return installedFor((0, import_node_fs2.realpathSync)(process.argv[1]));
+  return installedFor((0, import_node_fs3.realpathSync)(process.argv[1]));
 }
 function installedFor(importer) {
   return runnable((0, import_node_module.createRequire)(importer).resolve(`${systemPackage}/bin/${fileName}`));
@@ -907,7 +916,7 @@ function inNextBuild() {
   return pathsInNextBuild.map((path) => attempt(() => runnable(path(system, extension)))).find((found) => found);
 }
 function runnable(path) {
-  if (!attempt(() => executable(path))) (0, import_node_fs2.chmodSync)(path, 493);
+  if (!attempt(() => executable(path))) (0, import_node_fs3.chmodSync)(path, 493);
   return executable(path);
 }
 function onPath() {
@@ -915,8 +924,8 @@ function onPath() {
   return folders.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 function executable(path) {
-  (0, import_node_fs2.accessSync)(path, import_node_fs2.constants.X_OK);
-  if (!(0, import_node_fs2.statSync)(path).isFile()) throw new Error(`${path} is not a file`);
+  (0, import_node_fs3.accessSync)(path, import_node_fs3.constants.X_OK);
+  if (!(0, import_node_fs3.statSync)(path).isFile()) throw new Error(`${path} is not a file`);
   return path;
 }
 
@@ -1269,7 +1278,7 @@ var PrivateStore = class _PrivateStore {
       } catch {
       }
     }
-    return this.#cwd !== void 0 && (0, import_node_fs3.existsSync)(this.#cwd) ? this.#cwd : void 0;
+    return this.#cwd !== void 0 && (0, import_node_fs4.existsSync)(this.#cwd) ? this.#cwd : void 0;
   }
   /** Ends the agent, whoever still uses it. */
   async stop() {
