@@ -98,7 +98,7 @@ class Caller:
         try:
             if job := self._prepare(call):
                 job()
-            while not call.done.wait(1):  # Windows interrupts no wait for a lock.
+            while not call.done.wait_a_while():
                 notice_fork()  # A signal handler may have forked.
                 if self._agent.gone():
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))

@@ -94,6 +94,10 @@ class Latch:
                 self._wakers.discard(wake)
         return self.is_open
 
+    def wait_a_while(self) -> bool:
+        """Wait briefly on a thread, which Windows cannot interrupt meanwhile. Greenlets may be thousands."""
+        return self.is_open or self.wait(30 if current_hub() else 1)
+
 
 def _thread_waiter() -> Waiter:
     alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
@@ -130,7 +134,7 @@ class Task(Generic[_T]):
         self.done.open()
 
     def result(self) -> _T:
-        while not self.done.wait(1):  # Windows interrupts no wait for a lock.
+        while not self.done.wait_a_while():
             pass
         if self._error:
             raise self._error
