@@ -11,7 +11,7 @@ from ._clock import now
 from ._hold import PERIOD, Hold
 from ._http import Connection
 from ._report import later, warn_once
-from ._threads import exiting, locking, start_thread
+from ._threads import Latch, exiting, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
@@ -31,6 +31,7 @@ class Renewer:
         self._agent = agent
         self._alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
         self._rounds: _queue.SimpleQueue[tuple[list[Hold], float] | None] = _queue.SimpleQueue()
+        self._connected = Latch()
         self._mutex = _thread.RLock()  # guards the fields below
         self._holds: dict[str, Hold] = {}
         self._wake_at = math.inf
@@ -38,16 +39,27 @@ class Renewer:
         self._added = self._seen = 0  # how many holds were added, in all and until the last step
         self._senders = self._busy = 0
 
+    def prepare(self) -> None:
+        """Start the threads and connect, so that they are idle if the program forks after its first lock."""
+        if not exiting():
+            with locking(self._mutex):
+                self._start()
+            self._connected.wait(2 * PERIOD)
+
+    def _start(self) -> None:
+        if not self._watching:
+            start_thread(self._watch, "holdfast clock")
+            self._watching = True
+
     def add(self, hold: Hold) -> None:
         with locking(self._mutex):
             self._holds[hold.id] = hold
             self._added += 1
             if not self._watching and exiting():
                 warn_once("Python is exiting and starts no thread, so new leases are not renewed")
-            elif not self._watching:
-                start_thread(self._watch, "holdfast clock")
-                self._watching = True
-            elif min(hold.renew_at, hold.deadline) < self._wake_at:
+                return
+            self._start()
+            if min(hold.renew_at, hold.deadline) < self._wake_at:
                 self._alarm.put(None)
 
     def remove(self, hold: Hold) -> None:
@@ -142,6 +154,7 @@ class Renewer:
         connection = self._agent.connection()
         with contextlib.suppress(Exception):  # The program may have no descriptor left later.
             connection.exchange(b"", PERIOD)
+        self._connected.open()
         while task := self._rounds.get():
             holds, timeout = task
             try:

@@ -129,6 +129,7 @@ class Store:
         if session.agent.batches and "version" not in reply.fields():
             raise session.agent.stranger(reply.status)
         session.features = reply.body.get("features") or []
+        session.renewer.prepare()
         self._checked = setting
         return session
 
