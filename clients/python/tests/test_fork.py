@@ -7,10 +7,14 @@ import unittest
 
 PRELUDE = """
 import ctypes, os, signal, sys, threading, time, traceback
-import holdfast, holdfast.testing
+import holdfast
+
+# Such a fork fails while another thread asks for the interpreter's lock, so keep them from asking.
+sys.setswitchinterval(60)
+holdfast._renewer.PERIOD = holdfast._hold.PERIOD = 60
 
 def in_child(work):
-    time.sleep(0.1)  # Such a fork cannot be made while another thread wants the interpreter's lock.
+    time.sleep(0.1)  # The parent's threads come to rest.
     if (child := ctypes.PyDLL(None).fork()) == 0:
         signal.alarm(30)
         try:
@@ -60,6 +64,7 @@ class UnannouncedForks(unittest.TestCase):
                 assert len(sessions) == 8 and len(set(sessions)) == 1 and first._sessions[0] not in sessions
                 with locks.lock("fork:job") as lease:
                     hold = lease._holds[0]
+                    hold.deadline -= 10
                     deadline, hold.renew_at = hold.deadline, 0
                     sessions[0].renewer._alarm.put(None)
                     while hold.deadline == deadline:

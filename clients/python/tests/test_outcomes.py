@@ -24,9 +24,12 @@ class Outcomes(unittest.TestCase):
 
     def answer_releases(self, answer):
         """Give answer the number of each release. It returns the result, or None to leave it to the agent."""
-        releases, send = [], Agent.send
+        self.locks.holders("start")
+        releases, send, own = [], Agent.send, self.locks._own.session.agent
 
         def intercept(agent, method, path, body, *rest, **options):
+            if agent is not own:  # The interrupted release of an earlier test may still be repeated.
+                return send(agent, method, path, body, *rest, **options)
             if path == "/v1/poll":
                 return Reply(200, {"cursor": "", "all": True})
             if b'"release"' in body or method == "DELETE":
