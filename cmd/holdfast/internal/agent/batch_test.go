@@ -242,6 +242,18 @@ func TestLastGrantBeforeMaxHoldIsFinal(t *testing.T) {
 	})
 }
 
+func TestGrantOfATickOnASlowStoreIsFinalBeforeMaxHold(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		const tick = `{"name": "k", "max_hold": 10, "kind": "once", "schedule": "@yearly"}`
+		r.client.Delay(200 * time.Millisecond)
+		r.want("202", r.put(1, tick))
+		time.Sleep(2 * time.Second)
+		if got := r.want("200", r.put(1, tick)); !got.Final {
+			t.Errorf("got %+v, want a final grant", got)
+		}
+	})
+}
+
 func TestCallersGetTheWarningsOfRun(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		r.agent.config.MachineWarnings = []string{"each machine"}

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -52,7 +51,7 @@ type call struct {
 	polls     int        // the open requests
 	poller    *poller    // set while a batch has postponed its reply
 	promised  bool
-	holdsFrom time.Time // when max_hold began to count
+	holdsFrom time.Time // about when max_hold began to count
 	endsAt    time.Time // if promised, or without an open request
 	timer     *time.Timer
 	ending    *problem
@@ -95,6 +94,9 @@ func (c *call) decide(ctx context.Context) {
 		c.detachable = s.Kind == kindMutex && locks.CanDetach()
 	}
 	granted := time.Now()
+	if c.run != nil { // Its lock was granted before its record was read and written.
+		granted = granted.Add(-min(time.Since(c.started), s.TTL.duration()/10))
+	}
 	if !errors.Is(err, holdfast.ErrInvalid) {
 		c.warnings = c.warningsFor(err)
 	}
@@ -219,9 +221,8 @@ func (c *call) promise(mayBeFirst bool) (*grant, *problem) {
 	if err := c.lease.Check(); err != nil {
 		return nil, problemOf(err)
 	}
-	if !c.promised && c.run != nil {
-		c.run.Begin() // This starts max_hold, which may come before the deadline.
-		c.holdsFrom, deadline = time.Now(), slices.MinFunc([]time.Time{deadline, c.lease.Deadline()}, time.Time.Compare)
+	if !c.promised {
+		c.run.Begin()
 	}
 	c.promised = true
 	c.endAtLocked(deadline.Add(c.lease.Margin()))
