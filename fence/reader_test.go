@@ -144,6 +144,7 @@ func TestSQLReaderWaitsForEarlierWriter(t *testing.T) {
 func TestSQLReaderWritesOnlyNewTokens(t *testing.T) {
 	d := openMySQL(t, mysqltest.Shared(t).URL(t))
 	g := d.guard(t, nil)
+	must(d.Exec("CREATE TRIGGER updates BEFORE UPDATE ON holdfast_fence FOR EACH ROW SET NEW.uses = OLD.uses + 1"))
 	for _, n := range []int64{5, 5, 4, 6, 6} {
 		want(t, passReader(g, token(n)), nil)
 	}

@@ -113,17 +113,23 @@ func finish(ctx context.Context, tx *sql.Tx, fn func(tx *sql.Tx) error) error {
 	return nil
 }
 
-// begin returns a transaction that has passed Check.
+// begin returns a transaction that has passed check.
 func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
+	if err := token.Validate(lease); err != nil {
+		return nil, err
+	}
 	for {
 		tx, err := g.db.BeginTx(ctx, &g.txOptions)
 		if err != nil {
 			return nil, fmt.Errorf("fence: begin: %w", err)
 		}
-		// A conflict follows a wait for the row, so a retry needs no delay.
-		if err := g.Check(ctx, tx, lease); err == nil {
+		err = check(ctx, tx, g.table.Writer, lease)
+		if err == nil {
 			return tx, nil
-		} else if !table.IsConflict(err) {
+		}
+		tx.Rollback()
+		// A conflict follows a wait for the row, so a retry needs no delay.
+		if !table.IsConflict(err) {
 			return nil, err
 		}
 	}
@@ -134,12 +140,16 @@ func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 // is not fenced. Commit the transaction even if it only reads. Prefer [SQL.Do], which
 // ensures both, and which retries a check that meets a serialization failure.
 //
+// On MySQL, Check fails if another holder has written since the transaction's snapshot.
+// Like PostgreSQL's, that error has a method SQLState that returns "40001". Begin again.
+//
 // On any error, including [ErrStale], Check rolls tx back.
 func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) error {
-	return check(ctx, tx, g.table.Writer, lease)
+	return g.checkForeign(ctx, tx, g.table.Writer, lease)
 }
 
-func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (err error) {
+// checkForeign is check for a transaction that may already have a snapshot.
+func (g *SQL) checkForeign(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (err error) {
 	defer func() {
 		if err != nil {
 			tx.Rollback()
@@ -148,6 +158,48 @@ func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (err e
 	if err := token.Validate(lease); err != nil {
 		return err
 	}
+	old, err := g.hasOldSnapshot(ctx, tx, lease)
+	if err != nil {
+		return fmt.Errorf("fence: read the tokens of lock %q: %w", lease.Name(), cmp.Or(ctx.Err(), err))
+	}
+	if err := check(ctx, tx, form, lease); err != nil {
+		return err
+	}
+	if old {
+		return oldSnapshotError{lease.Name()}
+	}
+	return nil
+}
+
+// hasOldSnapshot reports whether tx cannot see another holder's write. It locks the row
+// first, because the plain read takes a snapshot if tx has none.
+func (g *SQL) hasOldSnapshot(ctx context.Context, tx *sql.Tx, lease Lease) (bool, error) {
+	lock, origin := g.table.Lock, g.table.Origin
+	if origin.Text == "" {
+		return false, nil
+	}
+	if _, err := tx.ExecContext(ctx, lock.Text, lock.Args(lease)...); err != nil {
+		return false, err
+	}
+	var current, visible string
+	if err := tx.QueryRowContext(ctx, origin.Text+" FOR UPDATE", origin.Args(lease)...).Scan(&current); err != nil {
+		return false, err
+	}
+	err := tx.QueryRowContext(ctx, origin.Text, origin.Args(lease)...).Scan(&visible)
+	return visible != current, err
+}
+
+type oldSnapshotError struct{ name string }
+
+func (e oldSnapshotError) Error() string {
+	return fmt.Sprintf("fence: another holder of lock %q has written since this transaction's snapshot; begin the transaction under the lock, and check the token first", e.name)
+}
+
+// SQLState returns the code of a serialization failure, after which programs begin again.
+func (oldSnapshotError) SQLState() string { return "40001" }
+
+// check records the token, and returns ErrStale if it is too small.
+func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) error {
 	newest, err := record(ctx, tx, form, lease)
 	if err != nil {
 		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), cmp.Or(ctx.Err(), err))
@@ -159,11 +211,14 @@ func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (err e
 }
 
 func record(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (newest int64, err error) {
-	if form.Newest == "" {
-		err = tx.QueryRowContext(ctx, form.Record, lease.Name(), lease.Token()).Scan(&newest)
-	} else if _, err = tx.ExecContext(ctx, form.Record, lease.Name(), lease.Token()); err == nil {
-		err = tx.QueryRowContext(ctx, form.Newest, lease.Name()).Scan(&newest)
+	query := form.Record
+	if form.Newest.Text != "" {
+		if _, err := tx.ExecContext(ctx, form.Record.Text, form.Record.Args(lease)...); err != nil {
+			return 0, err
+		}
+		query = form.Newest
 	}
+	err = tx.QueryRowContext(ctx, query.Text, query.Args(lease)...).Scan(&newest)
 	return newest, err
 }
 

@@ -22,7 +22,7 @@ func (g *SQL) RDo(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) e
 		if err != nil {
 			return false, fmt.Errorf("fence: begin: %w", err)
 		}
-		if err := table.CheckSnapshot(lease, tx.QueryRowContext(ctx, g.table.Seen, lease.Name())); err != nil {
+		if err := table.CheckSnapshot(lease, tx.QueryRowContext(ctx, g.table.Seen.Text, lease.Name())); err != nil {
 			tx.Rollback()
 			return false, cmp.Or(ctx.Err(), err)
 		}
@@ -39,7 +39,7 @@ func (g *SQL) RDo(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) e
 // in tx, which therefore cannot be read-only, and which delays other calls for the lock
 // name until it ends. Prefer [SQL.RDo], whose readers run concurrently.
 func (g *SQL) RCheck(ctx context.Context, tx *sql.Tx, lease Lease) error {
-	return check(ctx, tx, g.table.Reader, lease)
+	return g.checkForeign(ctx, tx, g.table.Reader, lease)
 }
 
 // RRun implements [Guard] for a resource outside the database. It occupies no connection

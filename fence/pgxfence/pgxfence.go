@@ -61,11 +61,12 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 	if err := token.Validate(lease); err != nil {
 		return err
 	}
+	record := g.table.Writer.Record
 	for {
 		called := false
 		err := pgx.BeginTxFunc(ctx, g.pool, g.txOptions, func(tx pgx.Tx) error {
 			var newest int64
-			if err := tx.QueryRow(ctx, g.table.Writer.Record, lease.Name(), lease.Token()).Scan(&newest); err != nil {
+			if err := tx.QueryRow(ctx, record.Text, record.Args(lease)...).Scan(&newest); err != nil {
 				return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
 			}
 			if lease.Token() < newest {
@@ -85,7 +86,7 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 func (g *Guard) RDo(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) error) error {
 	return g.table.Read(lease, func() (passed bool, err error) {
 		err = pgx.BeginTxFunc(ctx, g.pool, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-			if err := table.CheckSnapshot(lease, tx.QueryRow(ctx, g.table.Seen, lease.Name())); err != nil {
+			if err := table.CheckSnapshot(lease, tx.QueryRow(ctx, g.table.Seen.Text, lease.Name())); err != nil {
 				return err
 			}
 			passed = true

@@ -42,7 +42,7 @@ func (t *Table) Read(lease token.Lease, snapshot func() (passed bool, err error)
 		return err
 	}
 	for {
-		if err := exec(t.Reader.Record, lease.Name(), lease.Token()); err == nil {
+		if err := exec(t.Reader.Record.Text, t.Reader.Record.Args(lease)...); err == nil {
 			_, err = snapshot()
 			return err
 		} else if !IsConflict(err) {

@@ -24,20 +24,21 @@ var validName = regexp.MustCompile(`^([a-z_][a-z0-9_]{0,62}\.)?[a-z_][a-z0-9_]{0
 
 // A Form holds the statements that record the token of a writer or of a reader.
 type Form struct {
-	// Record takes a name and a token, locks the row and raises its token. It returns the
-	// greatest token that the caller's must not be below, unless the dialect needs Newest
-	// for that.
-	Record string
-	// Newest takes a name. It is empty in dialects that have RETURNING.
-	Newest string
+	// Record locks the row and raises its token. It returns the greatest token that the
+	// caller's must not be below, unless the dialect needs Newest for that.
+	Record Statement
+	// Newest is empty in dialects that have RETURNING.
+	Newest Statement
 }
 
 // A Table holds the statements for one table in one dialect.
 type Table struct {
 	Create         string
 	Writer, Reader Form
-	// Seen takes a name, and returns token and read_token without locking the row.
-	Seen string
+	// Seen returns token and read_token without locking the row.
+	Seen Statement
+	// Lock and Origin reveal an old snapshot. They are empty where the server refuses one itself.
+	Lock, Origin Statement
 
 	name, probe string
 	// These queries return the text of a problem. They are empty where they do not apply.
@@ -64,11 +65,14 @@ func New(dialect, name string) (*Table, error) {
 		text, _ := files.ReadFile("sql/" + file) // a dialect omits what it does not need
 		return placeholders.Replace(string(text))
 	}
+	statement := func(name string) Statement { return newStatement(dialect, load(dialect+"/"+name+".sql")) }
 	t := &Table{
 		Create: load(dialect + "/create.sql"),
-		Writer: Form{load(dialect + "/record.sql"), load(dialect + "/newest.sql")},
-		Reader: Form{load(dialect + "/record_read.sql"), load(dialect + "/newest_write.sql")},
-		Seen:   load(dialect + "/seen.sql"),
+		Writer: Form{statement("record"), statement("newest")},
+		Reader: Form{statement("record_read"), statement("newest_write")},
+		Seen:   statement("seen"),
+		Lock:   statement("lock"),
+		Origin: statement("origin"),
 		name:   name,
 		probe:  load("probe.sql"),
 		defect: load(dialect + "/defect.sql"),

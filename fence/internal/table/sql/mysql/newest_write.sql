@@ -1,1 +1,1 @@
-SELECT token FROM {table} WHERE name = ? FOR UPDATE
+SELECT token FROM {table} WHERE name = $1 FOR UPDATE

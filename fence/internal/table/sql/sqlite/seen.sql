@@ -1,1 +1,1 @@
-SELECT token, read_token FROM {table} WHERE name = ?
+SELECT token, read_token FROM {table} WHERE name = $1

@@ -1,0 +1,123 @@
+package fence_test
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/fence/internal/table"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+)
+
+// The statement with which v0.5.0 records a writer's token.
+const releasedRecord = `INSERT INTO holdfast_fence (name, token) VALUES (?, ?)
+	ON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token)), uses = uses + 1`
+
+func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
+	d := openMySQL(t, mysqltest.Shared(t).URL(t))
+	g := d.guard(t, nil)
+	const base = 255 << 53 // A float64 cannot tell these tokens apart.
+	// A step is w for a writer, r for a reader or o for a writer of v0.5.0, and a token.
+	commit := func(name, steps string) {
+		for step := range strings.FieldsSeq(steps) {
+			lease := fence.Token(name, base+int64(step[1]-'0'))
+			switch step[0] {
+			case 'w':
+				want(t, g.Do(t.Context(), lease, func(*sql.Tx) error { return nil }), nil)
+			case 'r':
+				tx := must(d.Begin())
+				want(t, errors.Join(g.RCheck(t.Context(), tx, lease), tx.Commit()), nil)
+			case 'o':
+				must(d.Exec(releasedRecord, name, lease.Token()))
+			}
+		}
+	}
+	// The token 5 is checked in a snapshot that lies between before and after.
+	for _, c := range []struct{ before, after, want string }{
+		{"", "", "passed"},
+		{"w1 o2 w3", "", "passed"},
+		{"", "r3 r4", "passed"},
+		{"w1", "r3 r4", "passed"},
+		{"", "w5 w5", "passed"},
+		{"w1 w1", "w5 w5", "passed"},
+		{"o1 o1", "r2 w5", "passed"},
+		{"w1 w5", "w5", "passed"},
+		{"", "w1", "refused"},
+		{"", "o1", "refused"},
+		{"w1", "w2", "refused"},
+		{"w1", "w1", "refused"},
+		{"w1", "o1", "refused"},
+		{"", "w1 w5", "refused"},
+		{"w1", "w1 w5", "refused"},
+		{"w1", "o2 w5", "refused"},
+		{"w1", "w2 o5", "refused"},
+		{"w1", "w6", "stale"},
+	} {
+		for form, check := range map[string]func(*sql.Tx, fence.Lease) error{
+			"Check":  func(tx *sql.Tx, l fence.Lease) error { return g.Check(t.Context(), tx, l) },
+			"RCheck": func(tx *sql.Tx, l fence.Lease) error { return g.RCheck(t.Context(), tx, l) },
+		} {
+			name := fmt.Sprintf("%s with [%s] before and [%s] after the snapshot", form, c.before, c.after)
+			commit(name, c.before)
+			tx := must(d.Begin())
+			must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
+			commit(name, c.after)
+			err, got := check(tx, fence.Token(name, base+5)), "passed"
+			switch {
+			case errors.Is(err, fence.ErrStale):
+				got = "stale"
+			case table.IsConflict(err):
+				got = "refused"
+			default:
+				want(t, err, nil)
+			}
+			equal(t, name, got, c.want)
+			equal(t, name+" commits", tx.Commit() == nil, got == "passed")
+		}
+	}
+}
+
+func TestMySQLCheckSeesTheWriteForWhichItHasWaited(t *testing.T) {
+	d := openMySQL(t, mysqltest.Shared(t).URL(t))
+	g := d.guard(t, nil)
+	must(d.Exec("CREATE TABLE data AS SELECT 0 AS n"))
+	first, second, done := must(d.Begin()), must(d.Begin()), make(chan error, 1)
+	defer first.Rollback()
+	defer second.Rollback()
+	want(t, g.Check(t.Context(), first, token(1)), nil)
+	must(first.Exec("UPDATE data SET n = 1"))
+	go func() { done <- g.Check(t.Context(), second, token(2)) }()
+	testutil.Eventually(t, "the second check waits", func() bool {
+		return d.number(t, "SELECT COUNT(*) FROM information_schema.processlist WHERE db = DATABASE() AND state = 'update'") > 0
+	})
+	want(t, first.Commit(), nil)
+	want(t, testutil.Receive(t, "the second check", done), nil)
+	var n int
+	want(t, second.QueryRow("SELECT n FROM data").Scan(&n), nil)
+	equal(t, "the number", n, 1)
+}
+
+// Some drivers turn warnings into errors. Only Oracle's server warns of VALUES().
+func TestMySQLStatementsRaiseNoWarning(t *testing.T) {
+	d := openMySQL(t, mysqltest.Shared(t).URL(t))
+	d.guard(t, nil)
+	tx, statements := must(d.Begin()), must(table.New("mysql", ""))
+	defer tx.Rollback()
+	writer, reader := statements.Writer, statements.Reader
+	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin} {
+		// A warning may belong to the preparation, so the arguments go into the text.
+		text := s.Text
+		for _, arg := range s.Args(token(1)) {
+			text = strings.Replace(text, "?", fmt.Sprintf("%#v", arg), 1)
+		}
+		must(tx.Exec(text))
+		var level, code, message string
+		if err := tx.QueryRow("SHOW WARNINGS").Scan(&level, &code, &message); err != sql.ErrNoRows {
+			t.Errorf("%s: %s %v", text, message, err)
+		}
+	}
+}
