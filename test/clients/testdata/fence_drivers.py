@@ -1,5 +1,6 @@
 """The client's tests of fencing, on the database in DATABASE_URL with each of its drivers."""
 
+import contextlib
 import os
 import types
 import unittest
@@ -36,7 +37,7 @@ settings.configure(
 
 class UnderDjango:
     def test_atomic_block_of_django_is_rolled_back(self):
-        old, new = self.leases(holdfast.lock, holdfast.lock)
+        old, new = self.old_and_new()
         atomic = django.db.transaction.atomic
         self.addCleanup(django.db.connection.close)
         with django.db.connection.cursor() as cursor:
@@ -58,7 +59,7 @@ class Postgres(Fencing):
     dialect = "postgres"
 
     def test_table_in_another_schema_is_refused(self):
-        (lease,) = self.leases(holdfast.lock)
+        lease = self.take()
         self.admin.execute(
             "CREATE SCHEMA other; " + holdfast.fence_schema("postgres", "other.holdfast_fence")
         )
@@ -72,11 +73,26 @@ class Psycopg(Postgres, UnderDjango, unittest.TestCase):
         return psycopg.connect(URL.geturl(), autocommit=autocommit, row_factory=psycopg.rows.dict_row)
 
     def test_transaction_block_fails_although_the_error_is_caught(self):
-        old, new = self.leases(holdfast.lock, holdfast.lock)
+        old, new = self.old_and_new()
         self.commit(new)
         with self.assertRaises(psycopg.errors.InFailedSqlTransaction), self.admin.connection.transaction():
             self.assertRaises(holdfast.StaleError, old.fence, self.admin)
             self.admin.execute("INSERT INTO item VALUES (1)")
+
+    def test_pipeline_mode_and_raw_cursors_work(self):
+        old, new = self.old_and_new()
+        self.db.cursor_factory = psycopg.RawCursor
+        with self.db.pipeline():
+            self.commit(new)
+            self.db.execute("INSERT INTO item VALUES (1)")
+            self.assertRaises(holdfast.StaleError, old.fence, self.db.cursor())
+            self.db.commit()
+        self.assertEqual(self.rows("SELECT n FROM item"), [])
+
+    def test_pipeline_is_no_transaction(self):
+        with self.admin.connection.pipeline():
+            self.admin.execute("SELECT 1")
+            self.assertRaisesRegex(holdfast.Error, "inside a transaction", self.take().fence, self.admin)
 
 
 class Psycopg2(Postgres, unittest.TestCase):
@@ -96,15 +112,23 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         )
 
     def test_cursor_may_have_only_a_proxy_as_in_mysql_connector(self):
-        (lease,) = self.leases(holdfast.lock)
+        lease = self.take()
         lease.fence(types.SimpleNamespace(_connection=weakref.proxy(self.db)))
 
-    def test_name_is_stored_as_utf8(self):
-        self.commit(*self.leases(holdfast.lock))
-        self.assertEqual(self.rows("SELECT name FROM holdfast_fence"), [("é:1".encode(),)])
+    def test_snapshot_from_before_another_holders_write_is_refused(self):
+        self.db.cursor().execute("SELECT n FROM item")
+        with holdfast.lock("k") as earlier, contextlib.closing(self.connect(False)) as other:
+            earlier.fence(other.cursor())
+            other.commit()
+        lease = self.take(name="k")
+        self.assertRaisesRegex(holdfast.Error, "snapshot", self.commit, lease)
+        self.commit(lease)
+
+    def test_function_that_returns_a_count_of_rows_is_refused(self):
+        self.assertRaisesRegex(TypeError, "rows", self.take().fence, self.db.cursor().execute)
 
     def test_table_that_would_pass_stale_tokens_is_refused(self):
-        (lease,) = self.leases(holdfast.lock)
+        lease = self.take()
         self.admin.execute("ALTER TABLE holdfast_fence DROP PRIMARY KEY")
         for _ in range(2):
             self.assertRaisesRegex(holdfast.Error, "unique key", self.commit, lease)

@@ -1,5 +1,49 @@
 """The statements of fencing. A test compares them with those of Go's guard, whose table they share."""
 
+import re
+from typing import Literal
+
+from ._errors import Error
+
+TABLE = "holdfast_fence"
+
+_TABLE_NAME = re.compile(r"(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})")
+
+
+def fence_schema(dialect: Literal["postgres", "mysql", "sqlite"], table: str = TABLE) -> str:
+    """Return the statement that creates the table of Lease.fence, for use in a migration."""
+    if dialect not in STATEMENTS:
+        raise Error(f"unknown dialect {dialect!r}; use postgres, mysql or sqlite", "invalid")
+    return render(dialect, STATEMENTS[dialect]["create"], table)
+
+
+def render(dialect: str, template: str, table: str, name: str = "", token: int = 0) -> str:
+    """Return a statement without parameters, because each library has its own placeholders."""
+    if not isinstance(table, str) or not (parts := _TABLE_NAME.fullmatch(table)):
+        raise Error(
+            f"{table!r} is not a table name; use TABLE or SCHEMA.TABLE, "
+            "each of up to 63 lower-case letters, digits and underscores",
+            "invalid",
+        )
+    quote = "`" if dialect == "mysql" else '"'
+    quoted = ".".join(quote + part + quote for part in table.split("."))
+    text = template.format(table=quoted, schema=parts[1] or "", name=parts[2]).strip()
+    return text.replace("$2", str(token)).replace("$1", _literal(dialect, name))
+
+
+def _literal(dialect: str, name: str) -> str:
+    """Spell a name in digits, which no character set, SQL mode or library reads in another way."""
+    if dialect == "postgres":
+        return f"convert_from(decode('{name.encode().hex()}', 'hex'), 'UTF8')"
+    if dialect == "mysql":
+        return f"X'{name.encode().hex()}'"
+    return " || ".join(  # A function of SQLite may be limited to 100 arguments.
+        f"char({', '.join(str(ord(letter)) for letter in name[start : start + 100])})"
+        for start in range(0, len(name), 100)
+    )
+
+
+# $1 is the lock's name, and $2 the token. Go's files explain the statements.
 STATEMENTS = {
     "postgres": {
         "create": """
@@ -18,12 +62,12 @@ SELECT coalesce(min(nspname::text), '') FROM (
 WHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()
 """,
         "record": """
-INSERT INTO {table} AS f (name, token) VALUES (%s, %s)
+INSERT INTO {table} AS f (name, token) VALUES ($1, $2)
 ON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)
 RETURNING GREATEST(token, read_token)
 """,
         "record_read": """
-INSERT INTO {table} AS f (name, token, read_token) VALUES (%s, 0, %s)
+INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)
 ON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)
 RETURNING token
 """,
@@ -54,19 +98,30 @@ SELECT CASE
 END
 LIMIT 1
 """,
+        "lock": """
+INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token
+""",
         "newest": """
-SELECT GREATEST(token, read_token) FROM {table} WHERE name = %s FOR UPDATE
+SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE
 """,
         "newest_write": """
-SELECT token FROM {table} WHERE name = %s FOR UPDATE
+SELECT token FROM {table} WHERE name = $1 FOR UPDATE
+""",
+        "origin": """
+SELECT COALESCE(
+  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),
+  CRC32(CONCAT_WS(' ', 0, 0, $2))
+) FROM {table} WHERE name = $1
 """,
         "record": """
-INSERT INTO {table} (name, token) VALUES (%s, %s)
-ON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token)), uses = uses + 1
+INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)
+ON DUPLICATE KEY UPDATE
+  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),
+  token = GREATEST(token, $2)
 """,
         "record_read": """
-INSERT INTO {table} (name, token, read_token) VALUES (%s, 0, %s)
-ON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, VALUES(read_token)), uses = uses + 1
+INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)
+ON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)
 """,
     },
     "sqlite": {
@@ -78,12 +133,12 @@ CREATE TABLE IF NOT EXISTS {table} (
 ) WITHOUT ROWID;
 """,
         "record": """
-INSERT INTO {table} (name, token) VALUES (?, ?)
+INSERT INTO {table} (name, token) VALUES ($1, $2)
 ON CONFLICT (name) DO UPDATE SET token = max(token, excluded.token)
 RETURNING max(token, read_token)
 """,
         "record_read": """
-INSERT INTO {table} (name, token, read_token) VALUES (?, 0, ?)
+INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)
 ON CONFLICT (name) DO UPDATE SET read_token = max(read_token, excluded.read_token)
 RETURNING token
 """,

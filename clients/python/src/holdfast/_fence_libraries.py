@@ -1,0 +1,183 @@
+"""The database libraries that a fence recognizes. It imports none of them."""
+
+import contextlib
+import inspect
+from typing import Any
+
+from ._errors import Error
+from ._fence_sql import render
+from ._fence_transaction import ABORT, Transaction
+
+_DRIVERS = {  # the dialect, by the package that defines the connection's class
+    "psycopg": "postgres",
+    "psycopg2": "postgres",
+    "MySQLdb": "mysql",
+    "pymysql": "mysql",
+    "mysql": "mysql",
+    "sqlite3": "sqlite",
+    "pysqlite3": "sqlite",
+}
+_SQLALCHEMY_DIALECTS = {"postgresql": "postgres", "mysql": "mysql", "mariadb": "mysql", "sqlite": "sqlite"}
+
+_USAGE = (
+    "fence needs your transaction's Session or Connection of SQLAlchemy, its cursor of psycopg, psycopg2, "
+    "mysqlclient, PyMySQL, MySQL Connector, sqlite3 or Django, or a function that runs a statement in it; "
+    "for an asynchronous library, await lease.fence_async"
+)
+_ASYNC_USAGE = (
+    "fence_async needs your transaction's AsyncSession or AsyncConnection of SQLAlchemy, its connection of "
+    "asyncpg or asynchronous psycopg, or a function that runs a statement in it; "
+    "for a synchronous library, call lease.fence"
+)
+
+
+def transaction_of(target: Any) -> Transaction:
+    if _is(target, "sqlalchemy", "scoped_session"):
+        target = target()
+    if _is(target, "sqlalchemy", "Session"):
+        target = target.connection()
+    if _is(target, "sqlalchemy", "Connection"):
+        return _sqlalchemy(target)
+    if _is_function(target):
+        return Transaction(target)
+    return _Cursor(target)
+
+
+def sqlalchemy_async(target: Any) -> Any:
+    """Return the object whose run_sync leads to the transaction, or None for another library."""
+    if _is(target, "sqlalchemy", "async_scoped_session"):
+        return target()
+    return target if _is(target, "sqlalchemy", "AsyncSession", "AsyncConnection") else None
+
+
+def transaction_of_async(target: Any) -> Transaction:
+    if _is(target, "asyncpg", "Connection", "PoolConnectionProxy"):
+        return Transaction(target.fetch, awaits=True, dialect="postgres", connection=target)
+    if _is(target, "psycopg", "AsyncConnection", "AsyncCursor"):
+        return _async_psycopg(target.connection)
+    if _is_function(target):
+        return Transaction(target, awaits=True)
+    raise TypeError(_ASYNC_USAGE)
+
+
+def _package(base: type) -> str:
+    return base.__module__.partition(".")[0]
+
+
+def _is(value: object, package: str, *classes: str) -> bool:
+    return any(_package(base) == package and base.__name__ in classes for base in value.__class__.__mro__)
+
+
+def _is_function(value: object) -> bool:
+    factory = _is(
+        value, "sqlalchemy", "sessionmaker", "async_sessionmaker", "scoped_session", "async_scoped_session"
+    )
+    return (
+        callable(value) and not factory and not hasattr(value, "cursor")
+    )  # sqlite3's connection is callable.
+
+
+def _async_psycopg(connection: Any) -> Transaction:
+    async def run(statement: str) -> Any:
+        async with connection.cursor(row_factory=lambda _: tuple) as cursor:
+            if connection.pgconn.pipeline_status:
+                async with connection.pipeline():  # Its end waits for the result.
+                    await cursor.execute(statement)
+            else:
+                await cursor.execute(statement)
+            return await cursor.fetchall() if cursor.description else None
+
+    return Transaction(run, awaits=True, dialect="postgres", connection=connection)
+
+
+def _sqlalchemy(connection: Any) -> Transaction:
+    if not (dialect := _SQLALCHEMY_DIALECTS.get(connection.dialect.name)):
+        raise Error(f"fence needs PostgreSQL, MySQL or SQLite, and not {connection.dialect.name}", "invalid")
+    if dialect == "sqlite":
+        return _SQLAlchemyOnSQLite(connection)
+    driver = connection.connection.driver_connection
+    return Transaction(connection.exec_driver_sql, dialect=dialect, connection=driver)
+
+
+class _SQLAlchemyOnSQLite(Transaction):
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection.exec_driver_sql, dialect="sqlite")
+        self._owner = connection
+
+    async def is_open(self, table: str) -> bool:
+        # The driver sends BEGIN only before a write.
+        await self.run(render("sqlite", "UPDATE {table} SET token = token WHERE 0", table))
+        self._open = bool(self._owner.connection.driver_connection.in_transaction)
+        return self._open
+
+    async def _abort(self) -> None:
+        # SQLite has no transaction that refuses writes, but SQLAlchemy's does until it is rolled back.
+        if self._open is not False and (transaction := self._owner.get_transaction()):
+            transaction.is_active = False
+            self._owner.connection.rollback()
+
+
+class _Cursor(Transaction):
+    """The connection behind a cursor of the DB-API. As in v0.5.0, a failed fence rolls it back."""
+
+    def __init__(self, cursor: Any) -> None:
+        db = getattr(cursor, "db", None)
+        self._django: Any = db if hasattr(db, "in_atomic_block") else None
+        for key in ("connection", "_connection", "_cnx"):  # MySQL Connector has only the private ones.
+            if (connection := getattr(self._django or cursor, key, None)) is not None:
+                break
+        packages = map(_package, connection.__class__.__mro__)
+        self._driver = next((package for package in packages if package in _DRIVERS), "")
+        if not self._driver or inspect.iscoroutinefunction(getattr(connection, "rollback", None)):
+            raise TypeError(_USAGE)
+        super().__init__(self._execute, dialect=_DRIVERS[self._driver], connection=connection)
+
+    def library_errors(self) -> contextlib.AbstractContextManager[object]:
+        return self._django.wrap_database_errors if self._django else super().library_errors()
+
+    def _execute(self, statement: str) -> Any:
+        """Return the rows of the result. A new cursor leaves the program's own as it is."""
+        connection = self.connection
+        pipelined = self._driver == "psycopg" and connection.pgconn.pipeline_status
+        with contextlib.closing(connection.cursor()) as cursor:
+            if self.dialect == "sqlite":
+                cursor.row_factory = None
+            elif self._driver == "psycopg":
+                cursor.row_factory = lambda _: tuple
+            with (
+                connection.pipeline() if pipelined else contextlib.nullcontext()
+            ):  # Its end waits for the result.
+                cursor.execute(statement)
+            return cursor.fetchall() if cursor.description else None
+
+    async def is_open(self, table: str) -> bool:
+        connection = self.connection
+        if self.dialect == "sqlite":
+            implicit = connection.isolation_level is not None and getattr(connection, "autocommit", -1) == -1
+            return bool(connection.in_transaction or implicit)
+        if self.dialect == "postgres":
+            implicit = not connection.autocommit
+        else:
+            implicit = hasattr(connection, "get_autocommit") and not connection.get_autocommit()
+        return implicit or await self._keeps_a_savepoint()
+
+    async def _abort(self) -> None:
+        """Undo the transaction. A block that manages it must fail even if the program catches the error."""
+        connection = self.connection
+        if self._django and self._django.in_atomic_block:
+            self._django.set_rollback(True)
+            if not self._django.savepoint_ids:
+                connection.rollback()
+        elif self.dialect == "sqlite":
+            if getattr(connection, "autocommit", -1) is True and connection.in_transaction:
+                self._execute("ROLLBACK")  # In this mode, the method does nothing.
+            connection.rollback()
+        elif self.dialect == "mysql":
+            connection.rollback()
+        else:
+            try:
+                connection.rollback()
+            except Exception:  # psycopg refuses that in a transaction block, which an error aborts.
+                self._execute(ABORT)
+            if connection.info.transaction_status != 0:  # psycopg2 does not know of a BEGIN in SQL.
+                self._execute("ROLLBACK")

@@ -1,0 +1,113 @@
+"""The general form of a fenced transaction: a function that runs one statement in it."""
+
+import asyncio
+import contextlib
+import inspect
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._errors import Error
+
+ABORT = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
+
+_NO_TRANSACTION = ("25P01", "3B001", 1305)
+
+
+def has_code(error: BaseException | None, codes: tuple[object, ...]) -> bool:
+    """Report whether an error, or one that it wraps, has one of these SQLSTATEs or numbers of MySQL."""
+    for _ in range(5):  # Causes can form a cycle.
+        if error is None:
+            break
+        found = (*error.args[:1], getattr(error, "pgcode", None), getattr(error, "sqlstate", None))
+        if any(isinstance(code, int | str) and code in codes for code in found):
+            return True
+        error = error.__cause__
+    return False
+
+
+class Transaction:
+    """A transaction on PostgreSQL or MySQL that the program or its library will end."""
+
+    def __init__(
+        self, run: Callable[[str], Any], *, awaits: bool = False, dialect: str = "", connection: Any = None
+    ) -> None:
+        self._run, self._awaits = run, awaits
+        self.dialect = dialect  # is_open asks the server if this is empty
+        self.connection = connection  # the driver's object, if it is known
+        self._open: bool | None = None  # the answer of is_open
+
+    def library_errors(self) -> contextlib.AbstractContextManager[object]:
+        """Return a block that turns the driver's errors into those that the program expects."""
+        return contextlib.nullcontext()
+
+    async def run(self, statement: str) -> Any:
+        return await self._resolve(self._run(statement))
+
+    async def query(self, statement: str) -> Any:
+        """Return the first value of a result, which may be a cursor, rows, a row or that value."""
+        value = await self.run(statement)
+        if hasattr(value, "fetchall"):
+            value = await self._resolve(value.fetchall())
+        while hasattr(value, "__len__") and not isinstance(value, str | bytes | bytearray):
+            value = next(iter(value.values() if isinstance(value, Mapping) else value), None)
+        return value.decode() if isinstance(value, bytes | bytearray) else value
+
+    async def _resolve(self, result: Any) -> Any:
+        if not inspect.isawaitable(result):
+            return result
+        if self._awaits:
+            return await result
+        if inspect.iscoroutine(result):
+            result.close()
+        raise TypeError("this function is asynchronous; await lease.fence_async with it")
+
+    async def is_open(self, table: str) -> bool:
+        """Report whether the next statements would be part of one transaction."""
+        self.dialect = self.dialect or await self._ask_for_dialect()
+        self._open = await self._keeps_a_savepoint()
+        return self._open
+
+    async def _ask_for_dialect(self) -> str:
+        try:
+            version = await self.query("SELECT version()")
+        except Exception as error:
+            if "no such function" not in str(error):
+                raise
+            raise Error("on SQLite, fence needs a cursor of sqlite3, or SQLAlchemy", "invalid") from error
+        if not isinstance(version, str):
+            raise TypeError("the function for fence must return its statement's rows, or their cursor")
+        return "mysql" if version[:1].isdigit() else "postgres"
+
+    async def _keeps_a_savepoint(self) -> bool:
+        """This takes no snapshot, and also exposes a function that gives each statement a transaction."""
+        try:
+            await self.run("SAVEPOINT holdfast_fence")
+            await self.run("RELEASE SAVEPOINT holdfast_fence")
+        except Exception as error:
+            if has_code(error, _NO_TRANSACTION):
+                return False
+            raise
+        return True
+
+    async def fail(self) -> None:
+        """Keep the transaction from committing, even if the program catches the error and writes on."""
+        try:
+            await self._try_to_abort()
+        except BaseException:  # A program may also catch a timeout or an interrupt.
+            await (asyncio.shield(self._try_to_abort()) if self._awaits else self._try_to_abort())
+            raise
+
+    async def _try_to_abort(self) -> None:
+        with contextlib.suppress(Exception):  # The transaction ends with a broken connection too.
+            await self._abort()
+
+    async def _abort(self) -> None:
+        if self._open is None:
+            await self.is_open("")
+        if not self._open:  # A pool's connection must not be left in a transaction.
+            return
+        if self.dialect == "postgres":
+            await self.run(ABORT)
+        else:  # MySQL has no aborted state, and after a bare ROLLBACK each write would commit.
+            await self.run("ROLLBACK")
+            await self.run("START TRANSACTION READ ONLY")
