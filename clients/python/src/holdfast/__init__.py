@@ -11,7 +11,7 @@ The module's own functions use the agent in HOLDFAST_AGENT, or else the store in
 
 from ._client import Client, Holder, Leader, connect
 from ._errors import Error, HeldError, LostError, NotDueError, StaleError, UnavailableError
-from ._fence import fence_schema
+from ._fence_sql import fence_schema
 from ._lease import Lease, current_lease
 from ._lock import Lock
 from ._report import Event, on_event

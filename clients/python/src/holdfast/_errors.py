@@ -19,7 +19,7 @@ class LostError(Error):
 
 
 class StaleError(LostError):
-    """The database has seen a later holder's token, so the transaction was rolled back."""
+    """The database has seen a later holder's token, so the transaction cannot commit."""
 
 
 class UnavailableError(Error):

@@ -6,13 +6,14 @@ import sys
 import threading
 from typing import TYPE_CHECKING, Any
 
-from . import _fence
 from ._agent import PATIENCE, Reply
 from ._block import Block, enclosing
 from ._caller import Call
 from ._clock import now
 from ._ended import Ended
 from ._errors import Error, LostError
+from ._fence import Fence
+from ._fence_sql import TABLE
 from ._fork import notice_fork
 from ._hold import Hold
 from ._report import Event, emit, hooks, log, warn_once
@@ -93,13 +94,18 @@ class Lease:
         """Make a run whose block ends normally count as interrupted, so that another attempt may follow."""
         self._interrupted = True
 
-    def fence(self, cursor: Any, *, table: str = _fence.TABLE) -> None:
-        """Record the token in the transaction of a DB-API cursor, as that transaction's first statement.
+    def fence(self, cursor: Any, *, table: str = TABLE) -> None:
+        """Record the token in a transaction, as its first statement. Commit even if it only reads.
 
-        If a later holder has been there, roll back and raise StaleError. Any other error rolls back too.
-        Commit even if the transaction only reads. The table must exist; see fence_schema.
+        Pass a Session or Connection of SQLAlchemy, a DB-API cursor, or a function that runs a statement
+        and returns its rows. This raises StaleError if a later holder has been there, and else LostError
+        if the lease has ended. Any error undoes the transaction. The table must exist; see fence_schema.
         """
-        _fence.check(cursor, table, self._kind, self.tokens)
+        Fence(table, self._kind, self.tokens, self.check).apply(cursor)
+
+    async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
+        """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
+        await Fence(table, self._kind, self.tokens, self.check).apply_async(transaction)
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""
