@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from ._errors import Error, HeldError, LostError
+from ._fence import fencing_tasks
 from ._fork import at_fork
 from ._session import Loop, post, running_loop
 from ._store import Store
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from ._lease import Lease
 
 MAX_WITHIN = 100
+_FENCE_GRACE = 5  # for how many seconds a running fence delays the cancellation of a lost block
 
 _innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
 _probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")
@@ -58,8 +60,10 @@ class Block:
             for key in self._keys:
                 _holders.setdefault(key, set()).add(self)
 
-    def _cancel(self, task: "asyncio.Task[Any] | None") -> None:
-        if self.running and not self._canceled and task and task.cancel():
+    def _cancel(self, task: "asyncio.Task[Any] | None", patient: bool = True) -> None:
+        if task and patient and task in fencing_tasks:  # The fence can tell whether the token is stale too.
+            task.get_loop().call_later(_FENCE_GRACE, self._cancel, task, False)
+        elif self.running and not self._canceled and task and task.cancel():
             self._canceled = task
 
     async def exit(self, error: BaseException | None, loop: Loop) -> None:
