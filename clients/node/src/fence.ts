@@ -2,94 +2,166 @@
 
 import { HoldfastError, StaleError } from "./errors";
 import type { Kind } from "./protocol";
-import { type Dialect, type Transaction, transactionOn } from "./transaction";
-import type { FenceOptions } from "./types";
+import { type Dialect, hasSQLCode, type Transaction, transactionOn } from "./transaction";
+import type { FenceOptions, Lease } from "./types";
 
 declare const FENCE_STATEMENTS: Record<Dialect, Record<string, string>>; // build.mjs reads them from the Go package.
 
 const defaultTable = "holdfast_fence";
 const tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 const epochShift = 53n;
-const badTableCodes = ["42P01", "42703", "42P10", "ER_NO_SUCH_TABLE", "ER_BAD_FIELD_ERROR"];
+const badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 
 const examined = new WeakMap<object, Set<string>>(); // the tables that have passed, by connection
+
+/** @internal */
+type Fenced = Pick<Lease, "tokens" | "check">;
 
 /** Returns the statement that creates the table of lease.fence, for use in a migration. */
 export function fenceSchema(dialect: "postgres" | "mysql", table: string = defaultTable): string {
   if (!Object.hasOwn(FENCE_STATEMENTS, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
-  return statement(dialect, "create", table);
+  return render(dialect, FENCE_STATEMENTS[dialect].create, table);
 }
 
-function statement(dialect: Dialect, key: string, table: string): string {
-  return FENCE_STATEMENTS[dialect][key].replace(/\{(table|schema|name)\}/g, (_, part: "table") => partsOf(dialect, table)[part]);
-}
-
-function partsOf(dialect: Dialect, table: string): { table: string; schema: string; name: string } {
+/** Returns a statement without parameters, because each library has its own placeholders. */
+function render(dialect: Dialect, template: string, table: string, lock = "", token = 0n): string {
   const [, schema = "", name] = (typeof table === "string" && tableName.exec(table)) || [];
   if (!name) {
     throw invalid(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
   }
   const quote = dialect === "mysql" ? "`" : '"';
-  return { table: quote + table.replace(".", `${quote}.${quote}`) + quote, schema, name };
+  const hex = Buffer.from(lock).toString("hex"); // No character set, SQL mode or library reads digits in another way.
+  const parts: Record<string, string> = {
+    "{table}": quote + table.replace(".", `${quote}.${quote}`) + quote,
+    "{schema}": schema,
+    "{name}": name,
+    $1: dialect === "mysql" ? `X'${hex}'` : `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
+    $2: String(token),
+  };
+  return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
 }
 
-/** @internal Records the tokens in the connection's transaction. After any error, it rolls that back. */
-export async function fence(connection: object, kind: Kind, tokens: ReadonlyMap<string, bigint>, options: FenceOptions = {}): Promise<void> {
-  const transaction = transactionOn(connection);
+/** @internal Records the tokens in the program's transaction. After any error, that cannot commit. */
+export async function fence(target: unknown, kind: Kind, lease: Fenced, options: FenceOptions = {}): Promise<void> {
+  const transaction = transactionOn(target);
   let table = defaultTable;
   try {
-    if (typeof options !== "object" || Object.keys(options).some((key) => key !== "table")) {
+    if (typeof options !== "object" || options === null || Object.keys(options).some((key) => key !== "table")) {
       throw new TypeError('fence has only the option table, as in { table: "app.holdfast_fence" }');
     }
     table = options.table ?? table;
     if (kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
-    if (!(await transaction.isOpen(partsOf(transaction.dialect, table).table))) {
-      throw invalid("the connection is not in a transaction; call fence right after BEGIN");
+    if (!(await transaction.isOpen())) {
+      throw invalid("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
     }
-    for (const [name, token] of tokens) {
-      const newest = await record(transaction, table, kind, name, token);
-      if (token < newest) throw stale(name, token, newest);
-    }
-    await examine(transaction, table); // On MySQL, a read before the record could fix an unfenced snapshot.
+    await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
-    await transaction.query("ROLLBACK").catch(() => {}); // A broken connection ends the transaction too.
-    if (!badTableCodes.includes((error as { code: string }).code)) throw error;
+    await transaction.fail();
+    if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
 }
 
-/** Locks the name's row and raises its token. Returns the token that this one must not be below. */
-async function record(transaction: Transaction, table: string, kind: Kind, name: string, token: bigint): Promise<bigint> {
-  const [raise, read] = kind === "read" ? ["record_read", "newest_write"] : ["record", "newest"];
-  let newest = await transaction.query(statement(transaction.dialect, raise, table), name, token);
-  if (transaction.dialect === "mysql") newest = await transaction.query(statement("mysql", read, table), name);
-  if (!/^-?\d+$/.test(newest ?? "")) throw invalid(`table ${table} has not returned a token; alter it to match fenceSchema`);
-  return BigInt(newest as string);
-}
+/** One check of a lease's tokens, in a transaction that is open. */
+class Check {
+  constructor(
+    private readonly transaction: Transaction,
+    private readonly table: string,
+    private readonly reader: boolean,
+    private readonly lease: Fenced,
+  ) {}
 
-/** Refuses a table that would let stale tokens pass. */
-async function examine(transaction: Transaction, table: string): Promise<void> {
-  const passed = examined.get(transaction.connection) ?? new Set();
-  if (passed.has(table)) return;
-  if (transaction.dialect === "mysql") {
-    const defect = await transaction.query(statement("mysql", "defect", table));
-    if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
-  } else if (!table.includes(".")) {
-    const schema = await transaction.query(statement("postgres", "namesake", table));
-    if (schema) {
-      throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+  async run(): Promise<void> {
+    const names = [...this.lease.tokens.keys()];
+    try {
+      this.lease.check();
+    } catch (loss) {
+      for (const name of names) await this.lookForLaterHolder(name);
+      throw loss;
+    }
+    // On MySQL, the first plain read takes a snapshot, so all rows must be locked before it.
+    const lockedFirst = this.transaction.dialect === "mysql" ? names : [];
+    for (const name of lockedFirst) await this.transaction.run(this.statement("lock", name));
+    await this.examine();
+    let outdated: string | undefined;
+    for (const name of lockedFirst) {
+      if (await this.hasOldSnapshot(name)) outdated = name;
+    }
+    for (const name of names) this.compare(name, await this.record(name));
+    this.lease.check(); // The wait for a row may have been long.
+    if (outdated !== undefined) {
+      const remedy = "begin the transaction under the lock, and call fence first";
+      throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy}`, "old_snapshot");
     }
   }
-  examined.set(transaction.connection, passed.add(table));
-}
 
-function stale(name: string, token: bigint, newest: bigint): StaleError {
-  const epoch = newest >> epochShift;
-  const remedy =
-    epoch > token >> epochShift
-      ? `other clients have moved to epoch ${epoch}, so use their store's URL`
-      : "acquire the lock again, or after a change of store, raise the epoch";
-  return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy}`, "stale");
+  private statement(key: string, name = ""): string {
+    const { dialect } = this.transaction;
+    return render(dialect, FENCE_STATEMENTS[dialect][key], this.table, name, this.lease.tokens.get(name));
+  }
+
+  /** Reads the one column of a statement as text, because a number would round a large token. */
+  private async integer(statement: string): Promise<bigint> {
+    const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
+    const cast = statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+    const value = await this.transaction.query(cast);
+    if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
+    return BigInt(value);
+  }
+
+  private async hasOldSnapshot(name: string): Promise<boolean> {
+    const origin = this.statement("origin", name);
+    const current = await this.integer(`${origin} FOR UPDATE`);
+    return (await this.integer(origin)) !== current;
+  }
+
+  /** Locks the name's row and raises its token. Returns the token that this one must not be below. */
+  private async record(name: string): Promise<bigint> {
+    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    if (this.transaction.dialect !== "mysql") return this.integer(this.statement(record, name));
+    await this.transaction.run(this.statement(record, name));
+    return this.integer(this.statement(newest, name));
+  }
+
+  /** Throws StaleError if that applies to a lease that has ended. It writes nothing, and waits for no row. */
+  private async lookForLaterHolder(name: string): Promise<void> {
+    const { dialect } = this.transaction;
+    const read = render(dialect, `SELECT ${this.reader ? "token" : "GREATEST(token, read_token)"} FROM {table} WHERE name = $1`, this.table, name);
+    // On MySQL, only a locking read sees beyond an old snapshot.
+    for (const statement of dialect === "mysql" ? [read, `${read} FOR UPDATE NOWAIT`] : [read]) {
+      // If the row is missing or busy, the lease's own error remains true.
+      this.compare(name, await this.integer(statement).catch(() => 0n));
+    }
+  }
+
+  private compare(name: string, newest: bigint): void {
+    const token = this.lease.tokens.get(name) as bigint;
+    if (token >= newest) return;
+    const epoch = newest >> epochShift;
+    const remedy =
+      epoch > token >> epochShift
+        ? `other clients have moved to epoch ${epoch}, so use their store's URL`
+        : "acquire the lock again. If new leases are stale too, the table has another store's tokens: empty it in a test, and raise the epoch after a change of store";
+    throw new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy}`, "stale");
+  }
+
+  /** Refuses a table that would let stale tokens pass. */
+  private async examine(): Promise<void> {
+    const { transaction, table } = this;
+    const key = transaction.connection ?? transaction;
+    const passed = examined.get(key) ?? new Set();
+    if (passed.has(table)) return;
+    if (transaction.dialect === "mysql") {
+      const defect = (await transaction.query(this.statement("defect"))) as string;
+      if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    } else if (!table.includes(".")) {
+      const schema = (await transaction.query(this.statement("namesake"))) as string;
+      if (schema) {
+        throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+      }
+    }
+    examined.set(key, passed.add(table));
+  }
 }
 
 function invalid(message: string, cause?: unknown): HoldfastError {

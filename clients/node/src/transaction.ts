@@ -1,75 +1,146 @@
-// The connections of pg and mysql2. Results are read as text, whatever the program has configured,
-// because a token can exceed 2^53.
+// The program's transaction, as a function that runs one statement in it. No library is imported.
+
+import { HoldfastError } from "./errors";
 
 export type Dialect = "postgres" | "mysql";
 
-export interface Transaction {
-  dialect: Dialect;
-  /** The driver's object, which stays the same while a pool lends it out. */
-  connection: object;
-  /** Reports whether the next statement would be part of a transaction. It takes no snapshot. */
-  isOpen(quotedTable: string): Promise<boolean>;
-  /** Returns the first value of a statement's result. */
-  query(statement: string, ...values: (string | bigint)[]): Promise<string | undefined>;
+type Run = (statement: string) => unknown;
+
+const noTransaction = ["25P01", "3B001", "1305"];
+const notPreparable = "1295"; // Prisma prepares every statement, which Oracle's MySQL refuses for some.
+const transactionInProgress = "1568";
+const usage =
+  "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; " +
+  "for a pool, take a connection with connect() or getConnection()";
+
+/** A transaction that the program or its library will end. */
+export class Transaction {
+  /** The answer of isOpen. */
+  #open?: boolean;
+  #dialect?: Dialect;
+  readonly run: Run;
+  /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
+  readonly connection?: object;
+
+  constructor(run: Run, driver?: { dialect: Dialect; connection: object }) {
+    this.run = run;
+    this.#dialect = driver?.dialect;
+    this.connection = driver?.connection;
+  }
+
+  /** It is known once isOpen has returned. */
+  get dialect(): Dialect {
+    return this.#dialect as Dialect;
+  }
+
+  /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
+  async query(statement: string): Promise<unknown> {
+    let value = await this.run(statement);
+    while (typeof value === "object" && value !== null && !ArrayBuffer.isView(value)) {
+      value = "rows" in value ? value.rows : Object.values(value)[0];
+    }
+    return ArrayBuffer.isView(value) ? new TextDecoder().decode(value as Uint8Array) : value;
+  }
+
+  /** Reports whether the next statements would be part of one transaction. */
+  async isOpen(): Promise<boolean> {
+    this.#dialect ??= await this.#askForDialect();
+    this.#open = await this.#keepsASavepoint();
+    return this.#open;
+  }
+
+  async #askForDialect(): Promise<Dialect> {
+    const version = await this.query("SELECT version() AS version").catch((error: unknown) => {
+      if (!String(error).includes("no such function")) throw error;
+      throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
+    });
+    if (typeof version !== "string" || !/\d/.test(version)) throw new TypeError("the function for fence must run its statement, and return the rows");
+    return /^\d/.test(version) ? "mysql" : "postgres";
+  }
+
+  /** This takes no snapshot, and also exposes a pool, or a function that gives each statement a transaction. */
+  async #keepsASavepoint(): Promise<boolean> {
+    try {
+      await this.run("SAVEPOINT holdfast_fence");
+      await this.run("RELEASE SAVEPOINT holdfast_fence");
+      return true;
+    } catch (error) {
+      if (hasSQLCode(error, noTransaction)) return false;
+      if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
+      throw error;
+    }
+  }
+
+  /** Outside a transaction, this statement only repeats the default for the next one. */
+  async #refusesNewSettings(): Promise<boolean> {
+    try {
+      await this.run("SET TRANSACTION READ WRITE");
+      return false;
+    } catch (error) {
+      if (hasSQLCode(error, [transactionInProgress])) return true;
+      throw error;
+    }
+  }
+
+  /** Keeps the transaction from committing. An error here comes from the abort itself, or from a broken connection. */
+  async fail(): Promise<void> {
+    await this.#abort().catch(() => {});
+  }
+
+  async #abort(): Promise<void> {
+    if (this.connection) {
+      await this.run("ROLLBACK"); // Programs that were written for v0.5.0 send none themselves.
+      return;
+    }
+    if (!(this.#open ?? (await this.isOpen()))) return; // A pool's connection must not be left in a transaction.
+    if (this.#dialect === "postgres") {
+      await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");
+      return;
+    }
+    // MySQL has no aborted state, and after a bare ROLLBACK each write would commit.
+    await this.run("ROLLBACK");
+    try {
+      await this.run("START TRANSACTION READ ONLY");
+    } catch (error) {
+      if (!hasSQLCode(error, [notPreparable])) throw error;
+      await this.run("SET TRANSACTION READ ONLY");
+      await this.run("ROLLBACK AND CHAIN");
+    }
+  }
 }
 
-interface PgClient {
-  query(config: object): Promise<{ rows: unknown[][] }>;
+/** Reports whether an error, or one that a library has wrapped in it, has one of these SQLSTATEs or numbers of MySQL. */
+export function hasSQLCode(error: unknown, codes: string[], depth = 5): boolean {
+  if (typeof error !== "object" || error === null || depth === 0) return false;
+  const { code, errno, originalCode, cause, original, meta, driverAdapterError } = error as Record<string, unknown>;
+  if ([code, errno, originalCode].some((found) => codes.includes(String(found)))) return true;
+  return [cause, original, meta, driverAdapterError].some((inner) => hasSQLCode(inner, codes, depth - 1));
 }
 
-interface MySQLConnection {
-  query(options: object): Promise<[unknown[][] | { serverStatus: number }]>;
-  promise?(): MySQLConnection;
-  connection?: object;
+type Methods = Record<string, (argument?: unknown) => unknown>;
+
+export function transactionOn(given: unknown): Transaction {
+  const target = given as Methods;
+  const has = (...methods: string[]): boolean => methods.every((name) => typeof target?.[name] === "function");
+  if (has("query", "escapeIdentifier")) return pg(target);
+  if (has("query", "execute", "beginTransaction")) return mysql2(target);
+  if (has("$queryRawUnsafe")) return new Transaction((statement) => target.$queryRawUnsafe(statement)); // Prisma
+  if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement)); // Drizzle
+  if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement)); // Knex
+  // The function of postgres.js takes a string for an identifier.
+  if (typeof given === "function" && !has("unsafe")) return new Transaction(given as Run);
+  throw new TypeError(usage);
 }
 
-export function transactionOn(connection: object): Transaction {
-  const has = (...methods: string[]): boolean => methods.every((name) => typeof (connection as Record<string, unknown>)?.[name] === "function");
-  if (has("query", "escapeIdentifier")) return postgres(connection as PgClient);
-  if (has("query", "execute", "beginTransaction")) return mysql(connection as MySQLConnection);
-  throw new TypeError("fence needs the pg client or mysql2 connection of your transaction; for a pool, take one with connect() or getConnection()");
+// The next two ignore how the program has configured its results.
+
+function pg(client: Methods): Transaction {
+  const options = { rowMode: "array", types: { getTypeParser: () => String } };
+  return new Transaction((text) => client.query({ ...options, text }), { dialect: "postgres", connection: client });
 }
 
-function postgres(client: PgClient): Transaction {
-  const types = { getTypeParser: () => String };
-  const query: Transaction["query"] = async (text, ...values) => {
-    // The cast gives text even to a client that asks for binary results.
-    const cast = text.replace(/(RETURNING) (.*)$/, "$1 ($2)::text");
-    return (await client.query({ text: cast, values: values.map(String), rowMode: "array", types })).rows[0]?.[0] as string | undefined;
-  };
-  return {
-    dialect: "postgres",
-    connection: client,
-    query,
-    async isOpen(table) {
-      try {
-        await query(`LOCK TABLE ${table} IN ROW EXCLUSIVE MODE`); // Any write takes this lock.
-        return true;
-      } catch (error) {
-        if ((error as { code?: string }).code === "25P01") return false;
-        throw error;
-      }
-    },
-  };
-}
-
-const [inTransaction, autocommit] = [1, 2]; // bits of MySQL's status
-
-function mysql(given: MySQLConnection): Transaction {
-  const client = given.promise?.() ?? given;
+function mysql2(given: Methods): Transaction {
+  const client = (given.promise?.() ?? given) as Methods;
   const options = { rowsAsArray: true, nestTables: false, typeCast: (field: { string(encoding: string): string }) => field.string("utf8") };
-  // These literals depend neither on the character set nor on the SQL mode.
-  const literal = (value: string | bigint): string => (typeof value === "bigint" ? String(value) : `X'${Buffer.from(value).toString("hex")}'`);
-  return {
-    dialect: "mysql",
-    connection: client.connection ?? given,
-    async query(statement, ...values) {
-      const [rows] = await client.query({ ...options, sql: statement.replace(/\?/g, () => literal(values.shift() as string | bigint)) });
-      return Array.isArray(rows) ? (rows[0]?.[0] as string | undefined) : undefined;
-    },
-    async isOpen() {
-      const [{ serverStatus }] = (await client.query({ sql: "DO 0" })) as [{ serverStatus: number }];
-      return (serverStatus & inTransaction) !== 0 || (serverStatus & autocommit) === 0;
-    },
-  };
+  return new Transaction((sql) => client.query({ ...options, sql }), { dialect: "mysql", connection: client.connection ?? given });
 }

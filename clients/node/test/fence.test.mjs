@@ -34,9 +34,12 @@ async function count(where) {
 const ended = (lease) => lease;
 
 test("a stale token rolls back, and an equal one passes", async () => {
-  const name = "it's ä \\ ? $1 😀";
-  const [first, second] = [await holdfast.withLock(name, ended), await holdfast.withLock(name, ended)];
-  for (const lease of [first, first, second, second]) await fenced(lease);
+  const name = "it's ä \\ ? $1 $& 😀";
+  const first = await holdfast.withLock(name, ended);
+  await holdfast.withLock(name, async (second) => {
+    await fenced(second);
+    await fenced(second);
+  });
   await db.query("BEGIN");
   await db.query("INSERT INTO holdfast_fence (name, token) VALUES ('undone', 1)");
   await assert.rejects(first.fence(db), { name: "StaleError", code: "stale" });
@@ -45,12 +48,44 @@ test("a stale token rolls back, and an equal one passes", async () => {
 });
 
 test("readers exclude earlier writers, but not each other", async () => {
-  const take = (call) => call("rw", ended);
-  const [writer, reader, laterReader] = [await take(holdfast.withWriteLock), await take(holdfast.withReadLock), await take(holdfast.withReadLock)];
-  for (const lease of [writer, laterReader, reader]) await fenced(lease);
+  const writer = await holdfast.withWriteLock("rw", ended);
+  const [reader, laterReader] = [await holdfast.readLock("rw").acquire(), await holdfast.readLock("rw").acquire()];
+  for (const lease of [laterReader, reader]) {
+    await fenced(lease);
+    await lease.release();
+  }
   await assert.rejects(fenced(writer), holdfast.StaleError);
-  await fenced(await take(holdfast.withWriteLock));
+  await holdfast.withWriteLock("rw", fenced);
   await assert.rejects(fenced(laterReader), holdfast.StaleError);
+});
+
+test("a lease that has ended is refused", async () => {
+  await assert.rejects(fenced(await holdfast.withLock("ended", ended)), { name: "LostError", code: "released" });
+  assert.equal(await count("name = 'ended'"), 0);
+});
+
+test("a block whose lease is lost and stale ends with StaleError, which is a LostError", async () => {
+  await db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('overtaken', ${Number.MAX_SAFE_INTEGER})`);
+  const block = holdfast.withLock("overtaken", async (lease) => {
+    await store.lose("overtaken");
+    await fenced(lease);
+  });
+  await assert.rejects(block, holdfast.StaleError);
+  await assert.rejects(block, holdfast.LostError);
+});
+
+test("with a function, nothing commits after any failed fence", async () => {
+  const run = (statement) => db.query(statement);
+  await holdfast.withLock("function", async (lease) => {
+    await fenced(lease, undefined, run);
+    for (const options of [{ table: "missing" }, { table: "a; b" }, { tabel: "a" }]) {
+      await db.query("BEGIN");
+      await assert.rejects(lease.fence(run, options), /table/);
+      await assert.rejects(db.query("INSERT INTO holdfast_fence (name, token) VALUES ('undone', 1)"));
+      await db.query("COMMIT");
+    }
+  });
+  assert.equal(await count("name IN ('function', 'undone')"), 1);
 });
 
 test("a token beyond 2^53 is read exactly", async () => {
@@ -60,15 +95,16 @@ test("a token beyond 2^53 is read exactly", async () => {
 });
 
 test("several names are all fenced", async () => {
-  const both = await holdfast.withLock(["m1", "m2"], ended);
-  await holdfast.withLock("m2", fenced);
-  await assert.rejects(fenced(both), /"m2"/);
+  await db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('m2', ${Number.MAX_SAFE_INTEGER})`);
+  await assert.rejects(holdfast.withLock(["m1", "m2"], fenced), /"m2".*empty it in a test/);
   assert.equal(await count("name = 'm1'"), 0);
 });
 
 test("a call that could not protect anything is refused", async () => {
-  const lease = await holdfast.withLock("refused", ended);
+  const lease = await holdfast.acquire("refused");
   await assert.rejects(lease.fence(db), /not in a transaction/);
+  await assert.rejects(lease.fence((statement) => pool.query(statement)), /not in a transaction/);
+  await assert.rejects(lease.fence(() => {}), /return the rows/);
   await assert.rejects(lease.fence(pool), /for a pool/);
   await assert.rejects(fenced(lease, { table: "missing" }), /fenceSchema/);
   await assert.rejects(fenced(lease, { table: "a; b" }), /not a table name/);
@@ -78,7 +114,7 @@ test("a call that could not protect anything is refused", async () => {
 });
 
 test("a table that would let stale tokens pass is refused", async () => {
-  const lease = await holdfast.withLock("k", ended);
+  const lease = await holdfast.acquire("k");
   await db.query(holdfast.fenceSchema(dialect, "keyless").replace("PRIMARY KEY", ""));
   await assert.rejects(fenced(lease, { table: "keyless" }), /fenceSchema/);
   if (dialect === "mysql") {
