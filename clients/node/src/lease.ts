@@ -90,7 +90,7 @@ export class RenewedLease implements Lease {
   };
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
-    fence(connection, this.#origin.spec.kind, this.tokens, options);
+    fence(connection, this.#origin.spec.kind, this, options);
 
   readonly detach = async (): Promise<string> => {
     if (this.#handle) return this.#handle;

@@ -82,7 +82,7 @@ export class LeaseSet implements MultiLease {
   readonly remaining = (): number => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
-    fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options);
+    fence(connection, this.#leases[0].origin.spec.kind, this, options);
 
   readonly detach = (): Promise<never> =>
     Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));
