@@ -36,8 +36,8 @@ export class LostError extends HoldfastError {
   }
 }
 
-/** The database has seen the token of a later holder. The transaction was rolled back. */
-export class StaleError extends HoldfastError {
+/** The database has seen the token of a later holder. The transaction cannot commit. */
+export class StaleError extends LostError {
   static {
     this.prototype.name = "StaleError";
   }

@@ -5,7 +5,7 @@ import { types } from "node:util";
 
 import { acquire } from "./acquire";
 import { withoutCallback } from "./arguments";
-import { LostError } from "./errors";
+import { LostError, StaleError } from "./errors";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
 import { watchExplicit } from "./stuck";
@@ -30,7 +30,7 @@ function take(target: Target | Adoption, options: unknown[], held: RenewedLease[
 
 async function abandon(lease: Held, error: unknown): Promise<never> {
   const loss = await lease.settle(false, nameOf(error));
-  throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+  throw loss && !(error instanceof StaleError) ? new LostError(loss.message, loss.code, { cause: error }) : error;
 }
 
 // Operators see this, and an error's message may contain secrets.
