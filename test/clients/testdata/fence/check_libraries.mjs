@@ -1,0 +1,142 @@
+// What every library's fence must do. The store in HOLDFAST_STORE has an epoch, so its tokens exceed 2^53.
+
+import assert from "node:assert/strict";
+import { after, afterEach, beforeEach, describe, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+
+import * as holdfast from "holdfast";
+import mysql from "mysql2/promise";
+import pg from "pg";
+
+import { dialect, libraries, url } from "./libraries.mjs";
+
+const write = "INSERT INTO item VALUES (1)";
+const waiters = {
+  postgres: "SELECT 1 FROM pg_stat_activity WHERE usename = user AND wait_event_type = 'Lock'",
+  mysql: "SELECT 1 FROM information_schema.processlist WHERE db = DATABASE() AND state = 'update'",
+}[dialect];
+
+const admin = dialect === "mysql" ? mysql.createPool({ uri: url, supportBigNumbers: true }) : new pg.Pool({ connectionString: url });
+const other = await (admin.getConnection?.() ?? admin.connect());
+after(() => (other.release(), admin.end()));
+await admin.query(holdfast.fenceSchema(dialect));
+await admin.query("CREATE TABLE item (n INTEGER)");
+
+async function column(query) {
+  const result = await admin.query(query);
+  return (result.rows ?? result[0]).map((row) => String(Object.values(row)[0]));
+}
+
+const record = (token, db = admin) => db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('k', ${token})`);
+
+async function commit(lease) {
+  await other.query("BEGIN");
+  await lease.fence(other);
+  await other.query("COMMIT");
+}
+
+for (const [name, open] of Object.entries(libraries)) {
+  describe(name, async () => {
+    const library = await open({ maxWait: 60_000, timeout: 60_000 }); // Prisma's limits are short for a busy machine.
+    let lease;
+    after(library.close);
+    afterEach(() => lease.release());
+    beforeEach(async () => {
+      await admin.query("DELETE FROM holdfast_fence");
+      await admin.query("DELETE FROM item");
+      lease = await holdfast.acquire("k");
+    });
+
+    async function fencedWrite() {
+      await library.transaction(async (fence, execute) => {
+        await fence(lease);
+        await execute(write);
+      });
+      assert.deepEqual(await column("SELECT n FROM item"), ["1"]);
+    }
+
+    // Returns the error of a fence, after which the program writes on and commits.
+    async function refusal(before = write, meanwhile = () => {}) {
+      let refusal;
+      const work = async (fence, execute) => {
+        await execute(before);
+        await meanwhile();
+        await fence(lease).catch((error) => (refusal = error));
+        for (const statement of [write, write]) await execute(statement).catch(() => {});
+      };
+      await library.transaction(work).catch(() => {});
+      assert.deepEqual(await column("SELECT n FROM item"), []);
+      return refusal;
+    }
+
+    test("the token is recorded exactly", async () => {
+      await record(lease.token - 1n);
+      await fencedWrite();
+      assert(lease.token > 1n << 60n);
+      assert.deepEqual(await column("SELECT token FROM holdfast_fence"), [String(lease.token)]);
+    });
+
+    test("nothing commits after a stale token", async () => {
+      await record(lease.token + 1n);
+      assert.match(String(await refusal()), new RegExp(`StaleError.* has seen ${lease.token + 1n}`));
+      await assert.rejects(fencedWrite(), holdfast.StaleError);
+      await admin.query("DELETE FROM holdfast_fence");
+      await fencedWrite(); // The pool's connection is usable again.
+    });
+
+    test("nothing commits after a lease has ended", async () => {
+      await lease.release();
+      assert.equal((await refusal()).code, "released");
+      assert.deepEqual(await column("SELECT token FROM holdfast_fence"), []);
+      await record(lease.token + 1n);
+      assert.equal((await refusal()).code, "stale");
+    });
+
+    test("nothing commits without the table", async (t) => {
+      await admin.query("DROP TABLE holdfast_fence");
+      t.after(() => admin.query(holdfast.fenceSchema(dialect)));
+      assert.match(String(await refusal()), /fenceSchema/);
+    });
+
+    test("a call outside a transaction is refused", async () => {
+      await assert.rejects(library.outside(lease), /not in a transaction/);
+      assert.deepEqual(await column("SELECT token FROM holdfast_fence"), []);
+      await fencedWrite();
+    });
+
+    test("a lease that ends during the wait for its row is refused", { timeout: 30_000 }, async (t) => {
+      await other.query("BEGIN");
+      await record(0, other);
+      const refused = refusal();
+      try {
+        while ((await column(waiters)).length === 0) await setTimeout(10, null, { signal: t.signal });
+        await lease.release();
+      } finally {
+        await other.query("COMMIT");
+      }
+      assert.equal((await refused).code, "released");
+    });
+
+    if (dialect === "mysql") {
+      test("only another holder's write outdates a snapshot", async () => {
+        const read = "SELECT n FROM item";
+        await library.transaction(async (fence, execute) => {
+          await execute(read);
+          await commit(lease);
+          await fence(lease);
+        });
+        const changeHolder = async () => {
+          await commit(lease);
+          await lease.release();
+          lease = await holdfast.acquire("k");
+        };
+        assert.equal((await refusal(read, changeHolder)).code, "old_snapshot");
+        const overtake = async () => {
+          await lease.release();
+          await holdfast.withLock("k", commit);
+        };
+        assert.equal((await refusal(read, overtake)).code, "stale");
+      });
+    }
+  });
+}

@@ -1,0 +1,244 @@
+"""What every library's fence must do. The store in HOLDFAST_STORE has an epoch, so its tokens exceed 2^53."""
+
+import asyncio
+import concurrent.futures
+import contextlib
+import time
+import unittest
+
+import libraries
+import sqlalchemy
+from libraries import DIALECT
+from sqlalchemy import orm
+from sqlalchemy.ext import asyncio as sqlalchemy_asyncio
+
+import holdfast
+
+WRITE = "INSERT INTO item VALUES (1)"
+WAITERS = {
+    "postgres": "SELECT 1 FROM pg_stat_activity WHERE usename = user AND wait_event_type = 'Lock'",
+    "mysql": "SELECT 1 FROM information_schema.processlist WHERE db = DATABASE() AND state = 'update'",
+}
+
+admin, others = libraries.engine(isolation_level="AUTOCOMMIT"), libraries.engine()
+needs_a_server = unittest.skipIf(DIALECT == "sqlite", "SQLite does not show who waits")
+
+
+def sql(statement):
+    with admin.connect() as connection:
+        result = connection.exec_driver_sql(statement)
+        return result.scalars().all() if result.returns_rows else None
+
+
+def record(token):
+    sql(f"INSERT INTO holdfast_fence (name, token) VALUES ('k', {token})")
+
+
+def commit(lease):
+    with others.begin() as connection:
+        lease.fence(connection)
+
+
+def await_waiter():
+    deadline = time.monotonic() + 60
+    while not sql(WAITERS[DIALECT]):
+        assert time.monotonic() < deadline, "the fence does not wait"
+        time.sleep(0.01)
+
+
+@contextlib.contextmanager
+def busy_row(when_waited_for):
+    """Keep the row locked until a fence has waited for it."""
+
+    def finish():
+        try:
+            await_waiter()
+            when_waited_for()
+        finally:
+            blocker.commit()
+
+    with others.connect() as blocker, concurrent.futures.ThreadPoolExecutor() as thread:
+        blocker.exec_driver_sql("INSERT INTO holdfast_fence (name, token) VALUES ('k', 0)")
+        finished = thread.submit(finish)
+        yield
+        finished.result()
+
+
+class WithLease(unittest.IsolatedAsyncioTestCase):
+    def setUp(self):
+        sql("DELETE FROM holdfast_fence")
+        sql("DELETE FROM item")
+        self.lease = self.take()
+
+    def take(self):
+        lease = holdfast.lock("k").acquire()
+        self.addCleanup(lease.release)
+        return lease
+
+
+class Library:
+    async def asyncSetUp(self):
+        stack = contextlib.AsyncExitStack()
+        self.addAsyncCleanup(stack.aclose)
+        self.transaction, self.outside = await stack.enter_async_context(self.library())
+
+    async def write(self):
+        async with self.transaction() as (fence, execute):
+            await fence(self.lease)
+            await execute(WRITE)
+        self.assertEqual(sql("SELECT n FROM item"), [1])
+
+    async def refusal(self, before=WRITE, meanwhile=lambda: None):
+        """Return the error of a fence, after which the program writes on and commits."""
+        refusal = None
+        with contextlib.suppress(Exception):
+            async with self.transaction() as (fence, execute):
+                await execute(before)
+                meanwhile()
+                try:
+                    await fence(self.lease)
+                except Exception as error:
+                    refusal = error
+                for _ in range(2):
+                    with contextlib.suppress(Exception):
+                        await execute(WRITE)
+        self.assertEqual(sql("SELECT n FROM item"), [])
+        return refusal
+
+    async def test_token_is_recorded_exactly(self):
+        record(self.lease.token - 1)
+        await self.write()
+        self.assertGreater(self.lease.token, 2**60)
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [self.lease.token])
+
+    async def test_nothing_commits_after_a_stale_token(self):
+        record(self.lease.token + 1)
+        self.assertRegex(repr(await self.refusal()), f"StaleError.* has seen {self.lease.token + 1}")
+        sql("DELETE FROM holdfast_fence")
+        await self.write()  # The pool's connection is usable again.
+
+    async def test_nothing_commits_after_a_lease_has_ended(self):
+        self.lease.release()
+        self.assertEqual((await self.refusal()).code, "released")
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [])
+        record(self.lease.token + 1)
+        self.assertIsInstance(await self.refusal(), holdfast.StaleError)
+
+    async def test_nothing_commits_without_the_table(self):
+        sql("DROP TABLE holdfast_fence")
+        self.addCleanup(sql, holdfast.fence_schema(DIALECT))
+        self.assertIn("fence_schema", str(await self.refusal()))
+
+    async def test_call_outside_a_transaction_is_refused(self):
+        with self.assertRaisesRegex(holdfast.Error, "inside a transaction"):
+            await self.outside(self.lease)
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [])
+
+    @needs_a_server
+    async def test_lease_that_ends_during_the_wait_for_its_row_is_refused(self):
+        with busy_row(self.lease.release):
+            self.assertEqual((await self.refusal()).code, "released")
+
+    @unittest.skipUnless(DIALECT == "mysql", "only MySQL hides an old snapshot")
+    async def test_only_another_holders_write_outdates_a_snapshot(self):
+        async with self.transaction() as (fence, execute):
+            await execute("SELECT n FROM item")
+            commit(self.lease)
+            await fence(self.lease)
+
+        def change_holder():
+            commit(self.lease)
+            self.lease.release()
+            self.lease = self.take()
+
+        def overtake():
+            self.lease.release()
+            commit(self.take())
+
+        self.assertEqual((await self.refusal("SELECT n FROM item", change_holder)).code, "old_snapshot")
+        self.assertEqual((await self.refusal("SELECT n FROM item", overtake)).code, "stale")
+
+
+class AsyncLibrary(Library):
+    @needs_a_server
+    async def test_nothing_commits_after_a_canceled_fence(self):
+        canceled = False
+        with others.connect() as blocker, contextlib.suppress(Exception):
+            blocker.exec_driver_sql("INSERT INTO holdfast_fence (name, token) VALUES ('k', 0)")
+            async with self.transaction() as (fence, execute):
+                fencing = asyncio.ensure_future(fence(self.lease))
+                await asyncio.to_thread(await_waiter)
+                fencing.cancel()
+                await asyncio.wait([fencing])
+                canceled = fencing.cancelled()
+                blocker.commit()
+                await execute(WRITE)
+        self.assertTrue(canceled)
+        self.assertEqual(sql("SELECT n FROM item"), [])
+
+
+class SQLAlchemyObjects(WithLease):
+    def test_pending_object_is_not_committed(self):
+        class Item:
+            pass
+
+        table = sqlalchemy.Table(
+            "item", sqlalchemy.MetaData(), sqlalchemy.Column("n", sqlalchemy.Integer, primary_key=True)
+        )
+        orm.registry().map_imperatively(Item, table)
+        record(self.lease.token + 1)
+        with (
+            self.assertRaises(sqlalchemy.exc.SQLAlchemyError),
+            orm.Session(others) as session,
+            session.begin(),
+        ):
+            session.add(item := Item())
+            item.n = 1
+            self.assertRaises(holdfast.StaleError, self.lease.fence, session)
+        self.assertEqual(sql("SELECT n FROM item"), [])
+
+    async def test_scoped_sessions_are_accepted(self):
+        session = orm.scoped_session(orm.sessionmaker(others))
+        self.lease.fence(session)
+        session.commit()
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [self.lease.token])
+        self.lease.release()
+        pool, lease = libraries.engine(libraries.ASYNC_DRIVER), self.take()
+        self.addAsyncCleanup(pool.dispose)
+        session = sqlalchemy_asyncio.async_scoped_session(
+            sqlalchemy_asyncio.async_sessionmaker(pool), asyncio.current_task
+        )
+        await lease.fence_async(session)
+        await session.commit()
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [lease.token])
+
+    def test_engine_and_factory_are_refused(self):
+        for target in (others, orm.sessionmaker(others), sqlalchemy_asyncio.AsyncSession()):
+            self.assertRaisesRegex(TypeError, "your transaction's Session", self.lease.fence, target)
+
+    @needs_a_server
+    def test_function_with_a_transaction_for_each_statement_is_refused(self):
+        def run(statement):
+            with others.begin() as connection:
+                result = connection.exec_driver_sql(statement)
+                return result.all() if result.returns_rows else None
+
+        self.assertRaisesRegex(holdfast.Error, "inside a transaction", self.lease.fence, run)
+
+    def test_savepoint_undoes_at_least_its_own_writes(self):
+        record(self.lease.token + 1)
+        with contextlib.suppress(sqlalchemy.exc.SQLAlchemyError), others.begin() as connection:
+            with self.assertRaises(holdfast.StaleError), connection.begin_nested():
+                connection.exec_driver_sql(WRITE)
+                self.lease.fence(connection)
+        self.assertEqual(sql("SELECT n FROM item"), [])
+
+
+for name, library in libraries.LIBRARIES.items():
+    tests = AsyncLibrary if "async" in name.lower() else Library
+    globals()[name] = type(name, (tests, WithLease), {"library": staticmethod(library)})
+
+if __name__ == "__main__":
+    sql(holdfast.fence_schema(DIALECT))
+    sql("CREATE TABLE item (n INTEGER)")
+    unittest.main()

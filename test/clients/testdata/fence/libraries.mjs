@@ -1,0 +1,89 @@
+// Each Node library behind one interface, with its default settings, on the database in DATABASE_URL.
+// Its transaction gives a callback the fence and a function that runs a statement, and its outside fences without one.
+
+export const url = process.env.DATABASE_URL.split("?")[0];
+export const dialect = url.startsWith("mysql") ? "mysql" : "postgres";
+const mysql = dialect === "mysql";
+
+async function prisma(transactionOptions) {
+  const { PrismaClient } = await import(`./prisma/${mysql ? "mysql" : "postgresql"}/client/index.js`);
+  const adapter = mysql ? new (await import("@prisma/adapter-mariadb")).PrismaMariaDb(url) : new (await import("@prisma/adapter-pg")).PrismaPg(url);
+  const client = new PrismaClient({ adapter, transactionOptions });
+  return {
+    transaction: (work) => client.$transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.$executeRawUnsafe(sql))),
+    outside: (lease) => lease.fence(client),
+    close: () => client.$disconnect(),
+  };
+}
+
+async function drizzle(driver) {
+  const db = (await import(`drizzle-orm/${driver}`)).drizzle(url);
+  return {
+    transaction: (work) => db.transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.execute(sql))),
+    outside: (lease) => lease.fence(db),
+    close: () => db.$client.end(),
+  };
+}
+
+async function knex() {
+  const db = (await import("knex")).default({ client: mysql ? "mysql2" : "pg", connection: url });
+  return {
+    transaction: (work) => db.transaction((trx) => work((lease) => lease.fence(trx), (sql) => trx.raw(sql))),
+    outside: (lease) => lease.fence(db),
+    close: () => db.destroy(),
+  };
+}
+
+// The fences below are the guide's lines.
+
+async function kysely() {
+  const { CompiledQuery, Kysely, MysqlDialect, PostgresDialect } = await import("kysely");
+  const pool = mysql ? (await import("mysql2")).createPool(url) : new (await import("pg")).Pool({ connectionString: url });
+  const db = new Kysely({ dialect: new (mysql ? MysqlDialect : PostgresDialect)({ pool }) });
+  const fence = (trx) => (lease) => lease.fence((sql) => trx.executeQuery(CompiledQuery.raw(sql)));
+  return {
+    transaction: (work) => db.transaction().execute((trx) => work(fence(trx), (sql) => trx.executeQuery(CompiledQuery.raw(sql)))),
+    outside: fence(db),
+    close: () => db.destroy(),
+  };
+}
+
+async function typeorm() {
+  const source = await new (await import("typeorm")).DataSource({ type: dialect, url }).initialize();
+  const fence = (manager) => (lease) => lease.fence((sql) => manager.query(sql));
+  return {
+    transaction: (work) => source.transaction((manager) => work(fence(manager), (sql) => manager.query(sql))),
+    outside: fence(source.manager),
+    close: () => source.destroy(),
+  };
+}
+
+async function sequelize() {
+  const sequelize = new (await import("sequelize")).Sequelize(url, { logging: false });
+  const fence = (transaction) => (lease) => lease.fence((sql) => sequelize.query(sql, { transaction }));
+  return {
+    transaction: (work) => sequelize.transaction((transaction) => work(fence(transaction), (sql) => sequelize.query(sql, { transaction }))),
+    outside: fence(undefined),
+    close: () => sequelize.close(),
+  };
+}
+
+async function postgresJS() {
+  const db = (await import("postgres")).default(url);
+  const fence = (tx) => (lease) => lease.fence((sql) => tx.unsafe(sql));
+  return {
+    transaction: (work) => db.begin((tx) => work(fence(tx), (sql) => tx.unsafe(sql))),
+    outside: fence(db),
+    close: () => db.end(),
+  };
+}
+
+export const libraries = {
+  Prisma: prisma,
+  Drizzle: () => drizzle(mysql ? "mysql2" : "node-postgres"),
+  Knex: knex,
+  Kysely: kysely,
+  TypeORM: typeorm,
+  Sequelize: sequelize,
+  ...(mysql ? {} : { "postgres.js": postgresJS, DrizzleOnPostgresJS: () => drizzle("postgres-js") }),
+};
