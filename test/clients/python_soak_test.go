@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"database/sql"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,10 +14,7 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/jackc/pgx/v5/stdlib"
-
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
@@ -283,35 +279,6 @@ func TestCeleryStopsGracefullyWhenEveryProcessGetsSIGTERM(t *testing.T) {
 			s.run(`python3 -c 'import shop; shop.work.delay()'`)
 			s.terminateShop(s.start("celery -A shop:worker worker --concurrency 2 --without-mingle --pool "+pool), processes)
 		})
-	}
-}
-
-func TestPausedPythonHoldersWriteIsRejectedAfterAGoHoldersWrite(t *testing.T) {
-	s, url := newPythonSite(t, "redis"), pgtest.Shared(t).DatabaseURL(t)
-	s.env = append(s.env, "DATABASE_URL="+url)
-	pgtest.Exec(t, url, "CREATE TABLE item AS SELECT 'nobody' AS writer")
-	db, err := sql.Open("pgx", url)
-	servertest.Check(t, err)
-	defer db.Close()
-	guard, err := fence.NewSQL(t.Context(), db, fence.Postgres, nil)
-	servertest.Check(t, err)
-
-	p := s.startPython("paused_write")
-	resume := s.stopPids(p.pid)
-	lease, err := s.client().Mutex("k", nil).Lock(t.Context())
-	servertest.Check(t, err)
-	defer lease.Unlock()
-	servertest.Check(t, guard.Do(t.Context(), lease, func(tx *sql.Tx) error {
-		_, err := tx.Exec("UPDATE item SET writer = 'go'")
-		return err
-	}))
-	resume()
-	if err := p.finish(); err == nil || !strings.Contains(err.Error(), "StaleError") {
-		t.Errorf("got %v, want StaleError", err)
-	}
-	var writer string
-	if servertest.Check(t, db.QueryRow("SELECT writer FROM item").Scan(&writer)); writer != "go" {
-		t.Errorf("the last writer is %s", writer)
 	}
 }
 

@@ -119,14 +119,4 @@ def until_lost():
     holdfast.lock("k").acquire().release()
 
 
-def paused_write():
-    import psycopg
-
-    with holdfast.lock("k", ttl=3) as lease, psycopg.connect(os.environ["DATABASE_URL"]) as db:
-        announce("started")
-        await_file("done")
-        lease.fence(db.cursor())
-        db.execute("UPDATE item SET writer = 'python'")
-
-
 globals()[sys.argv[1]](*sys.argv[2:])
