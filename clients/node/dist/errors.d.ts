@@ -16,8 +16,8 @@ export declare class NotDueError extends HoldfastError {
 /** The lease has ended, so another owner may have the lock. */
 export declare class LostError extends HoldfastError {
 }
-/** The database has seen the token of a later holder. The transaction was rolled back. */
-export declare class StaleError extends HoldfastError {
+/** The database has seen the token of a later holder. The transaction cannot commit. */
+export declare class StaleError extends LostError {
 }
 /** The agent or the store cannot serve the request. */
 export declare class UnavailableError extends HoldfastError {

@@ -47,7 +47,7 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var define_FENCE_STATEMENTS_default;
 var init_define_FENCE_STATEMENTS = __esm({
   "<define:FENCE_STATEMENTS>"() {
-    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = ? FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = ? FOR UPDATE", record: "INSERT INTO {table} (name, token) VALUES (?, ?)\nON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token)), uses = uses + 1", record_read: "INSERT INTO {table} (name, token, read_token) VALUES (?, 0, ?)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, VALUES(read_token)), uses = uses + 1" } };
+    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)" } };
   }
 });
 
@@ -216,7 +216,7 @@ var LostError = class extends HoldfastError {
     this.prototype.name = "LostError";
   }
 };
-var StaleError = class extends HoldfastError {
+var StaleError = class extends LostError {
   static {
     this.prototype.name = "StaleError";
   }
@@ -1174,7 +1174,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nfunction now() {\n  const fine2 = fineTime();\n  return { fine: fine2, coarse: onLinux || onBun ? systemUptime() : fine2 };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends HoldfastError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => {\n  catchUp(order.sent);\n  renewer.add(order);\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nfunction now() {\n  const fine2 = fineTime();\n  return { fine: fine2, coarse: onLinux || onBun ? systemUptime() : fine2 };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (order) => {\n  catchUp(order.sent);\n  renewer.add(order);\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1371,123 +1371,257 @@ init_define_FENCE_STATEMENTS();
 
 // src/transaction.ts
 init_define_FENCE_STATEMENTS();
-function transactionOn(connection) {
-  const has = (...methods) => methods.every((name) => typeof connection?.[name] === "function");
-  if (has("query", "escapeIdentifier")) return postgres(connection);
-  if (has("query", "execute", "beginTransaction")) return mysql(connection);
-  throw new TypeError("fence needs the pg client or mysql2 connection of your transaction; for a pool, take one with connect() or getConnection()");
-}
-function postgres(client) {
-  const types2 = { getTypeParser: () => String };
-  const query = async (text, ...values) => {
-    const cast = text.replace(/(RETURNING) (.*)$/, "$1 ($2)::text");
-    return (await client.query({ text: cast, values: values.map(String), rowMode: "array", types: types2 })).rows[0]?.[0];
-  };
-  return {
-    dialect: "postgres",
-    connection: client,
-    query,
-    async isOpen(table) {
-      try {
-        await query(`LOCK TABLE ${table} IN ROW EXCLUSIVE MODE`);
-        return true;
-      } catch (error) {
-        if (error.code === "25P01") return false;
-        throw error;
-      }
+var noTransaction = ["25P01", "3B001", "1305"];
+var notPreparable = "1295";
+var transactionInProgress = "1568";
+var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection()";
+var Transaction = class {
+  /** The answer of isOpen. */
+  #open;
+  #dialect;
+  run;
+  /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
+  connection;
+  constructor(run2, driver) {
+    this.run = run2;
+    this.#dialect = driver?.dialect;
+    this.connection = driver?.connection;
+  }
+  /** It is known once isOpen has returned. */
+  get dialect() {
+    return this.#dialect;
+  }
+  /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
+  async query(statement) {
+    let value = await this.run(statement);
+    while (typeof value === "object" && value !== null && !ArrayBuffer.isView(value)) {
+      value = "rows" in value ? value.rows : Object.values(value)[0];
     }
-  };
+    return ArrayBuffer.isView(value) ? new TextDecoder().decode(value) : value;
+  }
+  /** Reports whether the next statements would be part of one transaction. */
+  async isOpen() {
+    this.#dialect ??= await this.#askForDialect();
+    this.#open = await this.#keepsASavepoint();
+    return this.#open;
+  }
+  async #askForDialect() {
+    const version = await this.query("SELECT version() AS version").catch((error) => {
+      if (!String(error).includes("no such function")) throw error;
+      throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
+    });
+    if (typeof version !== "string" || !/\d/.test(version)) throw new TypeError("the function for fence must run its statement, and return the rows");
+    return /^\d/.test(version) ? "mysql" : "postgres";
+  }
+  /** This takes no snapshot, and also exposes a pool, or a function that gives each statement a transaction. */
+  async #keepsASavepoint() {
+    try {
+      await this.run("SAVEPOINT holdfast_fence");
+      await this.run("RELEASE SAVEPOINT holdfast_fence");
+      return true;
+    } catch (error) {
+      if (hasSQLCode(error, noTransaction)) return false;
+      if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
+      throw error;
+    }
+  }
+  /** Outside a transaction, this statement only repeats the default for the next one. */
+  async #refusesNewSettings() {
+    try {
+      await this.run("SET TRANSACTION READ WRITE");
+      return false;
+    } catch (error) {
+      if (hasSQLCode(error, [transactionInProgress])) return true;
+      throw error;
+    }
+  }
+  /** Keeps the transaction from committing. An error here comes from the abort itself, or from a broken connection. */
+  async fail() {
+    await this.#abort().catch(() => {
+    });
+  }
+  async #abort() {
+    if (this.connection) {
+      await this.run("ROLLBACK");
+      return;
+    }
+    if (!(this.#open ?? await this.isOpen())) return;
+    if (this.#dialect === "postgres") {
+      await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");
+      return;
+    }
+    await this.run("ROLLBACK");
+    try {
+      await this.run("START TRANSACTION READ ONLY");
+    } catch (error) {
+      if (!hasSQLCode(error, [notPreparable])) throw error;
+      await this.run("SET TRANSACTION READ ONLY");
+      await this.run("ROLLBACK AND CHAIN");
+    }
+  }
+};
+function hasSQLCode(error, codes, depth = 5) {
+  if (typeof error !== "object" || error === null || depth === 0) return false;
+  const { code, errno, originalCode, cause, original, meta, driverAdapterError } = error;
+  if ([code, errno, originalCode].some((found) => codes.includes(String(found)))) return true;
+  return [cause, original, meta, driverAdapterError].some((inner) => hasSQLCode(inner, codes, depth - 1));
 }
-var [inTransaction, autocommit] = [1, 2];
-function mysql(given) {
+function transactionOn(given) {
+  const target = given;
+  const has = (...methods) => methods.every((name) => typeof target?.[name] === "function");
+  if (has("query", "escapeIdentifier")) return pg(target);
+  if (has("query", "execute", "beginTransaction")) return mysql2(target);
+  if (has("$queryRawUnsafe")) return new Transaction((statement) => target.$queryRawUnsafe(statement));
+  if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement));
+  if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement));
+  if (typeof given === "function" && !has("unsafe")) return new Transaction(given);
+  throw new TypeError(usage);
+}
+function pg(client) {
+  const options2 = { rowMode: "array", types: { getTypeParser: () => String } };
+  return new Transaction((text) => client.query({ ...options2, text }), { dialect: "postgres", connection: client });
+}
+function mysql2(given) {
   const client = given.promise?.() ?? given;
   const options2 = { rowsAsArray: true, nestTables: false, typeCast: (field) => field.string("utf8") };
-  const literal = (value) => typeof value === "bigint" ? String(value) : `X'${Buffer.from(value).toString("hex")}'`;
-  return {
-    dialect: "mysql",
-    connection: client.connection ?? given,
-    async query(statement2, ...values) {
-      const [rows] = await client.query({ ...options2, sql: statement2.replace(/\?/g, () => literal(values.shift())) });
-      return Array.isArray(rows) ? rows[0]?.[0] : void 0;
-    },
-    async isOpen() {
-      const [{ serverStatus }] = await client.query({ sql: "DO 0" });
-      return (serverStatus & inTransaction) !== 0 || (serverStatus & autocommit) === 0;
-    }
-  };
+  return new Transaction((sql) => client.query({ ...options2, sql }), { dialect: "mysql", connection: client.connection ?? given });
 }
 
 // src/fence.ts
 var defaultTable = "holdfast_fence";
 var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 var epochShift = 53n;
-var badTableCodes = ["42P01", "42703", "42P10", "ER_NO_SUCH_TABLE", "ER_BAD_FIELD_ERROR"];
+var badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 var examined = /* @__PURE__ */ new WeakMap();
 function fenceSchema(dialect, table = defaultTable) {
   if (!Object.hasOwn(define_FENCE_STATEMENTS_default, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
-  return statement(dialect, "create", table);
+  return render(dialect, define_FENCE_STATEMENTS_default[dialect].create, table);
 }
-function statement(dialect, key, table) {
-  return define_FENCE_STATEMENTS_default[dialect][key].replace(/\{(table|schema|name)\}/g, (_, part) => partsOf(dialect, table)[part]);
-}
-function partsOf(dialect, table) {
+function render(dialect, template, table, lock2 = "", token = 0n) {
   const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
   if (!name) {
     throw invalid2(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
   }
   const quote = dialect === "mysql" ? "`" : '"';
-  return { table: quote + table.replace(".", `${quote}.${quote}`) + quote, schema, name };
+  const hex = Buffer.from(lock2).toString("hex");
+  const parts = {
+    "{table}": quote + table.replace(".", `${quote}.${quote}`) + quote,
+    "{schema}": schema,
+    "{name}": name,
+    $1: dialect === "mysql" ? `X'${hex}'` : `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
+    $2: String(token)
+  };
+  return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
 }
-async function fence(connection, kind, tokens, options2 = {}) {
-  const transaction = transactionOn(connection);
+async function fence(target, kind, lease, options2 = {}) {
+  const transaction = transactionOn(target);
   let table = defaultTable;
   try {
-    if (typeof options2 !== "object" || Object.keys(options2).some((key) => key !== "table")) {
+    if (typeof options2 !== "object" || options2 === null || Object.keys(options2).some((key) => key !== "table")) {
       throw new TypeError('fence has only the option table, as in { table: "app.holdfast_fence" }');
     }
     table = options2.table ?? table;
     if (kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
-    if (!await transaction.isOpen(partsOf(transaction.dialect, table).table)) {
-      throw invalid2("the connection is not in a transaction; call fence right after BEGIN");
+    if (!await transaction.isOpen()) {
+      throw invalid2("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
     }
-    for (const [name, token] of tokens) {
-      const newest = await record(transaction, table, kind, name, token);
-      if (token < newest) throw stale(name, token, newest);
-    }
-    await examine(transaction, table);
+    await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
-    await transaction.query("ROLLBACK").catch(() => {
-    });
-    if (!badTableCodes.includes(error.code)) throw error;
+    await transaction.fail();
+    if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid2(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
 }
-async function record(transaction, table, kind, name, token) {
-  const [raise, read] = kind === "read" ? ["record_read", "newest_write"] : ["record", "newest"];
-  let newest = await transaction.query(statement(transaction.dialect, raise, table), name, token);
-  if (transaction.dialect === "mysql") newest = await transaction.query(statement("mysql", read, table), name);
-  if (!/^-?\d+$/.test(newest ?? "")) throw invalid2(`table ${table} has not returned a token; alter it to match fenceSchema`);
-  return BigInt(newest);
-}
-async function examine(transaction, table) {
-  const passed = examined.get(transaction.connection) ?? /* @__PURE__ */ new Set();
-  if (passed.has(table)) return;
-  if (transaction.dialect === "mysql") {
-    const defect = await transaction.query(statement("mysql", "defect", table));
-    if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
-  } else if (!table.includes(".")) {
-    const schema = await transaction.query(statement("postgres", "namesake", table));
-    if (schema) {
-      throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+var Check = class {
+  constructor(transaction, table, reader, lease) {
+    this.transaction = transaction;
+    this.table = table;
+    this.reader = reader;
+    this.lease = lease;
+  }
+  transaction;
+  table;
+  reader;
+  lease;
+  async run() {
+    const names = [...this.lease.tokens.keys()];
+    try {
+      this.lease.check();
+    } catch (loss) {
+      for (const name of names) await this.lookForLaterHolder(name);
+      throw loss;
+    }
+    const lockedFirst = this.transaction.dialect === "mysql" ? names : [];
+    for (const name of lockedFirst) await this.transaction.run(this.statement("lock", name));
+    await this.examine();
+    let outdated;
+    for (const name of lockedFirst) {
+      if (await this.hasOldSnapshot(name)) outdated = name;
+    }
+    for (const name of names) this.compare(name, await this.record(name));
+    this.lease.check();
+    if (outdated !== void 0) {
+      const remedy2 = "begin the transaction under the lock, and call fence first";
+      throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy2}`, "old_snapshot");
     }
   }
-  examined.set(transaction.connection, passed.add(table));
-}
-function stale(name, token, newest) {
-  const epoch = newest >> epochShift;
-  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : "acquire the lock again, or after a change of store, raise the epoch";
-  return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
-}
+  statement(key, name = "") {
+    const { dialect } = this.transaction;
+    return render(dialect, define_FENCE_STATEMENTS_default[dialect][key], this.table, name, this.lease.tokens.get(name));
+  }
+  /** Reads the one column of a statement as text, because a number would round a large token. */
+  async integer(statement) {
+    const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
+    const cast = statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+    const value = await this.transaction.query(cast);
+    if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid2(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
+    return BigInt(value);
+  }
+  async hasOldSnapshot(name) {
+    const origin = this.statement("origin", name);
+    const current = await this.integer(`${origin} FOR UPDATE`);
+    return await this.integer(origin) !== current;
+  }
+  /** Locks the name's row and raises its token. Returns the token that this one must not be below. */
+  async record(name) {
+    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    if (this.transaction.dialect !== "mysql") return this.integer(this.statement(record, name));
+    await this.transaction.run(this.statement(record, name));
+    return this.integer(this.statement(newest, name));
+  }
+  /** Throws StaleError if that applies to a lease that has ended. It writes nothing, and waits for no row. */
+  async lookForLaterHolder(name) {
+    const { dialect } = this.transaction;
+    const read = render(dialect, `SELECT ${this.reader ? "token" : "GREATEST(token, read_token)"} FROM {table} WHERE name = $1`, this.table, name);
+    for (const statement of dialect === "mysql" ? [read, `${read} FOR UPDATE NOWAIT`] : [read]) {
+      this.compare(name, await this.integer(statement).catch(() => 0n));
+    }
+  }
+  compare(name, newest) {
+    const token = this.lease.tokens.get(name);
+    if (token >= newest) return;
+    const epoch = newest >> epochShift;
+    const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : "acquire the lock again. If new leases are stale too, the table has another store's tokens: empty it in a test, and raise the epoch after a change of store";
+    throw new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
+  }
+  /** Refuses a table that would let stale tokens pass. */
+  async examine() {
+    const { transaction, table } = this;
+    const key = transaction.connection ?? transaction;
+    const passed = examined.get(key) ?? /* @__PURE__ */ new Set();
+    if (passed.has(table)) return;
+    if (transaction.dialect === "mysql") {
+      const defect = await transaction.query(this.statement("defect"));
+      if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    } else if (!table.includes(".")) {
+      const schema = await transaction.query(this.statement("namesake"));
+      if (schema) {
+        throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+      }
+    }
+    examined.set(key, passed.add(table));
+  }
+};
 function invalid2(message, cause) {
   return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
@@ -1593,7 +1727,7 @@ var RenewedLease = class {
   markInterrupted = () => {
     this.#interrupted = true;
   };
-  fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this.tokens, options2);
+  fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this, options2);
   detach = async () => {
     if (this.#handle) return this.#handle;
     if (!this.#detachable) {
@@ -1783,7 +1917,7 @@ function operationFor(agent, id, spec, call) {
   return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };
 }
 async function freshGrant(agent, operation, limits) {
-  for (let stale2 = 0; stale2 < 3; stale2++) {
+  for (let stale = 0; stale < 3; stale++) {
     const reply = await agent.perform(operation, limits);
     if (since(reply.sent) < (reply.body?.valid ?? 0) / 2) return reply;
   }
@@ -1854,7 +1988,7 @@ var LeaseSet = class {
   }
   check = () => this.#leases.forEach((lease) => lease.check());
   remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
-  fence = (connection, options2) => fence(connection, this.#leases[0].origin.spec.kind, this.tokens, options2);
+  fence = (connection, options2) => fence(connection, this.#leases[0].origin.spec.kind, this, options2);
   detach = () => Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));
   /** Releases all leases, and returns the first loss. */
   async settle(succeeded, details) {
@@ -2000,7 +2134,7 @@ function periodFrom(ms) {
 }
 
 // src/run.ts
-var usage = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
+var usage2 = "pass an ordinary or async function, and any options after it, as in { waitMs: 10_000 }";
 var entered = new import_node_async_hooks2.AsyncLocalStorage();
 function enclosingLeases() {
   return (entered.getStore() ?? []).filter((lease) => lease.remaining() > 0);
@@ -2012,7 +2146,7 @@ function take(target, options2, held, keepAlive) {
 }
 async function abandon(lease, error) {
   const loss = await lease.settle(false, nameOf(error));
-  throw loss ? new LostError(loss.message, loss.code, { cause: error }) : error;
+  throw loss && !(error instanceof StaleError) ? new LostError(loss.message, loss.code, { cause: error }) : error;
 }
 function nameOf(error) {
   const name = error?.name;
@@ -2023,7 +2157,7 @@ async function release2(lease) {
   if (loss) throw loss;
 }
 async function run(target, work, ...options2) {
-  if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work)) throw new TypeError(usage);
+  if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work)) throw new TypeError(usage2);
   const outer = enclosingLeases();
   const lease = await take(target, options2, outer, true);
   let result;

@@ -19,11 +19,12 @@ export interface Hold {
     /** Returns for how many seconds the lease is valid without a renewal, or 0 if it has ended. */
     remaining(): number;
     /**
-     * Records the token in the open transaction of a pg client or a mysql2 connection, and throws StaleError
-     * if a later holder has recorded its own. It must be the transaction's first statement, because an
-     * earlier read is not fenced. Commit even if you only read. After any error, it has rolled back.
+     * Records the token in a transaction, as its first statement. Commit even if it only reads. Pass the
+     * transaction of Prisma, Drizzle or Knex, a pg client, a mysql2 connection, or a function that runs a
+     * statement and returns its rows. It throws StaleError if a later holder has been there, and else
+     * LostError if the lease has ended. Any error undoes the transaction.
      */
-    fence(connection: object, options?: FenceOptions): Promise<void>;
+    fence(transaction: object | ((statement: string) => unknown), options?: FenceOptions): Promise<void>;
 }
 /** The right to work under a lock for a limited time. */
 export interface Lease extends Hold {
