@@ -31,7 +31,8 @@ async def acquire(
             return await _acquire_each(lease, names, spec, start, within, loop)
         except Error:
             loss = lease._loss()
-            if not loss or lease._inherited() or _time_left(spec, start) == 0:
+            # After a revocation, an operator wants the name to stay free.
+            if not loss or loss.code in ("revoked", "forked") or _time_left(spec, start) == 0:
                 await lease._release(lease._stop(), None, loop)
                 raise
         if loss.code == "max_hold":
