@@ -1935,7 +1935,9 @@ async function acquireAll(names, spec, call) {
     for (; ; ) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
       if (result instanceof LeaseSet) return result;
-      if (waitLeft() === 0) throw new UnavailableError(`one name was lost before the others were acquired: ${result.message}`, "unavailable");
+      const message = `one name was lost before the others were acquired: ${result.message}`;
+      if (result.code === "revoked") throw new UnavailableError(message, result.code);
+      if (waitLeft() === 0) throw new UnavailableError(message, "unavailable");
     }
   } finally {
     void call.source.leave();

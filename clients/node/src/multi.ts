@@ -18,8 +18,10 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
     for (;;) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
       if (result instanceof LeaseSet) return result;
-      // This is no LostError, because no work has run.
-      if (waitLeft() === 0) throw new UnavailableError(`one name was lost before the others were acquired: ${result.message}`, "unavailable");
+      // These are no LostErrors, because no work has run. After a revocation, an operator wants the name to stay free.
+      const message = `one name was lost before the others were acquired: ${result.message}`;
+      if (result.code === "revoked") throw new UnavailableError(message, result.code);
+      if (waitLeft() === 0) throw new UnavailableError(message, "unavailable");
     }
   } finally {
     void call.source.leave();
