@@ -4,12 +4,10 @@ package compat
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
@@ -30,7 +28,7 @@ func (v version) tree(t *testing.T) string {
 		return moduleRoot
 	}
 	return once(t, string(v), func(tb testing.TB) string {
-		tree := sourceTree(tb, commits[v])
+		tree := servertest.SourceTree(tb, commits[v])
 		dir := filepath.Join(tree, "test", "compat")
 		must(tb, os.RemoveAll(dir))
 		for _, folder := range []string{"agent", "contender", "fencer", "internal", "sharder"} {
@@ -53,20 +51,6 @@ func (v version) command(t *testing.T) string {
 		return currentCommand(t)
 	}
 	return v.program(t, "./cmd/holdfast")
-}
-
-// sourceTree returns a directory with the source of a commit.
-func sourceTree(tb testing.TB, commit string) string {
-	tb.Helper()
-	testutil.NeedCommand(tb, "git")
-	tree := tb.TempDir()
-	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
-		testutil.Missing(tb, "commit; run: git fetch origin "+commit)
-	}
-	archive := filepath.Join(tree, "source.tar")
-	runTool(tb, "git", "-C", moduleRoot, "archive", "-o", archive, commit)
-	runTool(tb, "tar", "-xf", archive, "-C", tree)
-	return tree
 }
 
 func TestReleaseCommand(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // beforeSemaphores is a commit that has read-write locks but no semaphores. It was not
@@ -22,7 +23,7 @@ func TestSQLiteOlderClientsAndSemaphores(t *testing.T) {
 	currentBin := currentCommand(t)
 	for name, bin := range map[string]string{
 		"v0.1.0":            v010.command(t),
-		"before-semaphores": build(t, sourceTree(t, beforeSemaphores), "./cmd/holdfast"),
+		"before-semaphores": build(t, servertest.SourceTree(t, beforeSemaphores), "./cmd/holdfast"),
 	} {
 		tests := map[string]func(sqliteMix){
 			"expired-and-live-permit": sqliteMix.expiredAndLivePermit,
