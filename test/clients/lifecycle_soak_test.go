@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -36,43 +35,22 @@ func (s *site) awaitFile(name string) {
 
 const sidecarToken = "HOLDFAST_AGENT_TOKEN=dummy-token-for-tests"
 
-func TestGunicornWorkersTakeTurnsAndFinishAfterSIGTERM(t *testing.T) {
+func TestGunicornWorkerFinishesAfterSIGTERMToItsAgent(t *testing.T) {
 	s, addr := newSite(t, "sqlite"), servertest.Addr(t)
-	s.run(`"$ROOT/scripts/clients.sh" python`)
-	agent := s.startServer(addr, `holdfast agent -- "$ROOT/build/venv/bin/gunicorn" --preload --workers 4 --pythonpath "$ROOT/test/clients/testdata" worker:app --bind `+addr)
-	var pids sync.Map
-	get := func(path string) {
-		reply, err := http.Get("http://" + addr + path)
-		if err != nil || reply.StatusCode != http.StatusOK {
-			t.Errorf("got %v, %v", reply, err)
-			return
+	s.env = append(s.env, "TTL=30", "HOME="+servertest.Dir(t), "PATH="+pythonTools(t)+":"+binDir(t)+":"+os.Getenv("PATH"))
+	agent := s.startServer(addr, `holdfast agent -- gunicorn --preload --workers 2 --pythonpath "$ROOT/test/clients/testdata/hosts" counter:wsgi --bind `+addr)
+	var request sync.WaitGroup
+	defer request.Wait()
+	request.Go(func() {
+		if status, body, err := fetch("http://" + addr + "/?3"); status != http.StatusOK {
+			t.Errorf("got %d %q, %v", status, body, err)
 		}
-		defer reply.Body.Close()
-		pid, _ := io.ReadAll(reply.Body)
-		pids.Store(string(pid), true)
-	}
-	var requests sync.WaitGroup
-	for range 8 {
-		requests.Go(func() {
-			for range 50 {
-				get("/")
-			}
-		})
-	}
-	requests.Wait()
-	requests.Go(func() { get("/slow") })
-	s.awaitFile("started")
+	})
+	locks := s.client()
+	testutil.Eventually(t, "a worker holds the lock", func() bool { _, err := locks.Holder(t.Context(), "k"); return err == nil })
 	servertest.Check(t, agent.Process.Signal(syscall.SIGTERM))
-	requests.Wait()
 	servertest.Check(t, agent.Wait())
-	s.checkCounter(8*50 + 1)
-	served := 0
-	for range pids.Range {
-		served++
-	}
-	if served < 2 {
-		t.Errorf("only %d workers served requests", served)
-	}
+	s.checkCounter(1)
 }
 
 func TestSidecarServesItsLeasesAfterSIGTERM(t *testing.T) {

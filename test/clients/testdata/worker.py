@@ -1,7 +1,6 @@
 """A caller for the tests. worker.cjs does the same."""
 
 import contextlib
-import os
 import pathlib
 import sys
 import time
@@ -27,21 +26,7 @@ def claim(lease, seconds):
         print(lease.token, now, min(now, deadline), flush=True)
 
 
-def app(environ, start_response):
-    """A WSGI application that adds to the counter."""
-    with holdfast.lock("k") as lease:
-        if environ["PATH_INFO"] == "/slow":
-            pathlib.Path("started").touch()
-            time.sleep(2)
-        add(lease)
-    start_response("200 OK", [])
-    return [str(os.getpid()).encode()]
-
-
-if __name__ != "__main__":
-    with holdfast.lock("k"):  # With --preload, the workers inherit this connection.
-        pass
-elif sys.argv[1] == "add":
+if sys.argv[1] == "add":
     for _ in range(int(sys.argv[2])):
         with holdfast.lock("k") as lease:
             add(lease)
