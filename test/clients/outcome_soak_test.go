@@ -1,0 +1,107 @@
+//go:build soak && unix
+
+package clients
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/testutil/stores"
+)
+
+// releasedTree returns the source of a release, whose Node client is built.
+func releasedTree(t *testing.T, version string) string {
+	releases, err := os.ReadFile(root + "/test/compat/RELEASES")
+	servertest.Check(t, err)
+	_, rest, _ := strings.Cut(string(releases), version)
+	tree := servertest.SourceTree(t, strings.Fields(rest)[0])
+	if _, err := os.Stat(tree + "/clients/node/dist"); err == nil { // It is committed since v0.5.0.
+		return tree
+	}
+	siteAt(t, "", root, binDir(t)).run(`tools=$ROOT/clients/node/node_modules
+		"$tools/.bin/tsc" --noCheck --typeRoots "$tools/@types" --project '` + tree + `/clients/node'`)
+	return tree
+}
+
+// A job is a tick or a period for which two machines run the same script.
+type job struct {
+	*site
+	name     string
+	machines []*exec.Cmd
+}
+
+func (j *job) start(command, outage string) {
+	j.Cleanup(func() {
+		if output, _ := os.ReadFile(j.dir + "/output"); j.Failed() {
+			j.Logf("%s:\n%s", j.name, output)
+		}
+	})
+	for _, machine := range []string{"one", "two"} {
+		j.machines = append(j.machines, j.site.start(fmt.Sprintf("%s %s %s >>output 2>&1", command, machine, outage)))
+	}
+}
+
+func (j *job) checkOneSuccess(t *testing.T) {
+	for _, machine := range j.machines {
+		if err := machine.Wait(); err != nil {
+			t.Error(err)
+		}
+	}
+	runs, _ := os.ReadFile(j.dir + "/runs")
+	output, _ := os.ReadFile(j.dir + "/output")
+	record, err := j.client().Record(t.Context(), "job")
+	servertest.Check(t, err)
+	if string(runs) != "attempt 1\n" || record.LastRun.Outcome != holdfast.RunSucceeded {
+		t.Errorf("got the runs %q and the outcome %q, want one success", runs, record.LastRun.Outcome)
+	}
+	for _, want := range []string{"result: done", "result: skipped"} {
+		if !strings.Contains(string(output), want) {
+			t.Errorf("no machine has printed %q", want)
+		}
+	}
+}
+
+// All jobs share one outage. Each has its own prefix in that Redis.
+func TestJobSucceedsOnceIfTheStoreRestartsAsItEnds(t *testing.T) {
+	const downtime = 15 * time.Second
+	testutil.NeedCommand(t, "python3")
+	testutil.NeedCommand(t, "npm")
+	t.Parallel()
+	redis, signals := stores.Named("redis").StartWith(t, stores.Options{Durable: true}), t.TempDir()
+	v040, v050, bin := releasedTree(t, "v0.4.0"), releasedTree(t, "v0.5.0"), binDir(t)
+	var jobs []*job
+	for _, c := range []struct{ clients, tree, kind, agents string }{
+		{"current", root, "tick", "private shared"},
+		{"current", root, "period", "private shared"},
+		{"v0.5.0", v050, "tick", "private shared"},
+		{"v0.4.0", v040, "tick", "shared"},
+	} {
+		for agent := range strings.FieldsSeq(c.agents) {
+			for interpreter, script := range map[string]string{"python3": "job.py", "node": "job.cjs"} {
+				url := stores.WithParam(redis.URL, "prefix="+servertest.Name())
+				j := &job{site: siteAt(t, url, c.tree, bin), name: strings.Join([]string{c.clients, c.kind, interpreter, agent}, "/")}
+				j.start(fmt.Sprintf("%s%s '%s/test/clients/testdata/%s' %s", wrappers[agent], interpreter, root, script, c.kind), signals+"/outage")
+				jobs = append(jobs, j)
+			}
+		}
+	}
+	for _, j := range jobs {
+		for _, file := range []string{"one.started", "two.started", "runs"} {
+			j.awaitFile(file)
+		}
+	}
+	redis.Servers[0].Stop()
+	servertest.WriteFile(t, signals, "outage")
+	time.Sleep(downtime)
+	redis.Servers[0].Restart()
+	for _, j := range jobs {
+		t.Run(j.name, j.checkOneSuccess)
+	}
+}
