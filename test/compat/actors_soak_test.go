@@ -1,0 +1,107 @@
+//go:build soak && (linux || darwin || freebsd)
+
+package compat
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+)
+
+// actors are the programs of test/clients that make one call for each line of their input.
+var actors = map[string]string{
+	"python": "python3 -B ../clients/testdata/actor.py",
+	"node":   "node ../clients/testdata/actor.cjs",
+}
+
+// startActor starts a program with the current clients, with the command of a release on its PATH.
+func startActor(t *testing.T, agent version, url, command string) *process {
+	t.Helper()
+	testutil.NeedCommand(t, "python3")
+	testutil.NeedCommand(t, "node")
+	env := []string{"PATH=" + filepath.Dir(agent.command(t)) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + moduleRoot + "/clients/python/src"}
+	return cli{"env", url}.start(t, "", append(env, strings.Fields(command)...)...)
+}
+
+// ask sends a line to an actor, and waits for new output that matches want.
+func (p *process) ask(t *testing.T, request, want string) {
+	t.Helper()
+	before := len(readFile(t, p.output))
+	fmt.Fprintln(p.stdin, request)
+	pattern := regexp.MustCompile("(?m)" + want)
+	if !testutil.Poll(func() bool { return pattern.MatchString(readFile(t, p.output)[before:]) }) {
+		t.Fatalf("%s: want %s in:\n%s", request, want, readFile(t, p.output)[before:])
+	}
+}
+
+// The clients' own tests, which the other checks run, need a shared agent.
+func TestReleasedPrivateAgentsServeTheClients(t *testing.T) {
+	t.Parallel()
+	for _, v := range releasesSince(v050) {
+		for language, actor := range actors {
+			for _, kind := range []storeKind{sqliteKind, hashKind} {
+				t.Run(string(v)+"/"+language+"/"+kind.name, func(t *testing.T) {
+					t.Parallel()
+					p := startActor(t, v, kind.url(t), actor)
+					p.ask(t, "1 lock k,m ttl=6", `^1 granted`)
+					p.ask(t, "2 read m wait=7", `^2 +held`)
+					p.ask(t, "1 end", `^1 ok`)
+					p.ask(t, "3 tick job schedule=@yearly attempts=2", `^3 granted \d+ 1`)
+					p.ask(t, "3 fail", `^3 +WorkError`)
+					p.ask(t, "4 tick job schedule=@yearly attempts=2", `^4 granted \d+ 2`)
+					p.ask(t, "4 end", `^4 ok`)
+					p.ask(t, "5 tick job schedule=@yearly attempts=2", `^5 +not_due`)
+					p.release(t)
+				})
+			}
+		}
+	}
+}
+
+// With an agent of v0.4.0 or v0.5.0, each later call names that as the cause, and takes or ends no lock.
+func TestNewCallsNameTheAgentThatLacksThem(t *testing.T) {
+	t.Parallel()
+	const cause = `.*agent.*v0\.5\.0`
+	for _, agent := range []struct {
+		version
+		kind, wrapper string
+	}{{v040, "shared", "holdfast agent --"}, {v050, "shared", "holdfast agent --"}, {v050, "private", ""}} {
+		for language, actor := range actors {
+			t.Run(fmt.Sprintf("%s/%s/%s", agent.version, agent.kind, language), func(t *testing.T) {
+				t.Parallel()
+				url := hashKind.url(t)
+				operator := cli{current.command(t), url}
+				handle := strings.TrimSpace(readFile(t, operator.run(t, 0, "acquire --ttl 10m handed").output))
+				p := startActor(t, agent.version, url, agent.wrapper+" "+actor)
+
+				p.ask(t, "1 lock k", `^1 granted`)
+				p.ask(t, "1 detach", `^1 +invalid: `+cause)
+				p.ask(t, "1 check", `^1 valid`)
+				p.ask(t, "1 end", `^1 ok`)
+
+				p.ask(t, "2 adopt "+handle, `^2 +invalid: `+cause)
+				operator.run(t, 0, "release", handle)
+
+				p.ask(t, "3 once job every=3600", `^3 +invalid: `+cause)
+				operator.run(t, 0, "run --every 1h --skip-exit 9 job -- true")
+
+				if agent.kind == "private" {
+					p.ask(t, "4 lock k release_at_exit", `^4 granted`)
+					p.ask(t, "4 end", `^4 ok`)
+					if !regexp.MustCompile(`(?i)release_?at_?exit` + cause).MatchString(readFile(t, p.output)) {
+						t.Errorf("no warning in:\n%s", readFile(t, p.output))
+					}
+				}
+				p.release(t)
+				if strings.Contains(readFile(t, p.output), handle) {
+					t.Error("the output shows the handle")
+				}
+			})
+		}
+	}
+}
