@@ -151,6 +151,13 @@ var lossScenarios = []scenario{
 		b3 lock $k wait=0            => held
 		a1 end                       => ok
 		sh test $other -lt $token`},
+	{name: "a call whose name is revoked while it waits for the next fails", needs: realTime, steps: `
+		b1 lock $m fair              => granted
+		a1 lock $k,$m fair ttl=6
+		until holdfast ls --json $m  => "waiters":1
+		sh holdfast unlock --yes $k
+		a1                           => revoked
+		b2 lock $k wait=10           => granted`},
 }
 
 var kindScenarios = []scenario{
