@@ -18,9 +18,9 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
     for (;;) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
       if (result instanceof LeaseSet) return result;
-      // These are no LostErrors, because no work has run. After a revocation, an operator wants the name to stay free.
-      const message = `one name was lost before the others were acquired: ${result.message}`;
-      if (result.code === "revoked") throw new UnavailableError(message, result.code);
+      // These are no LostErrors, because no work has run.
+      const message = `one name was lost before the others were acquired: ${result.loss.message}`;
+      if (!mayStartAgain(result, spec)) throw new UnavailableError(message, result.loss.code);
       if (waitLeft() === 0) throw new UnavailableError(message, "unavailable");
     }
   } finally {
@@ -28,8 +28,22 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
   }
 }
 
-/** If one name is lost before the last is granted, this releases the others and returns that loss. */
-async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call): Promise<LeaseSet | LostError> {
+/** One name was lost before the last was granted. */
+interface Setback {
+  loss: LostError;
+  /** The longest time that a name after the first has taken, in seconds. */
+  longestWait: number;
+}
+
+function mayStartAgain({ loss, longestWait }: Setback, spec: Spec): boolean {
+  // Without a long wait, the limit is too short for so many names, and always will be.
+  if (loss.code === "max_hold") return longestWait >= Number(spec.max_hold) / 2;
+  return loss.code !== "revoked"; // An operator wants that name to stay free.
+}
+
+/** After a setback, this has released the other names. */
+async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call): Promise<LeaseSet | Setback> {
+  let [granted, longestWait] = [now(), 0];
   const leases: RenewedLease[] = [];
   const waiting = new AbortController();
   const cancel = (): void => waiting.abort(call.signal?.reason);
@@ -38,6 +52,8 @@ async function acquireInOrder(names: string[], specOf: (name: string) => Spec, c
   try {
     for (const name of names) {
       const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases });
+      if (leases.length > 0) longestWait = Math.max(longestWait, since(granted));
+      granted = now();
       leases.push(lease);
       lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
       lease.check();
@@ -47,8 +63,9 @@ async function acquireInOrder(names: string[], specOf: (name: string) => Spec, c
     return all;
   } catch (error) {
     const lost = leases.find((lease) => lease.signal.reason === error);
+    longestWait = Math.max(longestWait, since(granted));
     await Promise.all(leases.map((lease) => lease.settle(false)));
-    if (lost) return error as LostError;
+    if (lost) return { loss: error as LostError, longestWait };
     throw error;
   } finally {
     call.signal?.removeEventListener("abort", cancel);

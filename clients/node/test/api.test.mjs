@@ -104,6 +104,13 @@ test("a call that loses one name while it waits for another starts again", async
   assert.equal(await call, 3);
 });
 
+test("a call fails if maxHoldMs is too short for its names", async (store, t) => {
+  const pause = new Int32Array(new SharedArrayBuffer(4));
+  t.after(holdfast.onEvent(({ type }) => type === "acquired" && Atomics.wait(pause, 0, 0, 10)));
+  const names = Array.from({ length: 100 }, (_, i) => `name ${i}`);
+  await assert.rejects(holdfast.withLock(names, assert.fail, { maxHoldMs: 300, waitMs: 20_000 }), { name: "UnavailableError", code: "max_hold" });
+});
+
 test("a call that loses a name when its wait is over has lost no work", async (store, t) => {
   t.after(holdfast.onEvent(({ type, name }) => type === "acquired" && name === "a" && store.lose("a")));
   await assert.rejects(holdfast.withLock(["a", "b"], assert.fail, noWait), holdfast.UnavailableError);

@@ -7,6 +7,7 @@ import contextvars
 import os
 import queue
 import tempfile
+import time
 import unittest
 
 import holdfast
@@ -107,6 +108,12 @@ class Calls(unittest.TestCase):
             self.assertEqual(result.result(), ["a", "b", "c"])
             while not events.empty():
                 events.get()
+
+    def test_call_fails_if_max_hold_is_too_short_for_its_names(self):
+        self.addCleanup(holdfast.on_event(lambda event: event.type == "acquired" and time.sleep(0.01)))
+        with self.assertRaises(holdfast.UnavailableError) as caught:
+            holdfast.lock([f"name {i}" for i in range(100)], max_hold=0.3, wait=20).acquire()
+        self.assertIn("max_hold", caught.exception.code)
 
     def test_call_without_time_to_start_again_is_unavailable(self):
         self.addCleanup(

@@ -1,5 +1,6 @@
 """The wait for a lease."""
 
+import itertools
 import os
 from typing import Any
 
@@ -31,8 +32,7 @@ async def acquire(
             return await _acquire_each(lease, names, spec, start, within, loop)
         except Error:
             loss = lease._loss()
-            # After a revocation, an operator wants the name to stay free.
-            if not loss or loss.code in ("revoked", "forked") or _time_left(spec, start) == 0:
+            if not loss or not _may_start_again(lease, loss, spec) or _time_left(spec, start) == 0:
                 await lease._release(lease._stop(), None, loop)
                 raise
         if loss.code == "max_hold":
@@ -40,6 +40,13 @@ async def acquire(
                 "max_hold has passed for one name during the wait for the next, so the call starts again"
             )
         await lease._start_again(loop)
+
+
+def _may_start_again(lease: Lease, loss: LostError, spec: dict[str, Any]) -> bool:
+    if loss.code == "max_hold":  # Without a long wait, it is too short for so many names, and always will be.
+        grants = [*(hold.began for hold in lease._holds), now()]
+        return bool(max(b - a for a, b in itertools.pairwise(grants)) >= spec["max_hold"] / 2)
+    return loss.code not in ("revoked", "forked")  # An operator wants a revoked name to stay free.
 
 
 def _time_left(spec: dict[str, Any], start: float) -> float | None:
