@@ -230,7 +230,7 @@ components:
         warnings: { type: array, items: { type: string }, description: Likely mistakes. Show each text once. }
     Report:
       type: object
-      description: How the run of a tick or a period has ended. Other kinds ignore it.
+      description: How the lease has ended. Only ticks and periods record an outcome.
       additionalProperties: false
       properties:
         outcome:
@@ -239,6 +239,7 @@ components:
           default: interrupted
           description: not_started uses up no attempt, and leaves an adopted lock to expire.
         details: { type: string, description: Up to 4096 bytes for operators }
+        no_handle: { type: boolean, description: "The caller has given up on a detach, so release the lock even if it was detached." }
     Leader:
       type: object
       required: [token, value]

@@ -17,7 +17,7 @@ var agentAndShardMutants = []mutant{
 		{agent + "call.go", "> freshLimit", "> pollLimit"},
 	}},
 	{"a PUT acquires after its DELETE", test{agent, "TestRequestsCanBeRepeatedAndReordered"}, []edit{
-		{agent + "handler.go", "a.find(id, true)", "a.find(id, false)"},
+		{agent + "handover.go", "a.find(id, true)", "a.find(id, false)"},
 	}},
 	{"a tick that nobody has collected counts", test{agent, "TestUncollectedTickIsUndone"}, []edit{
 		{agent + "call_end.go", "r.Outcome = notStarted", ""},

@@ -56,8 +56,7 @@ export async function detach(agent: Agent, id: string): Promise<string> {
     const { body } = await agent.perform({ op: "detach", id, body: {} }, { timeout });
     return body?.handle as string;
   } catch (error) {
-    // If the agent has detached the lock after all, this changes nothing.
-    await agent.perform({ op: "release", id, body: {} }, briefly).catch(() => {});
+    await agent.perform({ op: "release", id, body: { no_handle: true } }, briefly).catch(() => {});
     throw error;
   }
 }

@@ -158,7 +158,7 @@ class Lease:
         except BaseException as error:
             if isinstance(error, LostError):
                 codes[hold] = error.code
-            session.withdraw(hold.id, loop, "failed")  # This changes nothing if the lock is detached.
+            session.withdraw(hold.id, loop, detaching=True)
             raise
         finally:
             self._store.leave()

@@ -99,9 +99,10 @@ class Session:
             raise
         return call.fields()
 
-    def withdraw(self, key: str, loop: Loop, outcome: str = "not_started") -> None:
+    def withdraw(self, key: str, loop: Loop, detaching: bool = False) -> None:
         """End a wait, or a hold that no code has used. The agent also ends those whose caller is silent."""
-        call = Call({"op": "release", "id": key, "body": {"outcome": outcome}}, 1.0, patient=False)
+        report = {"no_handle": True} if detaching else {"outcome": "not_started"}
+        call = Call({"op": "release", "id": key, "body": report}, 1.0, patient=False)
         if loop and not sys.is_finalizing():
             self._caller(loop).start(call)
         else:

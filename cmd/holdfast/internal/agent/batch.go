@@ -153,7 +153,7 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if p := o.read(&outcome); p != nil {
 			return 0, nil, p
 		}
-		c, p := a.find(o.ID, true)
+		c, p := a.findToRelease(o.ID, outcome)
 		if c == nil {
 			return released(asGone(p))
 		}

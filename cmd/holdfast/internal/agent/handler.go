@@ -111,7 +111,7 @@ func (a *Agent) release(r *http.Request) (int, any, *problem) {
 	if p != nil {
 		return 0, nil, p
 	}
-	c, p := a.find(id, true)
+	c, p := a.findToRelease(id, outcome)
 	if c == nil {
 		return released(asGone(p))
 	}

@@ -106,6 +106,26 @@ func (c *call) beginDetach() *problem {
 	return nil
 }
 
+// findToRelease is like find. If the caller has given up on a detach, it also releases the lock
+// that has been or will be detached, because nobody has its handle.
+func (a *Agent) findToRelease(id string, r report) (*call, *problem) {
+	c, p := a.find(id, true)
+	if r.NoHandle {
+		go a.releaseHandle(c, p)
+	}
+	return c, p
+}
+
+func (a *Agent) releaseHandle(c *call, result *problem) {
+	if c != nil {
+		<-c.retired
+		result = c.result
+	}
+	if locks, err := a.config.Locks(); err == nil && result.handle != "" {
+		_ = locks.Release(context.Background(), result.handle) // After an error, the lock expires.
+	}
+}
+
 // handOver detaches the lease. After an error, the lock is released.
 func (c *call) handOver() *problem {
 	handle, err := c.lease.Detach(context.Background())

@@ -100,6 +100,21 @@ func TestAdoptionThatNobodyCollectsExpires(t *testing.T) {
 	}
 }
 
+func TestLockIsReleasedIfItsCallerHasGivenUpOnTheHandle(t *testing.T) {
+	for _, after := range []time.Duration{0, 10 * time.Second} { // during the detach, and after it
+		inBubble(t, func(r *rig) {
+			c := r.caller(1)
+			c.send("200", acquire(1, `{"name": "k", "ttl": 900}`))
+			r.client.Delay(time.Second)
+			c.send("202", operation{Op: "detach", ID: idOf(1)})
+			time.Sleep(after)
+			r.want("410 detached", r.delete(1, `{"no_handle": true}`))
+			time.Sleep(10 * time.Second)
+			r.wantHeld(false, fmt.Sprint("after ", after))
+		})
+	}
+}
+
 func TestLeaseThatCannotBeDetachedGoesOn(t *testing.T) {
 	inBubble(t, func(r *rig) {
 		for id, kind := range []string{`"read"`, `"write"`, `"election"`, `"permit", "limit": 2`, `"once", "every": 60`} {

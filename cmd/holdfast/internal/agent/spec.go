@@ -148,10 +148,12 @@ func waitOrTry[F any](s spec, wait, try F) F {
 	return wait
 }
 
-// A report is the body of a DELETE. It matters only for a run.
+// A report is the body of a DELETE. Its outcome matters only for a run.
 type report struct {
 	Outcome holdfast.Outcome `json:"outcome"`
 	Details string           `json:"details"`
+
+	NoHandle bool `json:"no_handle"` // the caller has asked for a handle, but has not got it
 }
 
 // notStarted is the outcome that leaves the tick to another caller.
