@@ -1,6 +1,8 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
 	"net"
 	"os"
 	"strconv"
@@ -159,5 +161,25 @@ func TestAgentRepeatsItsCommandsNoticesToSystemd(t *testing.T) {
 		t.Errorf("the sender is %v, %v; want the agent", sender, err)
 	}
 	e.write("stop", "")
+	r.wantExit(0)
+}
+
+func TestPrivateAgentReleasesAtAnExitThatComesLongAfterTheEndOfItsInput(t *testing.T) {
+	t.Parallel()
+	e, url := newTestEnv(t), stores.Named("redis").URL(t)
+	program := e.command("hold", "up", "stop").start()
+	r := e.command("holdfast", "agent", "--private")
+	input, err := r.StdinPipe()
+	servertest.Check(t, err)
+	r.start()
+	fmt.Fprintf(input, `{"store": %q, "pid": %d}`+"\n", url, e.awaitPID("up"))
+	var agent struct{ URL, Token string }
+	testutil.Eventually(t, "the agent is ready", func() bool { return json.Unmarshal([]byte(r.out.String()), &agent) == nil })
+	askAgent(t, agent.URL, agent.Token, `PUT /v1/leases/0123456789abcdef {"name": "job", "ttl": 3600, "release_at_exit": true}`)
+	servertest.Check(t, input.Close())
+	e.holdfast("--store", url, "--wait", "3s", "job", "--", "true").start().wantExit(exit.Held)
+	e.write("stop", "")
+	program.wantExit(0)
+	e.holdfast("--store", url, "--wait", "30s", "job", "--", "true").start().wantExit(0)
 	r.wantExit(0)
 }

@@ -80,6 +80,10 @@ func (s *agentServer) runPrivate() error {
 // releaseAtExit leaves most leases to expire, because a child of the program may still work. SQLite
 // is the exception, since it frees a dead Go program's locks at once too.
 func (s *agentServer) releaseAtExit(runs func() bool) {
+	// The input also ends with a worker thread of Node, which its process may outlive.
+	for runs() && slices.ContainsFunc(s.agent.Promised(), func(l agent.Lease) bool { return l.ReleaseAtExit }) {
+		time.Sleep(drainPoll)
+	}
 	embedded := storeurl.Lookup(s.URL()).Embedded
 	wanted := func(l agent.Lease) bool { return l.ReleaseAtExit || embedded }
 	// The end of the input does not prove that the work has stopped.
