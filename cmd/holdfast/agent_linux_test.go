@@ -92,6 +92,8 @@ func TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant(t *testing.T) {
 				}
 				e.holdfast("--store", url, "--no-wait", "job", "--", "true").start().wantExit(exit.Held)
 				if store == "sqlite" { // Its exit would free the lock.
+					r.signal(syscall.SIGTERM)
+					r.awaitStderr("if they have stopped, send SIGKILL")
 					askAgent(t, agent[0], agent[1], "DELETE /v1/leases/"+id)
 					r.wantExit(0)
 				}

@@ -57,7 +57,7 @@ func (v *supervisor) run() int {
 				v.forward(syscall.SIGTERM)
 			}
 		case <-v.interrupts:
-			v.impatient = v.awaitsOutcomes
+			v.hurry()
 			v.refuse()
 		case <-v.child.Changes():
 			v.child.Reap()
@@ -105,8 +105,16 @@ func (v *supervisor) forward(sig os.Signal) {
 	if _, terminating := proc.Terminating(sig); !v.exited {
 		v.child.Forward(sig)
 	} else if terminating {
-		v.impatient = v.awaitsOutcomes
+		v.hurry()
 		v.child.Terminate(proc.All)
+	}
+}
+
+// hurry handles a request to stop that comes after the command's exit.
+func (v *supervisor) hurry() {
+	v.impatient = v.awaitsOutcomes
+	if !v.goneAt.IsZero() && v.exitWouldFreeLeases() {
+		v.Out.Warnf("still waiting, because an exit would free locks whose callers may still work; if they have stopped, send SIGKILL")
 	}
 }
 
@@ -159,6 +167,7 @@ func (v *supervisor) finishWithoutDescendants(proven bool) bool {
 		v.agent.Stop()
 		v.agent.Release(func(l agent.Lease) bool { return proven && l.OfDescendant })
 		v.refuse()
+		v.watchInterrupts()
 		v.poll = time.Tick(time.Millisecond)
 	}
 	if v.exitWouldFreeLeases() {
@@ -188,7 +197,6 @@ func (v *supervisor) finishWithOutcomes(left int) bool {
 	v.releaseBy = time.Now().Add(releaseFor) // Their releases follow.
 	if !v.awaitsOutcomes && time.Since(v.goneAt) >= announceAfter {
 		v.awaitsOutcomes, v.poll = true, time.Tick(drainPoll)
-		v.watchInterrupts()
 		v.Out.Warnf("waiting for the store, for up to two TTLs; runs whose outcomes are not recorded yet: %d", left)
 	}
 	return false
