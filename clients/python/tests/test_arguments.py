@@ -69,7 +69,7 @@ class Arguments(unittest.TestCase):
     def test_wrong_values_are_refused_without_a_request(self):
         self.stack.enter_context(mock.patch.object(Agent, "send", side_effect=AssertionError))
         for message, lock in [
-            ("wait must be a number", holdfast.lock("k", wait=True)),
+            ("wait must be a number", holdfast.lock("k", wait=False)),
             ("wait is negative", holdfast.lock("k", wait=-1)),
             ("fair must be True or False", holdfast.lock("k", fair="no")),
             ("limit must be", holdfast.semaphore("k", "3")),
@@ -85,7 +85,7 @@ class Arguments(unittest.TestCase):
 
         for message, call in [
             ("no limit", holdfast.lock("k", max_hold=0)(int)),
-            ("one attempt", holdfast.tick("k", "* * * * *", attempts=0)(int)),
+            ("the default", holdfast.tick("k", "* * * * *", attempts=0)(int)),
             ("its keys", lambda: holdfast.lock({"name": "k"})(int)()),
             ("not valid Unicode", lambda: holdfast.lock("k\udcff")(int)()),
             ("type int", lambda: holdfast.holders(42)),

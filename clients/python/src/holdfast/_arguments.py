@@ -38,7 +38,7 @@ _TYPES: dict[str, tuple[type | tuple[type, ...], str]] = {
     "value": (str, "a string"),
     "schedule": (str, 'a cron expression, such as "0 3 * * *"; for a period, use once'),
 }
-_ZERO_MEANS = {"max_hold": "no limit; give None for that", "attempts": "one attempt; give 1 for that"}
+_ZERO_MEANS = {"max_hold": "no limit; give None for that", "attempts": "the default; leave it out for that"}
 
 
 def check_options(options: Mapping[str, object], known: tuple[str, ...]) -> None:
@@ -56,6 +56,9 @@ def check_spec(spec: Mapping[str, Any]) -> None:
     """Refuse a value that no agent accepts, and warn of one that means something else than it seems to."""
     for key, value in spec.items():
         if value is None or key not in _TYPES:
+            continue
+        if key == "wait" and value is True:
+            warn_once("wait=True means one second; give None for no limit")
             continue
         types, description = _TYPES[key]
         if not isinstance(value, types) or isinstance(value, bool) != (types is bool):

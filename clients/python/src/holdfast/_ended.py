@@ -20,6 +20,9 @@ class Ended(threading.Event):
         self._holds, self.latch = holds, Latch()
         self.on_loss: Job = lambda: None
 
+    def __repr__(self) -> str:
+        return f"<threading.Event: {'set' if self.is_set() else 'unset'}>"
+
     def is_set(self) -> bool:
         return self.latch.is_open or any(hold.loss() for hold in self._holds)
 
