@@ -82,6 +82,8 @@ func (s spec) check() *problem {
 		return invalid("value needs the kind election")
 	case (s.Schedule != "" || s.Every != 0 || s.Attempts != 0) && s.Kind != kindOnce:
 		return invalid("schedule, every and attempts need the kind once")
+	case s.Kind == kindOnce && s.Schedule == "" && s.Every == 0:
+		return invalid("the call needs a schedule, or a period of at least a second")
 	case s.Schedule != "" && s.Every != 0:
 		return invalid("schedule and every cannot be used together")
 	case s.Every != 0 && (s.Every < minEvery || s.Every > maxEvery):
