@@ -1666,7 +1666,7 @@ async function detach(agent, id) {
     const { body } = await agent.perform({ op: "detach", id, body: {} }, { timeout });
     return body?.handle;
   } catch (error) {
-    await agent.perform({ op: "release", id, body: {} }, briefly).catch(() => {
+    await agent.perform({ op: "release", id, body: { no_handle: true } }, briefly).catch(() => {
     });
     throw error;
   }
@@ -1935,15 +1935,20 @@ async function acquireAll(names, spec, call) {
     for (; ; ) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
       if (result instanceof LeaseSet) return result;
-      const message = `one name was lost before the others were acquired: ${result.message}`;
-      if (result.code === "revoked") throw new UnavailableError(message, result.code);
+      const message = `one name was lost before the others were acquired: ${result.loss.message}`;
+      if (!mayStartAgain(result, spec)) throw new UnavailableError(message, result.loss.code);
       if (waitLeft() === 0) throw new UnavailableError(message, "unavailable");
     }
   } finally {
     void call.source.leave();
   }
 }
+function mayStartAgain({ loss, longestWait: longestWait2 }, spec) {
+  if (loss.code === "max_hold") return longestWait2 >= Number(spec.max_hold) / 2;
+  return loss.code !== "revoked";
+}
 async function acquireInOrder(names, specOf, call) {
+  let [granted, longestWait2] = [now(), 0];
   const leases2 = [];
   const waiting = new AbortController();
   const cancel = () => waiting.abort(call.signal?.reason);
@@ -1952,6 +1957,8 @@ async function acquireInOrder(names, specOf, call) {
   try {
     for (const name of names) {
       const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases2 });
+      if (leases2.length > 0) longestWait2 = Math.max(longestWait2, since(granted));
+      granted = now();
       leases2.push(lease);
       lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
       lease.check();
@@ -1961,8 +1968,9 @@ async function acquireInOrder(names, specOf, call) {
     return all;
   } catch (error) {
     const lost = leases2.find((lease) => lease.signal.reason === error);
+    longestWait2 = Math.max(longestWait2, since(granted));
     await Promise.all(leases2.map((lease) => lease.settle(false)));
-    if (lost) return error;
+    if (lost) return { loss: error, longestWait: longestWait2 };
     throw error;
   } finally {
     call.signal?.removeEventListener("abort", cancel);
