@@ -179,7 +179,7 @@ func TestPrivateAgentReleasesAtAnExitThatComesLongAfterTheEndOfItsInput(t *testi
 	testutil.Eventually(t, "the agent is ready", func() bool { return json.Unmarshal([]byte(r.out.String()), &agent) == nil })
 	askAgent(t, agent.URL, agent.Token, `PUT /v1/leases/0123456789abcdef {"name": "job", "ttl": 3600, "release_at_exit": true}`)
 	servertest.Check(t, input.Close())
-	e.holdfast("--store", url, "--wait", "3s", "job", "--", "true").start().wantExit(exit.Held)
+	e.holdfast("--store", url, "--wait", "3s", "job", "--", "true").start().wantExit(exit.Timeout)
 	e.write("stop", "")
 	program.wantExit(0)
 	e.holdfast("--store", url, "--wait", "30s", "job", "--", "true").start().wantExit(0)
