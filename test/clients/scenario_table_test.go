@@ -231,10 +231,10 @@ var runScenarios = []scenario{
 	{
 		name: "a tick whose lease has ended is no success", needs: realTime, steps: `
 		a1 tick $k schedule=@yearly attempts=2 max_hold=5  => granted _ 1
-		a1 await                                           => lost
-		a1 end                                             => lost
+		a1 await                                           => lost max_hold
+		a1 end                                             => lost max_hold
 		b1 tick $k schedule=@yearly attempts=2             => granted _ 2`,
-		differences: []difference{{"go", "=> lost", "=> max_hold", stillHeld}},
+		differences: maxHoldIsNoLoss,
 	},
 	{name: "a killed tick is taken over", needs: realTime | ownActor, steps: `
 		a1 tick $k schedule=@yearly attempts=2 ttl=6  => granted _ 1
