@@ -98,7 +98,11 @@ func testStayingOut(t *testing.T, c cli) {
 	}
 	s := hashKind.start(t)
 	c.url = s.url
-	token := c.hold(t, "job", "--ttl 1h").token(t)
+	holder := c.hold(t, "job", "--ttl 1h")
+	token := holder.token(t)
+	// A live holder may notice the loss first, and its release then admits the waiter at once.
+	must(t, holder.cmd.Process.Kill())
+	<-holder.done
 	waiter := c.enqueue(t, "job", "--ttl 1h")
 	testutil.Eventually(t, "the waiter has a ticket", func() bool { return s.servers[0].Do("EXISTS", "app:{app:job}:hf:queue") == int64(1) })
 	s.servers[0].Do("FLUSHALL")
