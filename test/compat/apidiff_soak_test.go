@@ -15,7 +15,8 @@ import (
 // An apiEdit replaces text throughout a client's file. Without a report, it is compatible.
 type apiEdit struct{ file, old, new, report string }
 
-// checkAPIEdits runs a check of the API on a folder of v0.5.0 and edited copies of it.
+// checkAPIEdits runs a check of the API on a folder of v0.5.0 and edited copies of it. That
+// takes much CPU time, so its callers do not run beside the tests in real time.
 func checkAPIEdits(t *testing.T, interpreter, script, folder string, edits map[string]apiEdit) {
 	released := filepath.Join(v050.tree(t), folder)
 	for name, edit := range edits {
@@ -37,7 +38,6 @@ func checkAPIEdits(t *testing.T, interpreter, script, folder string, edits map[s
 }
 
 func TestPythonCheckReportsOnlyIncompatibleChanges(t *testing.T) {
-	t.Parallel()
 	testutil.NeedCommand(t, "python3")
 	const client, lease = "holdfast/_client.py", "holdfast/_lease.py"
 	checkAPIEdits(t, "python3", "scripts/apidiff.py", "clients/python/src", map[string]apiEdit{
@@ -66,7 +66,6 @@ func TestPythonCheckReportsOnlyIncompatibleChanges(t *testing.T) {
 }
 
 func TestNodeCheckReportsOnlyIncompatibleChanges(t *testing.T) {
-	t.Parallel()
 	testutil.NeedCommand(t, "npm")
 	runTool(t, filepath.Join(moduleRoot, "scripts", "clients.sh"), "tools")
 	const types = "types.d.ts"

@@ -40,7 +40,7 @@ func fleets(kind storeKind) map[string]fleet {
 	return all
 }
 
-var fleetSlots = make(chan struct{}, 4)
+var fleetSlots = make(chan struct{}, 2)
 
 // besideFewFleets is like t.Parallel. A fleet can use all processors, so only a few run at a
 // time, and their top-level tests are not parallel.
