@@ -67,6 +67,7 @@ func (s spec) check() *problem {
 	default:
 		return invalid("unknown kind %.40q; use mutex, read, write, permit, election or once", s.Kind)
 	}
+	describesJob := s.Schedule != "" || s.Every != 0 || s.Attempts != 0
 	switch {
 	case s.TTL <= 0 || s.TTL > maxTTL:
 		return invalid("ttl %v is out of range; give it in seconds, above 0 and up to %v", s.TTL, maxTTL)
@@ -80,7 +81,7 @@ func (s spec) check() *problem {
 		return invalid("limit and permits need the kind permit")
 	case s.Value != "" && s.Kind != kindElection:
 		return invalid("value needs the kind election")
-	case (s.Schedule != "" || s.Every != 0 || s.Attempts != 0) && s.Kind != kindOnce:
+	case describesJob && s.Kind != kindOnce:
 		return invalid("schedule, every and attempts need the kind once")
 	case s.Kind == kindOnce && s.Schedule == "" && s.Every == 0:
 		return invalid("the call needs a schedule, or a period of at least a second")
