@@ -94,7 +94,7 @@ class Batches(unittest.TestCase):
 
         with self.locks.busy("k"), mock.patch.object(Connection, "exchange", cross_the_first):
             self.assertIsNone(holdfast.lock("k").try_acquire())
-        self.assertIsNone(crossed[0]._stream)
+        self.assertIsNone(crossed[0]._transport)
 
     def test_idle_clock_stops_until_the_next_lease(self):
         with holdfast.lock("k") as lease:

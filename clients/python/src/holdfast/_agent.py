@@ -13,7 +13,7 @@ from ._clock import now
 from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
 from ._http import Connection
 from ._report import warn_once
-from ._stream import Broken
+from ._transport import Broken
 from ._threads import sleep
 
 LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.

@@ -6,7 +6,7 @@ import sys
 import traceback
 
 from ._green import current_hub
-from ._stream import Broken, Stream, TLSStream
+from ._transport import Broken, TLSTransport, Transport
 from ._threads import Task
 
 _MAX_HEAD = 64 << 10
@@ -26,15 +26,15 @@ class Connection:
     """A connection that opens itself when it is needed. One thread may use it at a time."""
 
     def __init__(self, host: str, port: int, tls: bool) -> None:
-        self._address, self._kind = (host, port), TLSStream if tls else Stream
-        self._stream: Stream | None = None
+        self._address, self._kind = (host, port), TLSTransport if tls else Transport
+        self._transport: Transport | None = None
         self._inode = 0
         self._buffer = bytearray()
 
     def exchange(self, request: bytes, timeout: float) -> tuple[int, bytes]:
         """Return the status and the body of the reply. An empty request only opens the connection."""
         self._check_descriptor()
-        if self._stream:
+        if self._transport:
             try:
                 return self._attempt(request, timeout)
             except Broken as error:  # The agent closes idle connections.
@@ -44,80 +44,80 @@ class Connection:
 
     def _check_descriptor(self) -> None:
         """Forget a socket whose descriptor the program has closed, and may have reused."""
-        if self._stream and self._inode and _inode(self._stream) != self._inode:
+        if self._transport and self._inode and _inode(self._transport) != self._inode:
             with contextlib.suppress(OSError):
-                self._stream.socket.detach()
-            self._stream = None
+                self._transport.socket.detach()
+            self._transport = None
 
     def close(self) -> None:
         self._check_descriptor()
-        stream, self._stream, self._buffer = self._stream, None, bytearray()
-        if stream:
+        transport, self._transport, self._buffer = self._transport, None, bytearray()
+        if transport:
             with contextlib.suppress(OSError):
-                stream.socket.close()
+                transport.socket.close()
 
     def _attempt(self, request: bytes, timeout: float) -> tuple[int, bytes]:
         try:
-            stream = self._stream or self._open(timeout)
+            transport = self._transport or self._open(timeout)
             if not request:
                 return 0, b""
-            if stream.socket.gettimeout() != timeout:
-                stream.socket.settimeout(timeout)
-            stream.send(request)
-            return self._read_reply(stream)
+            if transport.socket.gettimeout() != timeout:
+                transport.socket.settimeout(timeout)
+            transport.send(request)
+            return self._read_reply(transport)
         except BaseException as error:
             self.close()
             if isinstance(error, OSError) and _from_socket(error):
                 raise Broken(str(error), isinstance(error, TimeoutError)) from None
             raise
 
-    def _open(self, timeout: float) -> Stream:
+    def _open(self, timeout: float) -> Transport:
         opening = Task(lambda: self._kind(*self._address, timeout))
         if current_hub():  # Neither the look-up of the host nor the connect lets other greenlets run.
             opening.start()
         else:
             opening.run()
-        self._stream = opening.result()
-        self._inode = _inode(self._stream)
-        return self._stream
+        self._transport = opening.result()
+        self._inode = _inode(self._transport)
+        return self._transport
 
-    def _read_reply(self, stream: Stream) -> tuple[int, bytes]:
-        first, *lines = self._read_until(stream, b"\r\n\r\n").lower().split(b"\r\n")
+    def _read_reply(self, transport: Transport) -> tuple[int, bytes]:
+        first, *lines = self._read_until(transport, b"\r\n\r\n").lower().split(b"\r\n")
         headers = {key: value.strip() for key, _, value in (line.partition(b":") for line in lines)}
         status = _number(first[9:12] if first.startswith(b"http/1.") else b"", 10)
         if headers.get(b"transfer-encoding") == b"chunked":
             body = bytearray()
-            while size := _number(self._read_until(stream, b"\r\n").partition(b";")[0], 16):
-                body += self._read(stream, size + 2)[:-2]
+            while size := _number(self._read_until(transport, b"\r\n").partition(b";")[0], 16):
+                body += self._read(transport, size + 2)[:-2]
                 if len(body) > _MAX_BODY:
                     raise Broken("the reply is too large")
-            while self._read_until(stream, b"\r\n"):  # the trailer
+            while self._read_until(transport, b"\r\n"):  # the trailer
                 pass
             return status, bytes(body)
-        text = self._read(stream, _number(headers.get(b"content-length", b"0"), 10))
+        text = self._read(transport, _number(headers.get(b"content-length", b"0"), 10))
         delimited = status == 204 or b"content-length" in headers
         if self._buffer or not delimited or headers.get(b"connection") == b"close":
             self.close()
         return status, text
 
-    def _read_until(self, stream: Stream, end: bytes) -> bytes:
+    def _read_until(self, transport: Transport, end: bytes) -> bytes:
         while (length := self._buffer.find(end)) < 0:
             if len(self._buffer) > _MAX_HEAD:
                 raise Broken("the reply is not HTTP")
-            self._buffer += stream.receive()
-        return self._read(stream, length + len(end))[:length]
+            self._buffer += transport.receive()
+        return self._read(transport, length + len(end))[:length]
 
-    def _read(self, stream: Stream, length: int) -> bytes:
+    def _read(self, transport: Transport, length: int) -> bytes:
         while len(self._buffer) < length:
-            self._buffer += stream.receive()
+            self._buffer += transport.receive()
         text = bytes(self._buffer[:length])
         del self._buffer[:length]
         return text
 
 
-def _inode(stream: Stream) -> int:
+def _inode(transport: Transport) -> int:
     with contextlib.suppress(OSError):
-        return 0 if sys.platform == "win32" else os.fstat(stream.socket.fileno()).st_ino
+        return 0 if sys.platform == "win32" else os.fstat(transport.socket.fileno()).st_ino
     return 0
 
 

@@ -19,7 +19,7 @@ class Broken(Exception):
         self.timed_out = timed_out
 
 
-class Stream:
+class Transport:
     """A TCP connection."""
 
     def __init__(self, host: str, port: int, timeout: float) -> None:
@@ -55,7 +55,7 @@ def _connect(sock: _socket.socket, address: tuple[object, ...], timeout: float) 
     return sock
 
 
-class TLSStream(Stream):
+class TLSTransport(Transport):
     """TLS through buffers, because the sockets of a patched module ssl belong to one thread."""
 
     def __init__(self, host: str, port: int, timeout: float) -> None:
