@@ -40,7 +40,8 @@ func TestReleaseClients(t *testing.T) {
 			t.Run(string(v)+"/node/"+file, func(t *testing.T) {
 				t.Parallel()
 				command := append(strings.Fields(wrapper), "node", tree+"/clients/node/test/"+file+".test.mjs")
-				cli{"env", sqliteKind.url(t)}.run(t, 0, "", append([]string{path}, command...)...)
+				inEmptyFolder := []string{path, "sh", "-c", `cd "$HOME" && exec "$@"`, "sh"}
+				cli{"env", sqliteKind.url(t)}.run(t, 0, "", append(inEmptyFolder, command...)...)
 			})
 		}
 	}
