@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
 const (
@@ -82,6 +83,7 @@ func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *cal
 	go func() {
 		defer cancel()
 		defer detach()
+		stack.Grow()
 		c.decide(ctx)
 	}()
 	return c

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
 // release serves a DELETE. Its result has the code "released" if the lease was valid to the end, and nil
@@ -42,6 +43,7 @@ func (c *call) endLocked(reason *problem, r report) {
 	c.timer.Stop()
 	c.cancel()
 	go func() {
+		stack.Grow()
 		<-c.decided
 		c.result = c.endLease(reason, r)
 		c.agent.retire(c.id, c.result)

@@ -9,15 +9,25 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
+	"sync"
 	"unicode/utf8"
-
-	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 const maxBodyBytes = 16 << 10
 
-// idForm demands a length that suggests a random ID. Two callers with one ID would share a lease.
-var idForm = lazyregexp.New(`^[\w-]{16,64}$`)
+// isID demands a length that suggests a random ID. Two callers with one ID would share a lease.
+func isID(s string) bool {
+	for _, c := range []byte(s) {
+		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+		if !letter && (c < '0' || c > '9') && c != '-' && c != '_' {
+			return false
+		}
+	}
+	return 16 <= len(s) && len(s) <= 64
+}
+
+// The decoder would replace such bytes, and so change a name.
+var errNotUTF8 = invalid("the body is not UTF-8")
 
 // A requestBody is a pointer to the fields of a request.
 type requestBody interface{ check() *problem }
@@ -33,7 +43,7 @@ func readRequest(r *http.Request, body requestBody) (id string, p *problem) {
 }
 
 func checkID(what, id string) *problem {
-	if !idForm().MatchString(id) {
+	if !isID(id) {
 		return invalid("the %s must be 16 to 64 random letters, digits, - or _, such as a UUID", what)
 	}
 	return nil
@@ -56,8 +66,8 @@ func readText(r *http.Request, limit int64) ([]byte, *problem) {
 		return nil, invalid("the body is incomplete")
 	case r.URL.RawQuery != "":
 		return nil, invalid("this request has no query parameters; put the fields into a JSON body")
-	case !utf8.Valid(text): // The decoder would replace such bytes, and so change a name.
-		return nil, invalid("the body is not UTF-8")
+	case !utf8.Valid(text):
+		return nil, errNotUTF8
 	}
 	return bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))), nil
 }
@@ -67,6 +77,19 @@ var typeNames = map[reflect.Kind]string{
 	reflect.Slice: "an array", reflect.Struct: "an object",
 }
 
+// A decoder refuses unknown fields. It is reused, because a new one costs more than a small body.
+type decoder struct {
+	*json.Decoder
+	text bytes.Reader
+}
+
+var decoders = sync.Pool{New: func() any {
+	d := new(decoder)
+	d.Decoder = json.NewDecoder(&d.text)
+	d.DisallowUnknownFields()
+	return d
+}}
+
 // decode also checks the body. An empty text has no fields.
 func decode(text []byte, body requestBody) *problem {
 	if len(text) == 0 {
@@ -75,16 +98,19 @@ func decode(text []byte, body requestBody) *problem {
 	if text[0] != '{' {
 		return invalid("the body is not a JSON object")
 	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
+	d := decoders.Get().(*decoder)
+	d.text.Reset(text)
+	end := d.InputOffset() + int64(len(text))
 	err := d.Decode(body)
 	switch wrong, isType := errors.AsType[*json.UnmarshalTypeError](err); {
 	case isType:
 		return invalid("%s must be %s", wrong.Field, typeNames[wrong.Type.Kind()])
 	case err != nil:
 		return invalid("invalid JSON body: %.100s", strings.TrimPrefix(err.Error(), "json: "))
-	case d.InputOffset() < int64(len(text)):
+	case d.InputOffset() < end:
 		return invalid("the body has text after its JSON object")
+	case len(text) <= maxBodyBytes: // After an error, it would keep the rest of this text.
+		decoders.Put(d)
 	}
 	return body.check()
 }

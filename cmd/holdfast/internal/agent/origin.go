@@ -37,7 +37,7 @@ func (a *Agent) originOf(r *http.Request, b *batch) origin {
 	case err != nil:
 	case !peer.Addr().IsLoopback():
 		o.host = peer.Addr().String()
-	case a.config.IsDescendant != nil && b.PID > 0 && idForm().MatchString(b.Caller):
+	case a.config.IsDescendant != nil && b.PID > 0 && isID(b.Caller):
 		o.descendant = a.isDescendant(process{b.Caller, b.PID}, peer.Port(), localPort(r))
 	}
 	return o
