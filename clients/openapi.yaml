@@ -134,6 +134,23 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/BatchReply" }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/stream:
+    post:
+      operationId: stream
+      summary: Turn the connection into lines of JSON. It needs the feature stream, and HTTP/1.1.
+      parameters:
+        - { name: Connection, in: header, required: true, schema: { const: Upgrade } }
+        - { name: Upgrade, in: header, required: true, schema: { const: holdfast } }
+      requestBody:
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Stream" }
+      responses:
+        "101":
+          description: >-
+            Send any number of Lines of up to 32 KiB, each followed by a line feed. Each gets a LineReply within 100 ms, in
+            any order. The agent reads no further while 1,000 are open, and closes the connection when it begins to stop.
+        default: { $ref: "#/components/responses/Problem" }
   /v1/poll:
     post:
       operationId: poll
@@ -278,7 +295,7 @@ components:
       required: [version, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit] }, description: Agents up to v0.5.0 have none. }
+        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit, stream] }, description: Agents up to v0.5.0 have none. }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object
@@ -310,6 +327,23 @@ components:
         id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
         body: { type: object, description: "A Grant, a Detached or a Problem. A release has warnings here if its outcome was not recorded." }
+    Stream:
+      type: object
+      additionalProperties: false
+      properties:
+        program: { type: string }
+        pid: { type: integer }
+    Line:
+      description: An Operation with two more fields. It acts as a batch of that one request, with linger.
+      required: [caller]
+      properties:
+        "n": { type: integer, description: A number above 0 that the reply repeats }
+        caller: { type: string, pattern: '^[\w-]{16,64}$' }
+    LineReply:
+      description: A Result with one more field
+      required: ["n"]
+      properties:
+        "n": { type: integer, description: It is 0 if the line could not be read. }
     Poll:
       type: object
       required: [caller]

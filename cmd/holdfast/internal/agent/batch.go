@@ -92,7 +92,7 @@ func (a *Agent) batch(r *http.Request) (int, any, *problem) {
 	if p := b.read(r); p != nil {
 		return 0, nil, p
 	}
-	b.origin = a.originOf(r, &b)
+	b.origin = a.originOf(r, b.Program, process{b.Caller, b.PID})
 	var patience time.Duration
 	if b.Linger && len(b.Requests) == 1 { // Otherwise a wait would delay the other replies.
 		patience = freshLimit

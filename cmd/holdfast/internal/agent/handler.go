@@ -45,6 +45,7 @@ func (a *Agent) Handler(token string) http.Handler {
 			reply(w, status, body)
 		})
 	}
+	mux.HandleFunc(streamRoute, a.upgrade)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) { reply(w, errNoRoute.status, errNoRoute) })
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")

@@ -19,7 +19,7 @@ type helloReply struct {
 
 // features returns what the agent has gained since v0.5.0, which refuses unknown fields.
 func (a *Agent) features() []string {
-	list := []string{"every", "handles"}
+	list := []string{"every", "handles", "stream"}
 	if a.config.Private {
 		list = append(list, "release_at_exit")
 	}

@@ -52,13 +52,13 @@ func TestOpenAPIFileMatchesHandler(t *testing.T) {
 			documented = append(documented, name+"."+field+" "+property.Type)
 		}
 	}
-	served := slices.Collect(maps.Keys(routes))
+	served := append(slices.Collect(maps.Keys(routes)), streamRoute)
 	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number", reflect.Slice: "array", reflect.Interface: "object"}
 	for name, body := range map[string]any{
 		"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{},
 		"Hello": helloRequest{}, "HelloReply": helloReply{}, "Batch": batch{}, "Operation": operation{}, "BatchReply": batchReply{}, "Result": result{},
 		"Poll": pollRequest{}, "PollReply": pollReply{}, "Holders": holdersReply{}, "Holder": holder{},
-		"Adoption": adoption{}, "Detached": detachReply{},
+		"Adoption": adoption{}, "Detached": detachReply{}, "Stream": streamRequest{}, "Line": line{}, "LineReply": lineReply{},
 	} {
 		for f := range reflect.TypeOf(body).Fields() {
 			if field, _, _ := strings.Cut(f.Tag.Get("json"), ","); field != "" {

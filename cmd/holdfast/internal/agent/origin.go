@@ -29,16 +29,19 @@ type process struct {
 	pid    int
 }
 
-// originOf returns the origin of a batch's calls.
-func (a *Agent) originOf(r *http.Request, b *batch) origin {
-	o := origin{program: b.Program, pid: b.PID}
+// originOf returns the origin of the calls of a batch or a stream.
+func (a *Agent) originOf(r *http.Request, program string, p process) origin {
+	o := origin{program: program, pid: p.pid}
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	switch {
 	case err != nil:
 	case !peer.Addr().IsLoopback():
 		o.host = peer.Addr().String()
-	case a.config.IsDescendant != nil && b.PID > 0 && isID(b.Caller):
-		o.descendant = a.isDescendant(process{b.Caller, b.PID}, peer.Port(), localPort(r))
+	case a.config.IsDescendant == nil || p.pid <= 0:
+	case isID(p.caller):
+		o.descendant = a.isDescendant(p, peer.Port(), localPort(r))
+	default: // A stream has no caller of its own, and needs only one proof.
+		o.descendant = a.config.IsDescendant(p.pid, peer.Port(), localPort(r))
 	}
 	return o
 }

@@ -45,7 +45,7 @@ var (
 	errFull        = newProblem(http.StatusServiceUnavailable, "full", "the agent has 10,000 leases and waiting calls; release some, or start another agent")
 	errUnconfirmed = newProblem(http.StatusServiceUnavailable, codeUnavailable, "the store has not confirmed the end of the lease yet; the agent keeps trying")
 	errToken       = newProblem(http.StatusUnauthorized, "unauthorized", "the token is missing or wrong; send the agent's HOLDFAST_AGENT_TOKEN in the header Authorization: Bearer")
-	errTooLarge    = newProblem(http.StatusRequestEntityTooLarge, "too_large", "the body is larger than 16 KiB, or 4 MiB for a batch")
+	errTooLarge    = newProblem(http.StatusRequestEntityTooLarge, "too_large", "the body is larger than 16 KiB, or 4 MiB for a batch, or 32 KiB for a line of a stream")
 	errNoRoute     = newProblem(http.StatusNotFound, "not_found", "unknown request; use PUT or DELETE /v1/leases/ID, POST /v1/leases/ID/renew or GET /v1/leader")
 )
 
