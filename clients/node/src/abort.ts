@@ -1,8 +1,11 @@
 import { after, clearTimeout } from "./clock";
 
 /** Returns the result of a promise, or throws the signal's reason as soon as it is aborted. */
-export async function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
-  if (!signal) return promise;
+export function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
+  return signal ? raceAbort(promise, signal) : promise;
+}
+
+async function raceAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   let wake = (): void => {};
   const aborted = new Promise<void>((resolve) => (wake = resolve));
   if (signal.aborted) wake();

@@ -21,9 +21,16 @@ export const coarseStep = onBun && !onLinux ? 1 : 0.01;
 
 let threadStart = 0; // how far this thread's uptime is known to be behind that of the thread that it serves
 
+const wallClock = Date.now;
+let reading = { wall: NaN, fine: 0, coarse: 0 };
+
 export function now(): Instant {
   const fine = fineTime();
-  return { fine, coarse: onLinux || onBun ? systemUptime() : fine };
+  if (!onLinux && !onBun) return { fine, coarse: fine };
+  // The system's uptime comes from a file, so a reading serves for a millisecond. A suspend moves the wall clock.
+  const wall = wallClock();
+  if (wall !== reading.wall || fine - reading.fine > 0.001) reading = { wall, fine, coarse: systemUptime() };
+  return { fine, coarse: reading.coarse };
 }
 
 export function fineTime(): number {

@@ -34,13 +34,14 @@ export class RenewedLease implements Lease {
   readonly token: bigint;
   readonly tick?: Date;
   readonly attempt?: number;
-  readonly #end = new AbortController();
-  readonly signal: AbortSignal = this.#end.signal;
+  declare readonly signal: AbortSignal;
   readonly #origin: Origin; // private, so that a logged lease shows no secret
   readonly #deadline = new Deadline();
   readonly #context = new AsyncResource("holdfast.Lease");
   readonly #start = process.uptime();
   readonly #detachable: boolean;
+  #controller?: AbortController; // made on demand, like the error, because most work never looks at either
+  #end?: { reason: string; code: string; error?: LostError };
   #handle?: Promise<string>; // set from the moment of detach
   #released?: Promise<LostError | undefined>;
   #timer?: NodeJS.Timeout;
@@ -50,6 +51,7 @@ export class RenewedLease implements Lease {
   constructor(origin: Origin, grant: Grant, sent: Instant) {
     const { id, spec, source, agent } = (this.#origin = origin);
     this.name = grant.name ?? spec.name;
+    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal() });
     this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
@@ -73,12 +75,13 @@ export class RenewedLease implements Lease {
   }
 
   readonly check = (): void => {
-    if (this.remaining() === 0) this.signal.throwIfAborted();
+    const loss = this.#loss();
+    if (loss) throw loss;
   };
 
   readonly remaining = (): number => {
     const left = this.#deadline.left();
-    if (left > 0 || this.signal.aborted) return left;
+    if (left > 0 || this.#end) return left;
     collectLosses();
     if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
     else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
@@ -127,7 +130,7 @@ export class RenewedLease implements Lease {
       await this.#handle.catch(() => {}); // The caller of detach gets that error.
       return undefined;
     }
-    const loss = this.remaining() > 0 ? undefined : (this.signal.reason as LostError);
+    const loss = this.#loss();
     const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
     // The signal's listeners may call this again, so the result is set before the lease ends.
     this.#released ??= Promise.resolve().then(() => this.#release(report, loss));
@@ -178,15 +181,33 @@ export class RenewedLease implements Lease {
     return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
   }
 
+  /** Returns why the lease has ended, if it has. */
+  #loss(): LostError | undefined {
+    return this.remaining() > 0 ? undefined : this.#endError();
+  }
+
+  #endError(): LostError | undefined {
+    return this.#end && (this.#end.error ??= this.#lostError(this.#end.reason, this.#end.code));
+  }
+
+  #signal(): AbortSignal {
+    if (!this.#controller) {
+      this.#controller = new AbortController();
+      if (this.#end) this.#controller.abort(this.#endError());
+    }
+    return this.#controller.signal;
+  }
+
   #finish(reason: string, code: string): void {
-    if (this.signal.aborted) return;
+    if (this.#end) return;
+    this.#end = { reason, code };
     this.#deadline.end();
     forgetRenewal(this.#origin.id);
     this.#origin.source.leases.delete(this);
     clearTimeout(this.#timer);
     // The signal's listeners must not seem to run under the lease of whoever noticed the end.
     this.#context.runInAsyncScope(() => {
-      this.#end.abort(this.#lostError(reason, code));
+      this.#controller?.abort(this.#endError());
       if (code !== "released" && !this.#handle) this.#conclude("lost", code);
     });
   }

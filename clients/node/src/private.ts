@@ -21,6 +21,7 @@ export class PrivateStore implements Source {
   #users = 1;
   #stopped = false;
   #running?: Promise<{ agent: Agent; child: Child }>;
+  #started?: Agent; // the result of #running, once it has one
 
   /** Returns the one store for a URL, which the caller must leave. */
   static enter(url: string): PrivateStore {
@@ -48,7 +49,7 @@ export class PrivateStore implements Source {
     if (!this.#running && /^\s*memory:/i.test(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
       throw new UnavailableError("the agent with this store in its memory has died; try again when its leases have ended", "no_agent");
     }
-    const { agent } = await awaitShared((this.#running ??= this.#start()), limits.signal);
+    const agent = this.#started ?? (await awaitShared((this.#running ??= this.#start()), limits.signal)).agent;
     try {
       await agent.greet(undefined, limits);
       return agent;
@@ -62,9 +63,10 @@ export class PrivateStore implements Source {
     const running = startChild(this.#url, this.#folder()).then((child) => {
       const agent = new Agent(child.address, this.#quiet);
       void child.exited.then(() => {
-        this.#running = undefined;
+        this.#running = this.#started = undefined;
         agent.markGone();
       });
+      this.#started = agent;
       return { agent, child };
     });
     running.catch(() => (this.#running = undefined));

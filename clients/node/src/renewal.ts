@@ -12,6 +12,7 @@ const leases = new Map<string, { order: Order; inWorker: boolean; onLoss: (loss:
 const onEventLoop = new Renewer(deliver);
 let thread: { worker: Worker; port: MessagePort } | undefined; // set while the worker runs
 let nextStart = 0; // the uptime before which a failed worker is not started again
+let unposted: Order[] = [];
 
 function deliver(loss: Loss): void {
   leases.get(loss.id)?.onLoss(loss);
@@ -64,8 +65,14 @@ export function startRenewal(order: Order, needsEventLoop: boolean, onLoss: (los
   if (!needsEventLoop) startWorker();
   const port = needsEventLoop ? undefined : thread?.port;
   leases.set(order.id, { order, inWorker: port !== undefined, onLoss });
-  if (port) port.postMessage(order);
-  else onEventLoop.add(order);
+  if (!port) onEventLoop.add(order);
+  else if (unposted.push(order) === 1) void Promise.resolve().then(postOrders);
+}
+
+// Grants that arrive together share a message. It leaves before any code gets one of their leases.
+function postOrders(): void {
+  thread?.port.postMessage(unposted);
+  unposted = [];
 }
 
 /** Forgets a lease whose deadline has ended. */

@@ -81,7 +81,8 @@ async function explicit(lease: Held, watched = true): Promise<Releasable> {
   let released: Promise<void> | undefined;
   const releaseOnce = (): Promise<void> => (released ??= release(lease));
   if (watched) watchExplicit(leasesOf(lease), releaseOnce);
-  const copy = { ...lease, tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  const additions = { tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  const copy = Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(lease)), additions); // A spread would make the signal.
   return lease instanceof LeaseSet ? Object.defineProperty(copy, "token", { get: () => lease.token }) : copy;
 }
 

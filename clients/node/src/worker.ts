@@ -7,7 +7,9 @@ import { type Order, Renewer } from "./renewer";
 
 const port = workerData as MessagePort;
 const renewer = new Renewer((loss) => port.postMessage(loss));
-port.on("message", (order: Order) => {
-  catchUp(order.sent);
-  renewer.add(order);
+port.on("message", (orders: Order[]) => {
+  for (const order of orders) {
+    catchUp(order.sent);
+    renewer.add(order);
+  }
 });
