@@ -36,7 +36,7 @@ func (s *site) nodeExamples(page string) (blocks []string) {
 
 func TestNodeClientFollowsTheProtocol(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"protocol", "outcome", "handover"} {
+	for _, name := range []string{"protocol", "stream", "outcome", "handover"} {
 		t.Run(name, func(t *testing.T) {
 			newSite(t, "sqlite").run("holdfast agent -- node " + nodeTests + "/" + name + ".test.mjs")
 		})

@@ -440,15 +440,95 @@ function hasCode(error, ...codes) {
   return error instanceof HoldfastError && codes.includes(error.code);
 }
 
+// src/stream.ts
+init_define_FENCE_STATEMENTS();
+var maxOpen = 1e3;
+var maxLength = 1e4;
+var silenceLimit = 2;
+var maxAcquisitions = { locks: 64, others: 8 };
+var lockKinds = ["mutex", "read", "write", "permit"];
+var Stream = class {
+  constructor(socket, owner) {
+    this.socket = socket;
+    this.owner = owner;
+    socket.setEncoding("utf8").on("data", (text) => this.#receive(text));
+    socket.on("close", () => owner.onEnd(Array.from(this.#open.values(), ({ item }) => item)));
+  }
+  socket;
+  owner;
+  #open = /* @__PURE__ */ new Map();
+  // oldest first
+  #count = 0;
+  #acquisitions = 0;
+  #rest = "";
+  #watching = false;
+  /** Sends as many of the items as it may, and returns those. lingering counts the owner's other requests that may bring a grant. */
+  send(items, lingering) {
+    const sent = now();
+    const taken = [];
+    let text = "";
+    for (const item of items) {
+      if (this.#open.size === maxOpen) break;
+      if (item.json.length > maxLength || this.#acquisitions + lingering >= limitFor(item.operation)) continue;
+      if (acquires(item.operation)) this.#acquisitions++;
+      this.#open.set(++this.#count, { item, sent });
+      text += `{"n":${this.#count},"caller":"${this.owner.caller}",${item.json.slice(1)}
+`;
+      taken.push(item);
+    }
+    if (text) this.socket.write(text);
+    if (!this.#watching) this.#watch();
+    return taken;
+  }
+  #watch() {
+    const newest = this.#count;
+    this.#watching = this.#open.size > 0 && !this.socket.destroyed;
+    if (!this.#watching) return;
+    timeLimit(silenceLimit, () => {
+      const [oldest = Infinity] = this.#open.keys();
+      if (oldest <= newest) this.socket.destroy();
+      this.#watch();
+    });
+  }
+  #receive(text) {
+    const lines = (this.#rest + text).split("\n");
+    this.#rest = lines.pop() ?? "";
+    for (const line of lines) {
+      const { n, id, status, body } = parse(line);
+      const request = this.#open.get(n);
+      if (!request || id !== request.item.operation.id) return void this.socket.destroy();
+      this.#open.delete(n);
+      if (acquires(request.item.operation)) this.#acquisitions--;
+      this.owner.onReply(request.item, { status, body, sent: request.sent });
+    }
+  }
+};
+function acquires({ op }) {
+  return op === "acquire" || op === "adopt";
+}
+function limitFor(operation) {
+  if (!acquires(operation)) return Infinity;
+  const { kind = "" } = operation.body;
+  return lockKinds.includes(kind) ? maxAcquisitions.locks : maxAcquisitions.others;
+}
+function parse(line) {
+  try {
+    return JSON.parse(line) ?? {};
+  } catch {
+    return {};
+  }
+}
+
 // src/batcher.ts
-var maxOpen = { lingering: 8, immediate: 4 };
+var maxOpen2 = { lingering: 8, immediate: 4 };
 var maxBatchRequests = 1e3;
 var maxBatchBytes = 1 << 20;
 var pollTimeout = 7;
 var releaseLimit = 4;
+var upgradeInterval = 10;
 var Batcher = class {
   #connections;
-  #isGone;
+  #agent;
   #caller = (0, import_node_crypto.randomUUID)();
   #entries = /* @__PURE__ */ new Map();
   // by the IDs of their leases
@@ -460,14 +540,18 @@ var Batcher = class {
   #polling = false;
   #cursor = "";
   #keepAlive;
-  constructor(connections, isGone) {
-    [this.#connections, this.#isGone] = [connections, isGone];
+  #stream;
+  #nextUpgrade = 0;
+  // the uptime before which no stream is requested
+  constructor(connections, agent) {
+    [this.#connections, this.#agent] = [connections, agent];
   }
   /** Repeats an operation until it has a result, and returns that reply. */
   async perform(operation, limits) {
     const json = JSON.stringify(operation);
+    const { timeout: timeout2, once, patient } = limits;
     let entry;
-    const result = new Promise((resolve, reject) => entry = { ...limits, operation, json, resolve, reject });
+    const result = new Promise((resolve, reject) => entry = { timeout: timeout2, once, patient, operation, json, resolve, reject, reported: false });
     if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);
@@ -496,11 +580,36 @@ var Batcher = class {
     });
   }
   #flush() {
+    for (const entry of this.#stream?.send(this.#queued, this.#open.lingering) ?? []) this.#dequeue(entry);
     while (this.#queued.size > 0) {
-      if (this.#queued.size <= maxOpen.lingering - this.#open.lingering) void this.#send(this.#take(1), "lingering");
-      else if (this.#open.immediate < maxOpen.immediate) void this.#send(this.#take(maxBatchRequests), "immediate");
-      else return;
+      const mayLinger = !this.#stream && this.#queued.size <= maxOpen2.lingering - this.#open.lingering;
+      if (mayLinger) void this.#send(this.#take(1), "lingering");
+      else if (this.#open.immediate < maxOpen2.immediate) void this.#send(this.#take(maxBatchRequests), "immediate");
+      else break;
     }
+    if (!this.#stream && this.#wantsStream()) void this.#openStream();
+  }
+  #wantsStream() {
+    return this.#entries.size > 0 && !this.#agent.gone && this.#agent.features.includes("stream") && process.uptime() >= this.#nextUpgrade;
+  }
+  async #openStream() {
+    this.#nextUpgrade = Infinity;
+    const socket = await this.#connections.upgrade(JSON.stringify(program()));
+    this.#nextUpgrade = process.uptime() + upgradeInterval;
+    if (!socket) return;
+    this.#stream = new Stream(socket, {
+      caller: this.#caller,
+      onReply: (entry, reply) => this.#receive(entry, reply),
+      // The batches find out what is wrong.
+      onEnd: (entries) => {
+        this.#stream = void 0;
+        entries.forEach((entry) => this.#enqueue(entry));
+      }
+    });
+  }
+  #dequeue(entry) {
+    this.#queued.delete(entry);
+    entry.reported = false;
   }
   #take(count) {
     const batch = [];
@@ -508,8 +617,7 @@ var Batcher = class {
     for (const entry of this.#queued) {
       bytes += Buffer.byteLength(entry.json);
       if (batch.length === count || batch.length > 0 && bytes > maxBatchBytes) break;
-      this.#queued.delete(entry);
-      entry.reported = false;
+      this.#dequeue(entry);
       batch.push(entry);
     }
     return batch;
@@ -554,7 +662,7 @@ var Batcher = class {
     if (!this.#polling) void this.#poll();
   }
   #retry(batch, error) {
-    const hopeless = !hasCode(error, "no_agent") || this.#isGone();
+    const hopeless = !hasCode(error, "no_agent") || this.#agent.gone;
     for (const entry of batch) {
       entry.failingSince ??= now();
       if (hopeless || entry.once || since(entry.failingSince) >= patience) entry.reject(error);
@@ -614,6 +722,10 @@ var Connection = class {
       this.#socket.write(request);
     });
   }
+  /** Hands the connection to another protocol. It is still closed after an error, and by close. */
+  upgraded() {
+    return this.#socket.removeAllListeners("data");
+  }
   /** Fails the request that waits for its response, if there is one. */
   close(cause) {
     this.#waiting?.reject(cause ?? new Error("the connection was closed"));
@@ -624,7 +736,7 @@ var Connection = class {
     if (!this.#waiting) return this.close();
     this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;
     try {
-      const response = parse(this.#received);
+      const response = parse2(this.#received);
       if (!response) return;
       this.#waiting.resolve(response);
     } catch (error) {
@@ -643,7 +755,7 @@ function open(url) {
   if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });
   return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });
 }
-function parse(data) {
+function parse2(data) {
   if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");
   const headEnd = data.indexOf("\r\n\r\n");
   if (headEnd < 0) return void 0;
@@ -699,7 +811,7 @@ var Connections = class {
     signal?.addEventListener("abort", abort);
     try {
       const { status, text, reusable: reusable2 } = await connection.exchange(this.#format(request));
-      const reply = { status, body: parse2(text), sent };
+      const reply = { status, body: parse3(text), sent };
       if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");
       if (reusable2 && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
       else connection.close();
@@ -713,6 +825,17 @@ var Connections = class {
       signal?.removeEventListener("abort", abort);
     }
   }
+  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */
+  async upgrade(body) {
+    const connection = this.#take();
+    const stopTimer = timeLimit(patience, () => connection.close());
+    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\r\nUpgrade: holdfast\r\n");
+    const response = await connection.exchange(request).catch(() => void 0);
+    stopTimer();
+    if (response?.status === 101 && connection.isOpen) return connection.upgraded();
+    connection.close();
+    return void 0;
+  }
   #take() {
     for (let idle; idle = this.#idle.pop(); ) {
       if (idle.isOpen) return idle;
@@ -721,11 +844,11 @@ var Connections = class {
     this.#all.add(connection);
     return connection;
   }
-  #format({ method, path, body = "" }) {
+  #format({ method, path, body = "" }, headers = "") {
     return `${method} ${path} HTTP/1.1\r
 Host: ${this.#url.host}\r
 Authorization: Bearer ${this.#address.token}\r
-Content-Type: application/json\r
+${headers}Content-Type: application/json\r
 Content-Length: ${Buffer.byteLength(body)}\r
 \r
 ${body}`;
@@ -747,7 +870,7 @@ function namesOthers(body, ids) {
   const { id, replies = [{ id }] } = body ?? {};
   return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);
 }
-function parse2(text) {
+function parse3(text) {
   try {
     return text ? JSON.parse(text) : void 0;
   } catch {
@@ -762,7 +885,7 @@ var Agent = class {
     this.address = address;
     this.quiet = quiet;
     this.#connections = new Connections(address, 16);
-    this.#batcher = new Batcher(this.#connections, () => this.gone);
+    this.#batcher = new Batcher(this.#connections, this);
   }
   address;
   quiet;
@@ -1059,7 +1182,7 @@ var Deadline = class {
 
 // src/renewer.ts
 var longestInterval = { batch: 1, single: 10 };
-var maxOpen2 = 4;
+var maxOpen3 = 4;
 var maxBatch = 1e4;
 var Renewer = class {
   #groups = /* @__PURE__ */ new Map();
@@ -1124,7 +1247,7 @@ var Group = class {
     }
     this.#due = Infinity;
     this.#renewBy(at.fine + this.#interval(shortest));
-    if (this.#open.length >= maxOpen2) this.#open.pop()?.abort();
+    if (this.#open.length >= maxOpen3) this.#open.pop()?.abort();
     void this.#request(this.#members.slice(-maxBatch), longest);
   }
   /** Gives up the oldest requests. */
@@ -1182,7 +1305,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine2 = fineTime();\n  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };\n  return { fine: fine2, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }) {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\nContent-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/protocol.ts\nvar retryDelay = 0.05;\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine2 = fineTime();\n  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };\n  return { fine: fine2, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => this.close());\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    try {\n      const response = parse(this.#received);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const length = status === 204 ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return { status, text: "", reusable: false };\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const abort = () => connection.close();\n    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);\n    signal?.addEventListener("abort", abort);\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      signal?.removeEventListener("abort", abort);\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {

@@ -27,7 +27,7 @@ export class Agent {
     private readonly quiet = false,
   ) {
     this.#connections = new Connections(address, 16);
-    this.#batcher = new Batcher(this.#connections, () => this.gone);
+    this.#batcher = new Batcher(this.#connections, this);
   }
 
   markGone(): void {

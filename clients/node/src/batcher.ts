@@ -1,5 +1,5 @@
-// Carries any number of acquisitions and releases over a few connections. It runs on the program's
-// event loop, so that a blocked program stops waiting and does not delay other callers.
+// Carries any number of acquisitions and releases over a stream, and in batches where that cannot take them.
+// It runs on the program's event loop, so that a blocked program stops waiting and does not delay other callers.
 
 import { randomUUID } from "node:crypto";
 
@@ -7,7 +7,8 @@ import { abortable } from "./abort";
 import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
 import type { Connections } from "./connections";
 import { program } from "./program";
-import { errorOf, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
+import { errorOf, type Feature, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
+import { Stream } from "./stream";
 
 // A request that lingers takes one exchange if the lock is free, but occupies its connection.
 const maxOpen = { lingering: 8, immediate: 4 };
@@ -15,6 +16,13 @@ const maxBatchRequests = 1000;
 const maxBatchBytes = 1 << 20;
 const pollTimeout = 7; // The agent answers after 2 s.
 const releaseLimit = 4; // how long to wait for the store's confirmation
+const upgradeInterval = 10;
+
+/** What is known of the agent. It changes after the batcher was made. */
+interface AgentState {
+  readonly gone: boolean;
+  readonly features: Feature[];
+}
 
 interface Entry extends Limits {
   operation: Operation;
@@ -22,7 +30,7 @@ interface Entry extends Limits {
   resolve(reply: Reply<Grant>): void;
   reject(error: unknown): void;
   /** A poll has reported it since it was last sent. */
-  reported?: boolean;
+  reported: boolean;
   failingSince?: Instant;
   /** The timer that limits a release, and whether releaseLimit has passed. */
   limit?: NodeJS.Timeout;
@@ -31,7 +39,7 @@ interface Entry extends Limits {
 
 export class Batcher {
   readonly #connections: Connections;
-  readonly #isGone: () => boolean;
+  readonly #agent: AgentState;
   readonly #caller = randomUUID();
   readonly #entries = new Map<string, Entry>(); // by the IDs of their leases
   readonly #queued = new Set<Entry>();
@@ -41,16 +49,19 @@ export class Batcher {
   #polling = false;
   #cursor = "";
   #keepAlive?: NodeJS.Timeout;
+  #stream?: Stream<Entry>;
+  #nextUpgrade = 0; // the uptime before which no stream is requested
 
-  constructor(connections: Connections, isGone: () => boolean) {
-    [this.#connections, this.#isGone] = [connections, isGone];
+  constructor(connections: Connections, agent: AgentState) {
+    [this.#connections, this.#agent] = [connections, agent];
   }
 
   /** Repeats an operation until it has a result, and returns that reply. */
   async perform(operation: Operation, limits: Limits): Promise<Reply<Grant>> {
     const json = JSON.stringify(operation);
+    const { timeout, once, patient } = limits;
     let entry!: Entry;
-    const result = new Promise<Reply<Grant>>((resolve, reject) => (entry = { ...limits, operation, json, resolve, reject }));
+    const result = new Promise<Reply<Grant>>((resolve, reject) => (entry = { timeout, once, patient, operation, json, resolve, reject, reported: false }));
     if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);
@@ -84,11 +95,39 @@ export class Batcher {
   }
 
   #flush(): void {
+    for (const entry of this.#stream?.send(this.#queued, this.#open.lingering) ?? []) this.#dequeue(entry);
     while (this.#queued.size > 0) {
-      if (this.#queued.size <= maxOpen.lingering - this.#open.lingering) void this.#send(this.#take(1), "lingering");
+      const mayLinger = !this.#stream && this.#queued.size <= maxOpen.lingering - this.#open.lingering;
+      if (mayLinger) void this.#send(this.#take(1), "lingering");
       else if (this.#open.immediate < maxOpen.immediate) void this.#send(this.#take(maxBatchRequests), "immediate");
-      else return;
+      else break;
     }
+    if (!this.#stream && this.#wantsStream()) void this.#openStream();
+  }
+
+  #wantsStream(): boolean {
+    return this.#entries.size > 0 && !this.#agent.gone && this.#agent.features.includes("stream") && process.uptime() >= this.#nextUpgrade;
+  }
+
+  async #openStream(): Promise<void> {
+    this.#nextUpgrade = Infinity;
+    const socket = await this.#connections.upgrade(JSON.stringify(program()));
+    this.#nextUpgrade = process.uptime() + upgradeInterval;
+    if (!socket) return;
+    this.#stream = new Stream<Entry>(socket, {
+      caller: this.#caller,
+      onReply: (entry, reply) => this.#receive(entry, reply),
+      // The batches find out what is wrong.
+      onEnd: (entries) => {
+        this.#stream = undefined;
+        entries.forEach((entry) => this.#enqueue(entry));
+      },
+    });
+  }
+
+  #dequeue(entry: Entry): void {
+    this.#queued.delete(entry);
+    entry.reported = false;
   }
 
   #take(count: number): Entry[] {
@@ -97,8 +136,7 @@ export class Batcher {
     for (const entry of this.#queued) {
       bytes += Buffer.byteLength(entry.json);
       if (batch.length === count || (batch.length > 0 && bytes > maxBatchBytes)) break;
-      this.#queued.delete(entry);
-      entry.reported = false;
+      this.#dequeue(entry);
       batch.push(entry);
     }
     return batch;
@@ -148,7 +186,7 @@ export class Batcher {
   }
 
   #retry(batch: Entry[], error: unknown): void {
-    const hopeless = !hasCode(error, "no_agent") || this.#isGone();
+    const hopeless = !hasCode(error, "no_agent") || this.#agent.gone;
     for (const entry of batch) {
       entry.failingSince ??= now();
       if (hopeless || entry.once || since(entry.failingSince) >= patience) entry.reject(error);

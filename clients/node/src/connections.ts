@@ -1,7 +1,9 @@
+import type { Socket } from "node:net";
+
 import { now, timeLimit } from "./clock";
 import { UnavailableError } from "./errors";
 import { Connection } from "./http";
-import type { Reply } from "./protocol";
+import { patience, type Reply } from "./protocol";
 
 /** Where an agent listens. */
 export interface Address {
@@ -63,6 +65,18 @@ export class Connections {
     }
   }
 
+  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */
+  async upgrade(body: string): Promise<Socket | undefined> {
+    const connection = this.#take();
+    const stopTimer = timeLimit(patience, () => connection.close());
+    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\r\nUpgrade: holdfast\r\n");
+    const response = await connection.exchange(request).catch(() => undefined);
+    stopTimer();
+    if (response?.status === 101 && connection.isOpen) return connection.upgraded();
+    connection.close();
+    return undefined;
+  }
+
   #take(): Connection {
     for (let idle; (idle = this.#idle.pop()); ) {
       if (idle.isOpen) return idle;
@@ -72,9 +86,9 @@ export class Connections {
     return connection;
   }
 
-  #format({ method, path, body = "" }: Request): string {
+  #format({ method, path, body = "" }: Pick<Request, "method" | "path" | "body">, headers = ""): string {
     return (
-      `${method} ${path} HTTP/1.1\r\nHost: ${this.#url.host}\r\nAuthorization: Bearer ${this.#address.token}\r\n` +
+      `${method} ${path} HTTP/1.1\r\nHost: ${this.#url.host}\r\nAuthorization: Bearer ${this.#address.token}\r\n${headers}` +
       `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`
     );
   }

@@ -39,6 +39,11 @@ export class Connection {
     });
   }
 
+  /** Hands the connection to another protocol. It is still closed after an error, and by close. */
+  upgraded(): Socket {
+    return this.#socket.removeAllListeners("data");
+  }
+
   /** Fails the request that waits for its response, if there is one. */
   close(cause?: Error): void {
     this.#waiting?.reject(cause ?? new Error("the connection was closed"));
