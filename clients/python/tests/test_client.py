@@ -161,7 +161,7 @@ class Blocks(unittest.TestCase):
 
     def test_newer_calls_work_or_blame_the_agent(self):
         with holdfast.lock("newer") as lease:
-            if "handles" in lease._sessions[0].features:
+            if "handles" in lease._sessions[0].agent.features:
                 self.assertIsInstance(elsewhere(holdfast.once("period", 600)), int)
                 return
             for call in (lease.detach, holdfast.once("period", 600)(print), holdfast.adopt("hf1_x").acquire):

@@ -17,7 +17,7 @@ class Outcomes(unittest.TestCase):
     def setUp(self):
         self.stack = contextlib.ExitStack()
         self.addCleanup(self.stack.close)
-        self.stack.enter_context(mock.patch("holdfast._caller._RELEASE_LIMIT", 0))
+        self.stack.enter_context(mock.patch("holdfast._call._RELEASE_LIMIT", 0))
         self.logs = self.stack.enter_context(self.assertLogs("holdfast"))
         holdfast._report.log.warning("start")
         self.locks = self.stack.enter_context(holdfast.connect("memory:"))

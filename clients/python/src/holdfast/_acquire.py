@@ -6,7 +6,7 @@ from typing import Any
 
 from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
 from ._block import MAX_WITHIN
-from ._caller import Call
+from ._call import Call
 from ._clock import now
 from ._errors import Error, LostError, UnavailableError
 from ._hold import Hold
@@ -109,7 +109,7 @@ async def _acquire(
 def _request(session: Session, spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
     body = dict(spec)
     request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
-    if "release_at_exit" in body and "release_at_exit" not in session.features:
+    if "release_at_exit" in body and "release_at_exit" not in session.agent.features:
         warn_once("release_at_exit needs an agent newer than v0.5.0, so locks will expire instead")
         del body["release_at_exit"]
     if "handle" in body:
@@ -124,7 +124,7 @@ def _request(session: Session, spec: dict[str, Any], start: float, within: list[
 
 def _blame_old_agent(session: Session, spec: dict[str, Any]) -> None:
     for field, feature, call in (("every", "every", "once"), ("handle", "handles", "adopt")):
-        if field in spec and feature not in session.features:
+        if field in spec and feature not in session.agent.features:
             raise Error(f"{call} needs an agent newer than v0.5.0; upgrade it", "invalid") from None
 
 

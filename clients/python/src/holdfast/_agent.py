@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import math
 import os
 import sys
 import urllib.parse
@@ -13,13 +14,15 @@ from ._clock import now
 from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
 from ._http import Connection
 from ._report import warn_once
+from ._threads import in_background, sleep
 from ._transport import Broken
-from ._threads import sleep
 
 LONG_TIMEOUT = 25.0  # The agent answers a waiting request after at most 20 s.
 PATIENCE = 3.0  # for how long a request without a reply is repeated
 RETRY_DELAY = 0.05
 _MAX_IDLE = 8
+_UPGRADE_INTERVAL = 10.0  # after a failure
+_UPGRADE = "Connection: Upgrade\r\nUpgrade: holdfast\r\n"
 _ENCODER = json.JSONEncoder(allow_nan=False)
 _BATCH = "/v1/batch"
 _PORTS = {"http": 80, "https": 443}
@@ -108,6 +111,9 @@ class Agent:
         self._idle: list[Connection] = []
         self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
         self.batches = True  # An agent of v0.4.0 has only the routes for single leases.
+        self.features: list[str] = []  # what the agent can do beyond v0.5.0
+        self._streams: list[Connection] = []  # the idle ones
+        self._next_upgrade = math.inf if self._tls else 0.0  # A reader and a writer cannot share TLS.
 
     def gone(self) -> bool:
         """Report whether this agent is known never to answer again."""
@@ -116,19 +122,58 @@ class Agent:
     def close(self, forked: bool = False) -> None:
         """Refuse further requests. A forked child also closes the connections of its parent's threads."""
         self._closed = True
-        self._close_idle()
+        self.close_idle()
         for connection in list(self._connections) if forked else ():
             connection.close()
 
-    def _close_idle(self) -> None:
-        with contextlib.suppress(IndexError):
-            while True:
-                self._idle.pop().close()
+    def close_idle(self) -> None:
+        for idle in (self._idle, self._streams):
+            with contextlib.suppress(IndexError):
+                while True:
+                    idle.pop().close()
 
     def connection(self) -> Connection:
         """Return a connection that no other request uses."""
         self._connections.add(connection := Connection(self._host, self._port, self._tls))
         return connection
+
+    def take_stream(self) -> Connection | None:
+        """Return a connection that carries lines. If none is idle, open one for a later call."""
+        with contextlib.suppress(IndexError):
+            while not (connection := self._streams.pop()).is_quiet():
+                connection.close()
+            return connection
+        if "stream" in self.features and now() >= self._next_upgrade and not self._closed:
+            self._next_upgrade = now() + _UPGRADE_INTERVAL
+            with contextlib.suppress(RuntimeError):  # No thread is left.
+                in_background(self._upgrade)
+        return None
+
+    def keep_stream(self, connection: Connection) -> None:
+        self._keep(connection, self._streams)
+
+    def _keep(self, connection: Connection, idle: list[Connection]) -> None:
+        if len(idle) >= _MAX_IDLE:
+            return connection.close()
+        idle.append(connection)
+        if self._closed:
+            self.close_idle()
+
+    def _upgrade(self) -> None:
+        connection, request = (
+            self.connection(),
+            self._format("POST", "/v1/stream", encode(program()), _UPGRADE),
+        )
+        with contextlib.suppress(Broken):
+            if connection.exchange(request, PATIENCE)[0] == 101:
+                self.keep_stream(connection)
+                self._next_upgrade = 0
+                return
+        connection.close()
+
+    def _format(self, method: str, path: str, body: bytes, headers: str = "") -> bytes:
+        head = f"{method} {path} HTTP/1.1\r\n{self._headers}{headers}Content-Length: {len(body)}\r\n\r\n"
+        return head.encode() + body
 
     def send(
         self,
@@ -146,25 +191,21 @@ class Agent:
             connection = on or self._idle.pop()
         except IndexError:
             connection = self.connection()
-        head = f"{method} {path} HTTP/1.1\r\n{self._headers}Content-Length: {len(body)}\r\n\r\n"
         try:
-            status, text = connection.exchange(head.encode() + body, timeout)
+            status, text = connection.exchange(self._format(method, path, body), timeout)
         except Broken as error:
             if error.timed_out:  # A firewall may have forgotten the other connections too.
-                self._close_idle()
+                self.close_idle()
             raise self._no_reply(str(error)) from None
         try:
-            reply = self._reply(status, _decode(text))
+            reply = self.reply(status, _decode(text))
             if reply.status == 200 and not _answers(reply.body, path, ids):
                 raise self._no_reply("the reply belongs to another request")
         except NoReply:
             connection.close()  # Its next reply could be the one that is missing here.
             raise
         if not on:
-            if len(self._idle) < _MAX_IDLE and not self._closed:
-                self._idle.append(connection)
-            else:
-                connection.close()
+            self._keep(connection, self._idle)
         return reply
 
     def persist(self, method: str, path: str, body: bytes, timeout: float, ids: Sequence[str] = ()) -> Reply:
@@ -197,13 +238,14 @@ class Agent:
             return [reply] * len(requests)
         if reply.status != 200:
             raise self.stranger(reply.status)
-        return [self._reply(each.get("status"), each.get("body")) for each in reply.body["replies"]]
+        return [self.reply(each.get("status"), each.get("body")) for each in reply.body["replies"]]
 
     def stranger(self, status: object) -> NoReply:
         """Return the error for a reply that no agent would give."""
         return self._no_reply(f"something else answered with HTTP status {status}")
 
-    def _reply(self, status: int, body: object) -> Reply:
+    def reply(self, status: int, body: object) -> Reply:
+        """Raise NoReply if no agent would give this reply."""
         if status in (202, 204):
             return Reply(status, body if isinstance(body, dict) else {})
         if isinstance(body, dict) and (status == 200 or status >= 400 and "code" in body and "error" in body):

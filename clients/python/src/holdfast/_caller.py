@@ -1,6 +1,7 @@
-"""Acquisitions and releases in batches, and the poll that tells which of them to repeat."""
+"""Acquisitions and releases on a stream or in batches, and the poll that tells which of them to repeat."""
 
 import _thread
+import asyncio
 import atexit
 import collections
 import contextlib
@@ -10,17 +11,20 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, program
+from ._call import Call
 from ._clock import now
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._green import Job
-from ._report import log, warn_once
-from ._threads import Latch, exiting, in_background, locking, sleep
+from ._stream import LoopStream, Owner, Stream, begin, fits
+from ._threads import exiting, in_background, locking, sleep
 
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
-_RELEASE_LIMIT = 4.0  # for how long a block waits for the store to confirm its release
-_MAX_LINGERING = 4
+_MAX_LINGERING = 4  # on connections of their own
+# An event loop that blocks after it has asked keeps these grants from others until they expire.
+_MAX_ASKING = dict.fromkeys(("mutex", "read", "write", "permit"), 64)
+_MAX_ASKING_OTHERS = 4
 _MAX_REQUESTS, _MAX_BYTES = 1000, 1 << 20
 
 _ROUTES = {
@@ -30,7 +34,7 @@ _ROUTES = {
     "release": ("DELETE", ""),
 }
 
-_unsent: set["Call"] = set()  # the releases that no agent has received yet
+_unsent: dict[Call, "Caller"] = {}  # the releases that no agent is known to have received
 at_fork(_unsent.clear)
 
 
@@ -38,44 +42,16 @@ at_fork(_unsent.clear)
 def flush() -> None:
     """Let the releases of interrupted callers leave before their threads or their agent are ended."""
     notice_fork()
+    for call, caller in _unsent.copy().items():
+        if call.line:  # Its loop may never read the reply.
+            caller.resend(call)
     give_up = now() + 2
     while _unsent and now() < give_up:
         sleep(0.005)
 
 
-class Call:
-    """A request for one lease, which is repeated until it has a result."""
-
-    def __init__(self, request: dict[str, Any], timeout: float, patient: bool = True) -> None:
-        """A call that is not patient is sent once, and 202 counts as its result."""
-        self.id: str = request["id"]
-        self.releases: bool = request["op"] == "release"
-        self.request, self.text, self.timeout, self.patient = request, encode(request), timeout, patient
-        self.records = (
-            False  # It is a release that waits for as long as the agent tries to record an outcome.
-        )
-        self.done = Latch()  # It opens when result is set.
-        self.result: Reply | Exception | None = None
-        self.started = self.sent = now()
-        self.give_up: float | None = None  # set while there is no reply
-        self.parked = False  # It has got 202, and waits for the poll.
-        self.again = False  # The poll has named it while it was in flight.
-
-    def fields(self) -> dict[str, Any]:
-        """Return the body of the result, or raise its error."""
-        if isinstance(self.result, Error):  # The calls of a batch share it.
-            raise type(self.result)(str(self.result), self.result.code)
-        if isinstance(self.result, Exception):
-            raise self.result
-        assert self.result is not None
-        return self.result.fields(log.warning if self.releases else warn_once)
-
-    def overdue(self) -> bool:
-        return self.releases and not self.records and now() > self.started + _RELEASE_LIMIT
-
-
 class Caller:
-    """The calls of a process's threads, or of one event loop or hub. They share one batch and one poll.
+    """The calls of a process's threads, or of one event loop or hub. They share a stream, a batch and a poll.
 
     post runs a function where the calls' owners run, and returns False if they never will again. Each poll
     follows from such a function, so a blocked event loop stops polling and collecting.
@@ -92,11 +68,19 @@ class Caller:
         self._accepted: set[Call] = set()  # the calls that have got 202
         self._accepted_releases: set[Call] = set()
         self._sending = self._polling = False
+        self._stream: Stream | None = None
+        self._owner = Owner(
+            agent,
+            self._id.encode(),
+            on_replies=lambda calls, replies: self._guard(calls, lambda: self._receive(calls, replies)),
+            on_end=lambda calls: self._guard(calls, lambda: self._enqueue(calls)),
+        )
+        self._asking: set[Call] = set()  # acquisitions on the stream, until they wait or their code goes on
 
     def run(self, call: Call) -> None:
         """Wait for the call's result. Without contention, no other thread takes part."""
         try:
-            if job := self._prepare(call):
+            if job := self._prepare(call, None):
                 job()
             while not call.done.wait_a_while():
                 notice_fork()  # A signal handler may have forked.
@@ -108,25 +92,43 @@ class Caller:
                 self._enqueue([call])
             raise
 
-    def start(self, call: Call) -> None:
-        """Begin the call, and do not wait."""
-        if job := self._prepare(call):
+    def start(self, call: Call, loop: asyncio.AbstractEventLoop) -> None:
+        """Begin the call on its loop, and do not wait."""
+        if job := self._prepare(call, loop):
             self._spawn(call, job)
+
+    def leave(self, call: Call) -> None:
+        """Note that the call's code has stopped waiting for it."""
+        self._asking.discard(call)
+        if isinstance(self._stream, LoopStream):
+            self._stream.drop(call)
+
+    def resend(self, call: Call) -> None:
+        """Let a thread finish a release."""
+        with contextlib.suppress(RuntimeError):  # No thread is left.
+            self._enqueue([call])
+
+    def notice_closed_loop(self) -> None:
+        if isinstance(self._stream, LoopStream):
+            self._stream.end_if_closed()
 
     def _spawn(self, call: Call, job: Job) -> None:
         in_background(lambda: self._guard([call], job))
 
-    def _prepare(self, call: Call) -> Job | None:
-        """Return the job that sends the call on a connection of its own, or else queue it for a batch."""
+    def _prepare(self, call: Call, loop: asyncio.AbstractEventLoop | None) -> Job | None:
+        """Return the job that sends the call on a connection of its own, or else stream or queue it."""
         with locking(self._mutex):
             if call.result is not None:
                 return None
             self._calls[call.id] = call
         if call.releases:
-            _unsent.add(call)
+            _unsent[call] = self
         if not self._agent.batches or exiting():
             return lambda: self._send_alone(call)
-        if len(self._lingering) >= _MAX_LINGERING:
+        may_linger = self._may_linger(call)
+        if may_linger and call.patient and fits(call) and self._send_line(call, loop):
+            return None
+        if not may_linger or len(self._lingering) >= _MAX_LINGERING:
             self._enqueue([call])
             return None
         self._lingering.add(call)
@@ -139,6 +141,28 @@ class Caller:
 
         return linger
 
+    def _may_linger(self, call: Call) -> bool:
+        if not call.acquires:
+            return True
+        limit = _MAX_ASKING.get(call.request["body"].get("kind"), _MAX_ASKING_OTHERS)
+        return len(self._asking) + len(self._lingering) < limit
+
+    def _send_line(self, call: Call, loop: asyncio.AbstractEventLoop | None) -> bool:
+        """Report whether a stream has taken the call."""
+        if call.acquires:
+            self._asking.add(call)
+        if self._stream and not self._stream.over:
+            taken = self._stream.send(call)
+        elif not loop and len(self._lingering) < _MAX_LINGERING:
+            taken = False  # A few threads are faster without another that reads for them.
+        elif connection := self._agent.take_stream():
+            self._stream, taken = begin(connection, self._owner, loop, call), True
+        else:
+            taken = False
+        if not taken:
+            self._asking.discard(call)
+        return taken
+
     def forget(self, call: Call) -> None:
         """Stop repeating a call."""
         self._finish(call, Error("the wait was canceled", "abandoned"))
@@ -150,8 +174,9 @@ class Caller:
             call.result = result
             if self._calls.get(call.id) is call:
                 del self._calls[call.id]
-            for calls in (self._accepted, self._accepted_releases, _unsent):
-                calls.discard(call)
+            self._accepted.discard(call)
+            self._accepted_releases.discard(call)
+            _unsent.pop(call, None)
         call.done.open()
 
     def _guard(self, calls: Iterable[Call], job: Job) -> None:
@@ -203,7 +228,10 @@ class Caller:
         if replies is None:
             for call in calls:
                 self._spawn(call, functools.partial(self._send_alone, call))
-            return
+        else:
+            self._receive(calls, replies)
+
+    def _receive(self, calls: list[Call], replies: list[Reply]) -> None:
         again = []
         for call, reply in zip(calls, replies, strict=True):
             if reply.status != 202 or not call.patient:
@@ -232,7 +260,8 @@ class Caller:
     def _park(self, call: Call) -> bool:
         """Leave a call that has got 202 to the poll, unless that has named it already."""
         with locking(self._mutex):
-            _unsent.discard(call)
+            _unsent.pop(call, None)
+            self._asking.discard(call)
             call.give_up, call.parked = None, not call.again
             if call.result is None:
                 self._accepted.add(call)

@@ -1,20 +1,21 @@
 """One HTTP connection. http.client would take a second packet for each body, and much more time."""
 
+import _socket
 import contextlib
 import os
 import sys
 import traceback
 
 from ._green import current_hub
-from ._transport import Broken, TLSTransport, Transport
 from ._threads import Task
+from ._transport import Broken, TLSTransport, Transport
 
 _MAX_HEAD = 64 << 10
 _MAX_BODY = 64 << 20
 _SOCKET_MODULES = ("holdfast", "ssl")
 
 
-def _from_socket(error: OSError) -> bool:
+def from_socket(error: OSError) -> bool:
     """Tell a socket's error from one that a signal handler or a timer of the program has raised."""
     *_, (frame, _) = traceback.walk_tb(error.__traceback__)
     if frame.f_globals.get("__name__", "").partition(".")[0] not in _SOCKET_MODULES:
@@ -42,6 +43,26 @@ class Connection:
                     raise
         return self._attempt(request, timeout)
 
+    def socket(self) -> _socket.socket:
+        """Return the socket of a connection that was upgraded."""
+        assert self._transport
+        return self._transport.socket
+
+    def is_quiet(self) -> bool:
+        """Report whether the connection is open and has nothing to read. Its socket then does not block."""
+        self._check_descriptor()
+        if not self._transport:
+            return False
+        try:
+            self._transport.socket.settimeout(0)
+            self._transport.socket.recv(1)
+        except BlockingIOError:
+            return True
+        except OSError as error:
+            if not from_socket(error):
+                raise
+        return False
+
     def _check_descriptor(self) -> None:
         """Forget a socket whose descriptor the program has closed, and may have reused."""
         if self._transport and self._inode and _inode(self._transport) != self._inode:
@@ -67,7 +88,7 @@ class Connection:
             return self._read_reply(transport)
         except BaseException as error:
             self.close()
-            if isinstance(error, OSError) and _from_socket(error):
+            if isinstance(error, OSError) and from_socket(error):
                 raise Broken(str(error), isinstance(error, TimeoutError)) from None
             raise
 
@@ -95,7 +116,7 @@ class Connection:
                 pass
             return status, bytes(body)
         text = self._read(transport, _number(headers.get(b"content-length", b"0"), 10))
-        delimited = status == 204 or b"content-length" in headers
+        delimited = status in (101, 204) or b"content-length" in headers
         if self._buffer or not delimited or headers.get(b"connection") == b"close":
             self.close()
         return status, text

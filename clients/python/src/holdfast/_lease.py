@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._agent import PATIENCE, Reply
 from ._block import Block, enclosing
-from ._caller import Call
+from ._call import Call
 from ._clock import now
 from ._ended import Ended
 from ._errors import Error, LostError
@@ -141,7 +141,9 @@ class Lease:
         if self._kind != "mutex" or len(self._holds) > 1:
             raise Error("only the lease of a mutex with one name can be detached", "invalid")
         if not hold.grant.get("detachable"):
-            cause = "this store cannot" if "handles" in session.features else "an agent up to v0.5.0 cannot"
+            cause = (
+                "this store cannot" if "handles" in session.agent.features else "an agent up to v0.5.0 cannot"
+            )
             raise Error(f"{cause} detach a lock", "invalid")
         # Once the request is sent, another process may own the lock, so the lease must end first.
         if loss := self._stop("detached"):

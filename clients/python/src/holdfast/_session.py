@@ -2,13 +2,16 @@
 
 import asyncio
 import contextlib
+import os
 import sys
 import weakref
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
-from ._agent import Agent
-from ._caller import Call, Caller
+from ._agent import Agent, NoReply
+from ._call import Call
+from ._caller import Caller
+from ._fork import notice_fork
 from ._green import Hub, Job, current_hub
 from ._renewer import Renewer
 from ._threads import Latch
@@ -52,7 +55,7 @@ async def opened(latch: Latch, loop: asyncio.AbstractEventLoop) -> None:
         if not future.done():
             future.set_result(None)
 
-    latch.notify(lambda: post(loop, finish))
+    latch.notify(lambda: finish() if running_loop() is loop else post(loop, finish))
     await future
 
 
@@ -64,10 +67,8 @@ def _run_here(job: Job) -> bool:
 class Session:
     def __init__(self, agent: Agent) -> None:
         self.agent, self.renewer = agent, Renewer(agent)
-        self.features: list[str] = []  # what the agent can do beyond v0.5.0
-        self.recording: set[str] = (
-            set()
-        )  # the IDs of the runs whose outcomes the agent may still be recording
+        self.recording: set[str] = set()  # the IDs of the runs whose outcomes may still be on their way
+        self._pid = os.getpid()
         self._lingering: set[Call] = set()
         self._threads = Caller(agent, self._lingering, _run_here)
         self._loops: weakref.WeakKeyDictionary[asyncio.AbstractEventLoop | Hub, Caller] = (
@@ -77,10 +78,14 @@ class Session:
     def _caller(self, loop: Loop) -> Caller:
         if (owner := loop or current_hub()) is None:
             return self._threads
-        if owner not in self._loops:
+        if not (caller := self._loops.get(owner)):
+            for other in self._loops.keyrefs():
+                if (key := other()) and (earlier := self._loops.get(key)):
+                    earlier.notice_closed_loop()
             reference = weakref.ref(owner)
-            self._loops[owner] = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
-        return self._loops[owner]
+            caller = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
+            self._loops[owner] = caller
+        return caller
 
     async def ask(self, call: Call, loop: Loop, until: Latch | None = None) -> dict[str, Any]:
         """Return the result's fields, or fail when until opens. A release outlasts an interrupt."""
@@ -89,14 +94,21 @@ class Session:
             until.notify(lambda: caller.forget(call))
         try:
             if loop and not sys.is_finalizing():
-                caller.start(call)
+                caller.start(call, loop)
                 await opened(call.done, loop)
             else:
                 caller.run(call)
         except BaseException:
             if not call.releases:
                 caller.forget(call)
+            elif loop and call.line:  # The loop may not read the reply.
+                caller.resend(call)
             raise
+        finally:
+            caller.leave(call)
+        if call.acquires and self._pid != os.getpid():
+            notice_fork()
+            raise NoReply("this call belongs to the parent process", "no_agent")
         return call.fields()
 
     def withdraw(self, key: str, loop: Loop, detaching: bool = False) -> None:
@@ -104,6 +116,6 @@ class Session:
         report = {"no_handle": True} if detaching else {"outcome": "not_started"}
         call = Call({"op": "release", "id": key, "body": report}, 1.0, patient=False)
         if loop and not sys.is_finalizing():
-            self._caller(loop).start(call)
+            self._caller(loop).start(call, loop)
         else:
             self._caller(loop).run(call)

@@ -128,7 +128,7 @@ class Store:
             reply.body.pop("warnings", None)
         if session.agent.batches and "version" not in reply.fields():
             raise session.agent.stranger(reply.status)
-        session.features = reply.body.get("features") or []
+        session.agent.features = reply.body.get("features") or []
         session.renewer.prepare()
         self._checked = setting
         return session

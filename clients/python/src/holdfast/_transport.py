@@ -8,7 +8,7 @@ from ._green import current_hub
 
 _T = TypeVar("_T")
 
-_CHUNK = 1 << 16
+CHUNK = 1 << 16
 
 
 class Broken(Exception):
@@ -39,7 +39,7 @@ class Transport:
     def receive(self) -> bytes:
         if hub := current_hub():
             hub.await_input(self.socket.fileno(), self.socket.gettimeout() or 0, Broken("timed out", True))
-        if not (data := self.socket.recv(_CHUNK)):
+        if not (data := self.socket.recv(CHUNK)):
             raise Broken("the connection was closed")
         return data
 
@@ -75,7 +75,7 @@ class TLSTransport(Transport):
         self._complete(lambda: self._tls.write(data))
 
     def receive(self) -> bytes:
-        if not (data := self._complete(lambda: self._tls.read(_CHUNK))):
+        if not (data := self._complete(lambda: self._tls.read(CHUNK))):
             raise Broken("the connection was closed")
         return data
 

@@ -10,7 +10,7 @@ import contextlib
 import contextvars
 from collections.abc import Iterator
 
-from ._caller import Call
+from ._call import Call
 from ._client import Client
 from ._errors import Error
 from ._fork import notice_fork
