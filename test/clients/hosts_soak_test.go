@@ -123,6 +123,7 @@ func TestCounterIsExactInEachHost(t *testing.T) {
 		{name: "uwsgi", command: uwsgi},
 		// The client's idle threads have ended by then, but its connections are still open.
 		{name: "uwsgi that forks later", command: "env LOAD_SECONDS=6 " + uwsgi},
+		{name: "uwsgi with event loops", command: "env LOOPS=1 " + uwsgi},
 		{name: "gunicorn", command: gunicorn},
 		{name: "gevent", command: gunicorn + " --worker-class gevent"},
 		{name: "uvicorn", command: "uvicorn --workers 4 counter:asgi --port $PORT"},

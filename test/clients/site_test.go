@@ -27,8 +27,35 @@ var (
 	}
 )
 
-// binDir builds the command and the Node client.
-var binDir = servertest.Once(func(tb testing.TB) string {
+// binDir returns the directory of the command. Under TestFallback, its agent refuses every stream.
+func binDir(tb testing.TB) string {
+	dir := usualBinDir(tb)
+	if strings.HasPrefix(tb.Name(), "TestFallback/") {
+		return fallbackBinDir(tb)
+	}
+	return dir
+}
+
+// fallbackBinDir builds a command that overlooks the header Upgrade, as if a proxy had dropped it.
+var fallbackBinDir = servertest.Once(func(tb testing.TB) string {
+	file, scratch, bin := root+"/cmd/holdfast/internal/agent/stream.go", tb.TempDir(), servertest.Dir(tb)
+	text, err := os.ReadFile(file)
+	servertest.Check(tb, err)
+	before, after, found := strings.Cut(string(text), `Header.Get("Upgrade")`)
+	if !found {
+		tb.Fatalf("%s does not read the header Upgrade", file)
+	}
+	servertest.WriteFile(tb, scratch, "stream.go", before+`Header.Get("Dropped")`+after)
+	servertest.WriteFile(tb, scratch, "overlay.json", fmt.Sprintf(`{"Replace": {%q: %q}}`, file, scratch+"/stream.go"))
+	build := exec.Command("go", "-C", root, "build", "-ldflags=-s -w", "-overlay", scratch+"/overlay.json", "-o", bin, "./cmd/holdfast")
+	if out, err := build.CombinedOutput(); err != nil {
+		tb.Fatalf("%v\n%s", err, out)
+	}
+	return bin
+})
+
+// usualBinDir builds the command and the Node client.
+var usualBinDir = servertest.Once(func(tb testing.TB) string {
 	cmd := exec.Command("scripts/clients.sh", "node")
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -1,5 +1,6 @@
 """Forks like a master of uWSGI without threads: in C, after seconds in which no other thread could run."""
 
+import asyncio
 import ctypes
 import itertools
 import os
@@ -12,6 +13,8 @@ import holdfast
 threading.Timer(0.3, holdfast.lock("k").acquire().release).start()
 with holdfast.lock("k"):  # A wait also starts a poll.
     pass
+for _ in range(5):  # An event loop also opens a stream.
+    asyncio.run(holdfast.lock("loop")(asyncio.sleep)(0.01))
 time.sleep(0.5)
 
 libc = ctypes.PyDLL(None)  # Its calls keep the interpreter's lock, and no bytecode runs between these two.

@@ -66,6 +66,23 @@ const scenarios = {
     await Promise.all(waits);
   },
 
+  async askAndBlock() {
+    for (let i = 0; i < 20; i++) await holdfast.withLock("first", () => sleep(10)); // The stream opens meanwhile.
+    // No reply is read between two of these callbacks.
+    setImmediate(() => {
+      for (let i = 0; i < 200; i++) void holdfast.withElection(`election${i}`, "", () => {});
+      for (let i = 0; i < 200; i++) void holdfast.withLock(`mutex${i}`, () => {});
+    });
+    setImmediate(() => execSync("touch started; while [ ! -e done ]; do sleep 0.1; done"));
+  },
+
+  async churn() {
+    const cycles = async (_, i) => {
+      while (!existsSync("done")) await holdfast.withLock(`node${i}`, () => sleep(20));
+    };
+    await holdfast.withLock("node", () => Promise.all([sleep(1000, "node").then(announce), ...Array.from({ length: 20 }, cycles)]));
+  },
+
   // Every process gets the signal, as under systemd.
   async drain() {
     const alive = setInterval(() => {}, 1000);

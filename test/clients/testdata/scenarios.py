@@ -9,6 +9,7 @@ if os.getenv("GREEN"):
     gevent.monkey.patch_all()
 
 import asyncio
+import concurrent.futures
 import contextlib
 import pathlib
 import threading
@@ -98,6 +99,44 @@ def blocked_loop():
         await asyncio.gather(*tasks)
 
     asyncio.run(main())
+
+
+def ask_and_block():
+    async def main():
+        for _ in range(20):  # The stream opens meanwhile.
+            await holdfast.lock("first")(asyncio.sleep)(0.01)
+        locks = [holdfast.elect(f"election{i}") for i in range(200)]
+        locks += [holdfast.lock(f"mutex{i}") for i in range(200)]
+        tasks = [asyncio.create_task(lock(asyncio.sleep)(0)) for lock in locks]
+        await asyncio.sleep(0)
+        announce("started")
+        await_file("done")
+        await asyncio.gather(*tasks)
+
+    asyncio.run(main())
+
+
+def churn(style):
+    """Take and release locks in threads or tasks until the file done exists."""
+
+    def in_thread(name):
+        while not os.path.exists("done"):
+            holdfast.lock(name)(time.sleep)(0.02)
+
+    async def in_task(name):
+        while not os.path.exists("done"):
+            await holdfast.lock(name)(asyncio.sleep)(0.02)
+
+    async def main():
+        loop, names = asyncio.get_running_loop(), [f"{style}{i}" for i in range(20)]
+        loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(len(names)))
+        loop.call_later(1, announce, style)
+        await asyncio.gather(
+            *(in_task(n) if style == "tasks" else asyncio.to_thread(in_thread, n) for n in names)
+        )
+
+    with holdfast.lock(style):
+        asyncio.run(main())
 
 
 def hold():

@@ -15,6 +15,7 @@ import holdfast
 locks = holdfast if "HOLDFAST_AGENT" in os.environ else holdfast.connect(os.environ["HOLDFAST_STORE"])
 lock = locks.lock("k", ttl=float(os.environ["TTL"]))
 counter = pathlib.Path("counter")
+with_loops = "LOOPS" in os.environ
 
 
 def write(before: str, lease: holdfast.Lease) -> None:
@@ -30,8 +31,17 @@ def add(seconds: float) -> int:
     return os.getpid()
 
 
+async def add_async(seconds: float) -> int:
+    async with lock as lease:
+        before = counter.read_text()
+        await asyncio.sleep(seconds)
+        write(before, lease)
+    return os.getpid()
+
+
 def wsgi(environ: dict[str, Any], start_response: Callable[..., object]) -> list[bytes]:
-    worker = add(float(environ["QUERY_STRING"]))
+    seconds = float(environ["QUERY_STRING"])
+    worker = asyncio.run(add_async(seconds)) if with_loops else add(seconds)
     start_response("200 OK", [])
     return [b"%d" % worker]
 
@@ -39,14 +49,13 @@ def wsgi(environ: dict[str, Any], start_response: Callable[..., object]) -> list
 async def asgi(scope: dict[str, Any], receive: object, send: Callable[..., Any]) -> None:
     if scope["type"] != "http":
         return
-    async with lock as lease:
-        before = counter.read_text()
-        await asyncio.sleep(float(scope["query_string"]))
-        write(before, lease)
+    worker = await add_async(float(scope["query_string"]))
     await send({"type": "http.response.start", "status": 200})
-    await send({"type": "http.response.body", "body": b"%d" % os.getpid()})
+    await send({"type": "http.response.body", "body": b"%d" % worker})
 
 
 with locks.lock("migration"):
     pass
+for _ in range(5 if with_loops else 0):  # That leaves an idle stream for the workers to inherit.
+    asyncio.run(locks.lock("migration")(asyncio.sleep)(0.01))
 time.sleep(float(os.getenv("LOAD_SECONDS", "0")))
