@@ -2,13 +2,15 @@
 // 1 ms away in each direction. It also measures the start and the memory of a private agent. It
 // needs Linux, redis-server, Python and Node, and runs from the folder bench.
 //
-// A worker reads lines of the form "LIBRARY SECONDS HOLD", where LIBRARY is own or peer. It locks
-// and unlocks for that long and at least once, and prints a line with the time of each cycle. If
-// HOLD is not 0, it keeps each lock for that long, and prints the waits. "many COUNT HOLD" makes
-// the Python worker hold that many leases at once.
+// A worker reads lines of the form "LIBRARY STYLE CALLERS SECONDS HOLD", where LIBRARY is own or
+// peer, and STYLE is threads or tasks. Each caller locks and unlocks a name of its own for that
+// long and at least once. Then the worker prints a line with the time of each cycle. If HOLD is not
+// 0, it keeps each lock for that long, and prints the waits. "many tasks COUNT 0 HOLD" makes the
+// Python worker hold that many leases at once.
 package main
 
 import (
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -26,55 +28,123 @@ const setup = `make -s build
 scripts/clients.sh python
 npm ci --prefix interop/drivers/node --ignore-scripts --loglevel=error >/dev/null`
 
+var (
+	rounds  = flag.Int("rounds", 11, "number of rounds for each rate")
+	latency = flag.Duration("delay", time.Millisecond, "delay of the network in each direction; the targets are for the default")
+)
+
+// A load is a number of callers in one process, with the least ratio of the rates that is wanted.
+type load struct {
+	style   string
+	callers int
+	target  float64
+}
+
+type language struct {
+	name, peer string
+	command    []string
+	loads      []load // The first has one caller.
+}
+
+var (
+	python = language{"Python", "redis-py", []string{"build/venv/bin/python", "bench/agent/worker.py"}, []load{
+		{"threads", 1, 0.8}, {"threads", 64, 1}, {"tasks", 1, 0.8}, {"tasks", 64, 0.8}, {"tasks", 640, 0},
+	}}
+	node = language{"Node", "node-redlock", []string{"node", "bench/agent/worker.cjs"}, []load{
+		{"tasks", 1, 0.75}, {"tasks", 64, 0.3}, {"tasks", 640, 0},
+	}}
+)
+
 func main() {
+	flag.Parse()
 	stop, err := servertest.Run(func(tb testing.TB) {
 		cmd := exec.Command("sh", "-ec", setup)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = "..", os.Stderr, os.Stderr
 		servertest.Check(tb, cmd.Run())
-		addr, stopProxy, err := delay.Proxy(redistest.Start(tb, redistest.Spec{}).Addr(), time.Millisecond)
-		servertest.Check(tb, err)
-		python := []string{"build/venv/bin/python", "bench/agent/worker.py", "redis://" + addr}
-		measure(tb, "Python", "redis-py", python)
-		measure(tb, "Node", "node-redlock", []string{"node", "bench/agent/worker.cjs", "redis://" + addr})
-		w := startWorker(tb, python)
+		url := startRedis(tb)
+		for _, l := range []language{python, node} {
+			l.compareRates(tb, url)
+			l.compareProcesses(tb, url)
+		}
+		w := python.start(tb, url)
+		defer w.stop()
 		for _, leases := range []int{1_000, 10_000} {
-			ask(fmt.Sprint("many ", leases, " 6"), w)
+			ask(fmt.Sprint("many tasks ", leases, " 0 6"), w)
 			fmt.Printf("peak memory of an agent with %d leases: %.0f MB\n", leases, w.agentMemory("status", "VmHWM"))
 		}
-		w.stop()
-		servertest.Check(tb, stopProxy())
 	})
 	if stop(); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func measure(tb testing.TB, language, peer string, args []string) {
+func startRedis(tb testing.TB) (url string) {
+	addr := redistest.Start(tb, redistest.Spec{}).Addr()
+	if *latency == 0 {
+		return "redis://" + addr
+	}
+	addr, stop, err := delay.Proxy(addr, *latency)
+	servertest.Check(tb, err)
+	tb.Cleanup(func() { servertest.Check(tb, stop()) })
+	return "redis://" + addr
+}
+
+func (l language) start(tb testing.TB, url string) *worker {
+	return startWorker(tb, append(slices.Clip(l.command), url))
+}
+
+// compare lets the libraries take turns, and returns their medians and that of the rounds' ratios.
+func compare(rounds int, sample func(library string) float64) (own, peer, ratio float64) {
+	var owns, peers, ratios []float64
+	for i := range rounds {
+		owns, peers = append(owns, sample("own")), append(peers, sample("peer"))
+		ratios = append(ratios, owns[i]/peers[i])
+	}
+	return quantile(owns, 0.5), quantile(peers, 0.5), quantile(ratios, 0.5)
+}
+
+func (l language) compareRates(tb testing.TB, url string) {
+	// In one process, the peer would pay for the hooks that Node's AsyncLocalStorage puts on each promise.
+	workers := map[string]*worker{"own": l.start(tb, url), "peer": l.start(tb, url)}
+	defer workers["own"].stop()
+	defer workers["peer"].stop()
+	for _, load := range l.loads {
+		rate := func(library string) float64 {
+			var total float64
+			cycles := ask(fmt.Sprint(library, " ", load.style, " ", load.callers, " 1 0"), workers[library])
+			for _, ms := range cycles {
+				total += ms / 1000
+			}
+			return float64(load.callers*len(cycles)) / total
+		}
+		compare(1, rate) // This opens the connections, and Node compiles its code.
+		own, peer, ratio := compare(*rounds, rate)
+		fmt.Printf("%s, %d × %s: %.0f cycles/s, %s %.0f, ratio %.2f", l.name, load.callers, load.style, own, l.peer, peer, ratio)
+		if load.target > 0 {
+			fmt.Printf(" (target: at least %v)", load.target)
+		}
+		fmt.Println()
+	}
+}
+
+func (l language) compareProcesses(tb testing.TB, url string) {
 	var workers []*worker
 	var first, memory []float64
+	oneCaller := " " + l.loads[0].style + " 1 "
 	for range 8 {
-		w := startWorker(tb, args)
+		w := l.start(tb, url)
 		defer w.stop()
-		ask("peer 0 0", w) // The program has started by then.
-		workers, first = append(workers, w), append(first, ask("own 0 0.001", w)...)
+		ask("peer"+oneCaller+"0 0", w) // The program has started by then.
+		workers, first = append(workers, w), append(first, ask("own"+oneCaller+"0 0.001", w)...)
 	}
-	compare := func(title string, rounds int, target float64, sample func(library string) float64) {
-		var own, other, ratios []float64
-		for i := range rounds {
-			own, other = append(own, sample("own")), append(other, sample("peer"))
-			ratios = append(ratios, own[i]/other[i])
-		}
-		fmt.Printf("%s, %s: %.2f ms, %s %.2f ms, ratio %.2f (target: at most %v)\n",
-			language, title, quantile(own, 0.5), peer, quantile(other, 0.5), quantile(ratios, 0.5), target)
-	}
-	compare("lock and unlock, median", 9, 1.3, func(library string) float64 { return quantile(ask(library+" 0.5 0", workers[0]), 0.5) })
-	compare("8 processes on one name, p99 wait", 3, 0.1, func(library string) float64 { return quantile(ask(library+" 3 0.001", workers...), 0.99) })
+	own, peer, ratio := compare(3, func(library string) float64 { return quantile(ask(library+oneCaller+"3 0.001", workers...), 0.99) })
+	fmt.Printf("%s, 8 processes on one name, p99 wait: %.0f ms, %s %.0f ms, ratio %.2f (target: at most 0.1)\n", l.name, own, l.peer, peer, ratio)
 	for _, w := range workers { // With several agents, the pages of the command itself are shared.
 		memory = append(memory, w.agentMemory("smaps_rollup", "Private_Clean", "Private_Dirty"))
 	}
-	fmt.Printf("%s, first lock with the agent's start, median: %.0f ms (target: under 150)\n", language, quantile(first, 0.5))
+	fmt.Printf("%s, first lock with the agent's start, median: %.0f ms (target: under 150)\n", l.name, quantile(first, 0.5))
 	fmt.Printf("%s, private memory of an agent after that work: median %.1f MB, at most %.1f MB (target: under 10)\n",
-		language, quantile(memory, 0.5), slices.Max(memory))
+		l.name, quantile(memory, 0.5), slices.Max(memory))
 }
 
 func quantile(samples []float64, q float64) float64 {

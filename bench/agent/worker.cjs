@@ -12,21 +12,21 @@ const locks = holdfast.connect(process.argv[2]);
 const server = new Redis(process.argv[2]);
 const redlock = new Redlock([server], { retryCount: -1 }); // By default, it gives up after 2 s.
 const libraries = {
-  own: (work) => locks.withLock("own", work),
-  async peer(work) {
-    const lock = await redlock.acquire(["peer"], 30_000);
+  own: (name, work) => locks.withLock(name, work),
+  async peer(name, work) {
+    const lock = await redlock.acquire([name], 30_000);
     await work();
     await lock.release();
   },
 };
 const now = () => performance.now() / 1000;
 
-async function cycles(library, seconds, hold) {
+async function cycles(library, name, seconds, hold) {
   const samples = [];
   const end = now() + seconds;
   do {
     const start = now();
-    await libraries[library](async () => {
+    await libraries[library](name, async () => {
       if (!hold) return;
       samples.push(now() - start);
       await sleep(1000 * hold);
@@ -38,8 +38,9 @@ async function cycles(library, seconds, hold) {
 
 async function main() {
   for await (const line of createInterface({ input: process.stdin })) {
-    const [library, seconds, hold] = line.split(" ");
-    console.log((await cycles(library, Number(seconds), Number(hold))).join(" "));
+    const [library, , callers, seconds, hold] = line.split(" ");
+    const tasks = Array.from({ length: Number(callers) }, (_, i) => cycles(library, `${library}:${i}`, Number(seconds), Number(hold)));
+    console.log((await Promise.all(tasks)).flat().join(" "));
   }
   server.disconnect();
 }

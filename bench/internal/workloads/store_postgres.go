@@ -2,24 +2,39 @@ package workloads
 
 import (
 	"database/sql"
+	"net/url"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-var postgresStore = Store{Name: "postgres", Title: "PostgreSQL", start: startPostgres}
+var (
+	postgresStore = Store{Name: "postgres", Title: "PostgreSQL", start: startPostgres}
+	postgresNear  = Store{Name: "postgres-0.25ms", Title: "PostgreSQL, 0.25 ms of delay each way", start: startPostgresNear}
+)
+
+func startPostgresNear(tb testing.TB) deployment {
+	d := startPostgres(tb)
+	u, err := url.Parse(d.url(tb))
+	servertest.Check(tb, err)
+	u.Host = startProxy(tb, u.Host, 250*time.Microsecond)
+	d.url = func(testing.TB) string { return u.String() }
+	return d
+}
 
 func startPostgres(tb testing.TB) deployment {
 	s := pgtest.Start(tb, pgtest.Options{
 		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
 	})
 	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
-	url := s.URL(tb)
-	return deployment{url: func(testing.TB) string { return url }, admin: s.AdminURL(), version: "PostgreSQL " + contestants.VersionIn(s.Exec(tb, "SHOW server_version"))}
+	address := s.URL(tb)
+	return deployment{url: func(testing.TB) string { return address }, admin: s.AdminURL(), version: "PostgreSQL " + contestants.VersionIn(s.Exec(tb, "SHOW server_version"))}
 }
 
 // openPostgresMeter turns on the counting of statements for this trial only, because it

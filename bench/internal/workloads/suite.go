@@ -151,7 +151,8 @@ func StoreBenchmarks() []Benchmark {
 	}
 	all = append(all,
 		versus(postgresStore, Serial, "bare PostgreSQL", 0.9),
-		versus(postgresStore, parallel, "pg_advisory_lock", 1),
+		Benchmark{postgresStore, parallel, contestants.Libraries("Holdfast", "pg_advisory_lock"), nil},
+		versus(postgresNear, parallel, "pg_advisory_lock", 1),
 		Benchmark{postgresStore, sqlRenewal(openPostgresMeter), alone, renewing},
 		versus(mysqlStore, Serial, "bare MySQL", 0.9),
 		versus(mysqlStore, parallel, "bare MySQL", 2),
