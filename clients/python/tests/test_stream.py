@@ -57,7 +57,8 @@ class WithStream(unittest.TestCase):
 
     def impersonate(self, answer):
         """Replace the stream by one on which answer gets the socket and the first line."""
-        near, far = socket.socketpair()
+        with socket.create_server(("127.0.0.1", 0)) as server:  # On TCP, a write after the close succeeds.
+            near, (far, _) = socket.create_connection(server.getsockname()), server.accept()
         connection = self.agent.connection()
         connection._transport = types.SimpleNamespace(socket=near)
         self.agent.close_idle()
