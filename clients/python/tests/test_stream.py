@@ -12,6 +12,7 @@ import threading
 import time
 import types
 import unittest
+import weakref
 from unittest import mock
 
 import holdfast
@@ -104,6 +105,15 @@ class Exchanges(WithStream):
         for _ in range(20):
             asyncio.run(cycle("k"))
         self.assertEqual((len(self.lines), self.agent._streams), (40, before))
+
+    def test_loop_is_freed_after_its_calls(self):
+        async def main():
+            await cycle("k")
+            return weakref.ref(asyncio.get_running_loop())
+
+        loop = asyncio.run(main())
+        gc.collect()
+        self.assertIsNone(loop())
 
     def test_loop_asks_for_few_grants_before_it_goes_on(self):
         async def main(lock):

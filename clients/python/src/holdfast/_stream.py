@@ -176,7 +176,7 @@ class LoopStream(Stream):
         self._descriptor, self._heard = self._socket.fileno(), now()
         self._corked = False  # The kernel waits for more lines.
         loop.add_reader(self._descriptor, self._on_readable)
-        self._loop: asyncio.AbstractEventLoop | None = loop  # The caller must not keep its loop alive.
+        self._loop: asyncio.AbstractEventLoop | None = loop  # None once the stream has left it
         self._timer = loop.call_later(_SILENCE_LIMIT, self._watch)
         self.send(first)
 
@@ -245,5 +245,6 @@ class LoopStream(Stream):
         loop, self._loop = self._loop, None
         if loop:
             self._timer.cancel()
+            del self._timer  # It refers to the loop, which must not outlive its use.
             loop.remove_reader(self._descriptor)
         return loop is not None
