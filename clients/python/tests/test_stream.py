@@ -8,6 +8,8 @@ import gc
 import json
 import os
 import socket
+import subprocess
+import sys
 import threading
 import time
 import types
@@ -222,6 +224,25 @@ class Releases(WithStream):
             await releases
 
         asyncio.run(main())
+
+    def test_releases_leave_if_their_process_is_then_killed(self):
+        program = """if True:
+            import asyncio, os, holdfast
+
+            async def main():
+                while not holdfast._store.default_store().session.agent._streams:
+                    await holdfast.lock("killed")(asyncio.sleep)(0.01)
+                releases = asyncio.gather(*(lease.release_async() for lease in leases))
+                await asyncio.sleep(0)
+                holdfast.lock("killed:0").acquire().release()
+                os._exit(0)
+
+            leases = [holdfast.lock(f"killed:{i}", ttl=600).acquire() for i in range(3)]
+            asyncio.run(main())
+        """
+        subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+        self.stack.close()
+        await_free("killed:2")
 
     def test_lost_release_is_repeated_after_its_task_was_canceled(self):
         asyncio.run(self.begin_release(lambda: self.impersonate(None)))

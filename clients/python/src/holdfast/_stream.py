@@ -69,11 +69,11 @@ class Stream(abc.ABC):
             return False
         call.line, call.sent, call.again = next(_numbers), now(), False
         self._open[call.line] = call
-        self._write(b'{"n":%d,"caller":"%s",%s\n' % (call.line, self._owner.id, call.text[1:]))
+        self._write(b'{"n":%d,"caller":"%s",%s\n' % (call.line, self._owner.id, call.text[1:]), call)
         return True
 
     @abc.abstractmethod
-    def _write(self, line: bytes) -> None: ...
+    def _write(self, line: bytes, call: Call) -> None: ...
 
     def _read(self) -> None:
         if not (data := self._socket.recv(CHUNK)):
@@ -131,7 +131,7 @@ class ThreadStream(Stream):
         with self._mutex:
             return super().send(call)
 
-    def _write(self, line: bytes) -> None:
+    def _write(self, line: bytes, call: Call) -> None:
         self._unwritten.append(line)
         if not self._writing:
             self._writing = True
@@ -180,9 +180,9 @@ class LoopStream(Stream):
         self._timer = loop.call_later(_SILENCE_LIMIT, self._watch)
         self.send(first)
 
-    def _write(self, line: bytes) -> None:
-        # A packet for each line would wake the agent as often, which costs a seventh of the rate.
-        more = _MORE if len(self._open) > 1 else 0
+    def _write(self, line: bytes, call: Call) -> None:
+        # Each packet wakes the agent, so the acquisitions of one turn of the loop share one.
+        more = _MORE if call.acquires and len(self._open) > 1 else 0
         try:
             self._socket.sendall(line, more)
         except BaseException as error:
