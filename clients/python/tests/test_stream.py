@@ -186,6 +186,18 @@ class Faults(WithStream):
                     asyncio.run(cycle("k"))
         self.assertEqual((upgrade.call_count, self.lines), (1, []))
 
+    def test_stream_that_fails_is_not_replaced_at_once(self):
+        for fault in (
+            lambda: self.impersonate(None)[1].close(),
+            lambda: self.impersonate(lambda far, _: far.close()),
+        ):
+            fault()
+            self.agent.features, self.agent._next_upgrade = ["stream"], 0
+            with mock.patch.object(Agent, "_upgrade") as upgrade:
+                for _ in range(3):
+                    asyncio.run(cycle("k"))
+            upgrade.assert_not_called()
+
     def test_canceled_call_leaves_nothing_on_its_loop(self):
         async def main():
             task = asyncio.create_task(cycle("k"))

@@ -141,7 +141,7 @@ class Agent:
         """Return a connection that carries lines. If none is idle, open one for a later call."""
         with contextlib.suppress(IndexError):
             while not (connection := self._streams.pop()).is_quiet():
-                connection.close()
+                self.drop_stream(connection)
             return connection
         if "stream" in self.features and now() >= self._next_upgrade and not self._closed:
             self._next_upgrade = now() + _UPGRADE_INTERVAL
@@ -151,6 +151,11 @@ class Agent:
 
     def keep_stream(self, connection: Connection) -> None:
         self._keep(connection, self._streams)
+
+    def drop_stream(self, connection: Connection) -> None:
+        """Close a stream that has failed. The next one might fail too, so batches serve for a while."""
+        self._next_upgrade = now() + _UPGRADE_INTERVAL
+        connection.close()
 
     def _keep(self, connection: Connection, idle: list[Connection]) -> None:
         if len(idle) >= _MAX_IDLE:

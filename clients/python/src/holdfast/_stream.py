@@ -99,7 +99,7 @@ class Stream(abc.ABC):
     def _end(self, silent: bool = False) -> None:
         """Only the reader calls this, so that no call gets a reply that is older than its last request."""
         self.over = True
-        self._connection.close()
+        self._owner.agent.drop_stream(self._connection)
         if silent:  # A firewall may have forgotten the other connections too.
             self._owner.agent.close_idle()
         calls, self._open = list(self._open.values()), {}
