@@ -209,6 +209,18 @@ class Faults(WithStream):
         asyncio.run(main())
         self.assertEqual(near.fileno(), -1)
 
+    def test_acquisition_of_a_closed_loop_is_not_repeated(self):
+        self.impersonate(None)
+        loop = asyncio.new_event_loop()
+        loop.set_exception_handler(lambda *_: None)  # It would report the unfinished task.
+        task = loop.create_task(cycle("k"))
+        loop.run_until_complete(asyncio.sleep(0))
+        loop.close()
+        with mock.patch.object(Agent, "batch", autospec=True, side_effect=Agent.batch) as batch:
+            asyncio.run(cycle("other"))
+        self.assertNotIn('"k"', str(batch.call_args_list))
+        task.get_coro().close()
+
 
 class Releases(WithStream):
     async def begin_release(self, before=lambda: None):

@@ -109,8 +109,11 @@ class Caller:
             self._enqueue([call])
 
     def notice_closed_loop(self) -> None:
-        if isinstance(self._stream, LoopStream):
-            self._stream.end_if_closed()
+        """If the loop was closed with its tasks unfinished, leave their releases to a thread."""
+        if isinstance(self._stream, LoopStream) and self._stream.is_stranded():
+            for call in self._asking.copy():
+                self.forget(call)
+            self._stream.end()
 
     def _spawn(self, call: Call, job: Job) -> None:
         in_background(lambda: self._guard([call], job))

@@ -96,7 +96,7 @@ class Stream(abc.ABC):
         for number in numbers:
             self._open.pop(number, None)
 
-    def _end(self, silent: bool = False) -> None:
+    def end(self, silent: bool = False) -> None:
         """Only the reader calls this, so that no call gets a reply that is older than its last request."""
         self.over = True
         self._owner.agent.drop_stream(self._connection)
@@ -156,7 +156,7 @@ class ThreadStream(Stream):
             with self._mutex:
                 self.over = True
             with self._writer:
-                self._end(silent=isinstance(error, TimeoutError))
+                self.end(silent=isinstance(error, TimeoutError))
         else:
             self._give_back()
 
@@ -186,7 +186,7 @@ class LoopStream(Stream):
         try:
             self._socket.sendall(line, more)
         except BaseException as error:
-            self._end()
+            self.end()
             if not (isinstance(error, OSError) and from_socket(error)):
                 raise
         if more and not self._corked and self._loop:
@@ -205,10 +205,9 @@ class LoopStream(Stream):
             self._dropped.add(call.line)
             self._give_back_if_idle()
 
-    def end_if_closed(self) -> None:
-        """Pass on the calls of a loop that was closed with its tasks unfinished."""
-        if (loop := self._loop) and loop.is_closed():
-            self._end()
+    def is_stranded(self) -> bool:
+        """Report whether the loop was closed while lines were open."""
+        return (loop := self._loop) is not None and loop.is_closed()
 
     def _on_readable(self) -> None:
         notice_fork()  # That closes the socket, whose replies are the parent's.
@@ -217,7 +216,7 @@ class LoopStream(Stream):
         except BlockingIOError:
             return
         except BaseException as error:
-            self._end()
+            self.end()
             if not isinstance(error, OSError | Broken):
                 raise
         self._heard = now()
@@ -230,15 +229,15 @@ class LoopStream(Stream):
         if (left := self._heard + _SILENCE_LIMIT - now()) > 0:
             self._timer = self._loop.call_later(left, self._watch)
         else:
-            self._end(silent=True)
+            self.end(silent=True)
 
     def _give_back_if_idle(self) -> None:
         if not self._open and self._leave_loop():
             self._give_back()
 
-    def _end(self, silent: bool = False) -> None:
+    def end(self, silent: bool = False) -> None:
         if self._leave_loop():
-            super()._end(silent)
+            super().end(silent)
 
     def _leave_loop(self) -> bool:
         """Report whether the stream was still on its loop."""
