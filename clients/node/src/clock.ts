@@ -5,7 +5,7 @@ import { uptime } from "node:os";
 import * as timers from "node:timers";
 
 // Fake timers replace these in their module, too.
-export const { setTimeout, clearTimeout } = timers;
+export const { setTimeout, clearTimeout, setImmediate } = timers;
 
 /** A reading of two clocks, which are the same in all threads. */
 export interface Instant {

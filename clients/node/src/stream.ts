@@ -2,12 +2,13 @@
 
 import type { Socket } from "node:net";
 
-import { type Instant, now, timeLimit } from "./clock";
+import { type Instant, now, setImmediate, timeLimit } from "./clock";
 import type { Grant, Operation, Reply } from "./protocol";
 
 const maxOpen = 1000; // The agent reads no further.
 const maxLength = 10_000; // in characters, of up to three bytes each
-const silenceLimit = 2;
+const checkInterval = 2; // A line must not stay open from one check to the next.
+const fewLines = 8;
 
 // An event loop that blocks after it has asked keeps these grants from others until they expire.
 const maxAcquisitions = { locks: 64, others: 8 };
@@ -62,7 +63,7 @@ export class Stream<T extends Item> {
     const newest = this.#count;
     this.#watching = this.#open.size > 0 && !this.socket.destroyed;
     if (!this.#watching) return;
-    timeLimit(silenceLimit, () => {
+    timeLimit(checkInterval, () => {
       const [oldest = Infinity] = this.#open.keys();
       if (oldest <= newest) this.socket.destroy();
       this.#watch();
@@ -72,14 +73,22 @@ export class Stream<T extends Item> {
   #receive(text: string): void {
     const lines = (this.#rest + text).split("\n");
     this.#rest = lines.pop() ?? "";
+    // With a turn of the event loop for each, one task's release leaves before the next task can block.
+    const inTurns = lines.length > 1 && this.#open.size <= fewLines;
     for (const line of lines) {
       const { n, id, status, body } = parse(line);
       const request = this.#open.get(n);
       if (!request || id !== request.item.operation.id) return void this.socket.destroy();
       this.#open.delete(n);
-      if (acquires(request.item.operation)) this.#acquisitions--;
-      this.owner.onReply(request.item, { status, body, sent: request.sent });
+      const reply = { status, body, sent: request.sent };
+      if (inTurns) setImmediate(() => this.#deliver(request.item, reply));
+      else this.#deliver(request.item, reply);
     }
+  }
+
+  #deliver(item: T, reply: Reply<Grant>): void {
+    if (acquires(item.operation)) this.#acquisitions--;
+    this.owner.onReply(item, reply);
   }
 }
 

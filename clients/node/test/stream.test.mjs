@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
+import { connect, createServer, Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 
@@ -89,6 +89,22 @@ test("a grant that is lost with its stream is collected again, and no lease ends
     assert.equal(String(again), lost ?? String(again)); // On a slow machine, the lost reply is a 202.
   });
   assert.equal(seen.lines.length, 2);
+});
+
+test("of a few tasks whose grants arrive together, one releases before the next can block", async (t) => {
+  const seen = await tunnel(t);
+  const [grants, events, write] = [[], [], Socket.prototype.write];
+  const grant = { status: 200, body: { token: "7", valid: 30 } };
+  seen.answer = (reply) => {
+    if (grants.length === 2) return JSON.stringify(reply);
+    return grants.push(JSON.stringify({ ...reply, ...grant })) === 2 ? grants.join("\n") : new Promise(() => {});
+  };
+  t.mock.method(Socket.prototype, "write", function (data, ...rest) {
+    if (typeof data === "string" && data.includes('"release"')) events.push("release");
+    return write.call(this, data, ...rest);
+  });
+  await many(2, (i) => holdfast.withLock(`together${i}`, () => events.push("work")));
+  assert.deepEqual(events.slice(0, 3), ["work", "release", "work"]);
 });
 
 test("a long line fails alone", async (t) => {
