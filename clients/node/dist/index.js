@@ -1841,7 +1841,7 @@ var RenewedLease = class {
   constructor(origin, grant, sent) {
     const { id, spec, source, agent } = this.#origin = origin;
     this.name = grant.name ?? spec.name;
-    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal() });
+    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal(), set: replaceSignal });
     this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : void 0;
@@ -1978,6 +1978,9 @@ var RenewedLease = class {
     });
   }
 };
+function replaceSignal(value) {
+  Object.defineProperty(this, "signal", { value, writable: true });
+}
 
 // src/stuck.ts
 init_define_FENCE_STATEMENTS();

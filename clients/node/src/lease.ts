@@ -51,7 +51,7 @@ export class RenewedLease implements Lease {
   constructor(origin: Origin, grant: Grant, sent: Instant) {
     const { id, spec, source, agent } = (this.#origin = origin);
     this.name = grant.name ?? spec.name;
-    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal() });
+    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal(), set: replaceSignal });
     this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
@@ -211,4 +211,9 @@ export class RenewedLease implements Lease {
       if (code !== "released" && !this.#handle) this.#conclude("lost", code);
     });
   }
+}
+
+// A program's test may do this.
+function replaceSignal(this: object, value: unknown): void {
+  Object.defineProperty(this, "signal", { value, writable: true });
 }

@@ -127,4 +127,5 @@ test("a copy of a lease has its signal, whenever that is first read", async () =
   await explicit.release();
   copies.push(explicit, await holdfast.withLock("copied", (lease) => lease));
   for (const { signal, check } of copies) assert.throws(check, (error) => error === signal.reason && error.code === "released");
+  assert.equal(Object.assign(explicit, { signal: "a test's own" }).signal, "a test's own");
 });
