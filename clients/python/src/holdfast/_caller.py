@@ -128,10 +128,10 @@ class Caller:
             _unsent[call] = self
         if not self._agent.batches or exiting():
             return lambda: self._send_alone(call)
-        may_linger = self._may_linger(call)
-        if may_linger and call.patient and fits(call) and self._send_line(call, loop):
+        within_limit = self._is_within_limit(call)
+        if within_limit and call.patient and fits(call) and self._send_line(call, loop):
             return None
-        if not may_linger or len(self._lingering) >= _MAX_LINGERING:
+        if not within_limit or len(self._lingering) >= _MAX_LINGERING:
             self._enqueue([call])
             return None
         self._lingering.add(call)
@@ -144,7 +144,8 @@ class Caller:
 
         return linger
 
-    def _may_linger(self, call: Call) -> bool:
+    def _is_within_limit(self, call: Call) -> bool:
+        """Report whether the call may ask in a way that brings a free lock's grant at once."""
         if not call.acquires:
             return True
         limit = _MAX_ASKING.get(call.request["body"].get("kind"), _MAX_ASKING_OTHERS)
