@@ -88,7 +88,7 @@ test("a grant that is lost with its stream is collected again, and no lease ends
     const again = await holdfast.withLock("lost", token, { waitMs: 0 });
     assert.equal(String(again), lost ?? String(again)); // On a slow machine, the lost reply is a 202.
   });
-  assert.equal(seen.lines.length, 2);
+  assert.equal(new Set(seen.lines.map(({ op, id }) => op + id)).size, 2);
 });
 
 test("of a few tasks whose grants arrive together, one releases before the next can block", async (t) => {

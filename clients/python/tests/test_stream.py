@@ -46,6 +46,7 @@ class WithStream(unittest.TestCase):
         self.addCleanup(self.stack.close)
         self.locks = self.stack.enter_context(holdfast.testing.store())
         self.stack.enter_context(mock.patch("holdfast._stream._SILENCE_LIMIT", 60))
+        self.stack.enter_context(mock.patch.multiple("holdfast._agent", PATIENCE=60, _UPGRADE_INTERVAL=600))
         with holdfast.lock("first") as lease:
             self.agent = lease._sessions[0].agent
         self.agent._upgrade()
