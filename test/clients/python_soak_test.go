@@ -103,6 +103,10 @@ func TestPythonServesThousandsOfCallsWithFewDescriptors(t *testing.T) {
 	}
 }
 
+func TestClientsThreadsLeaveGeventsLoopIntact(t *testing.T) {
+	newPythonSite(t, "sqlite").run("GREEN=1 " + pythonScenario + "wakes_beside_timers")
+}
+
 func TestBusyGreenletKeepsItsLease(t *testing.T) {
 	newPythonSite(t, "sqlite").run("GREEN=1 " + pythonScenario + "busy_greenlet")
 }

@@ -60,6 +60,24 @@ def many_greenlets():
     gevent.joinall([gevent.spawn(one) for _ in range(MANY)], raise_error=True)
 
 
+def wakes_beside_timers():
+    """A thread wakes the hub while the waits of many greenlets time out."""
+    gevent.sleep(0)
+    hub, finished = holdfast._green.current_hub(), holdfast._threads.Latch()
+
+    def wake():
+        while not finished.is_open:
+            hub.post(int)
+            os.sched_yield()
+
+    holdfast._threads.in_background(wake)
+    for _ in range(25):
+        gevent.joinall([gevent.spawn(finished.wait, 0.2) for _ in range(MANY)])
+    finished.open()
+    gevent.sleep(0.5)
+    assert gevent.get_hub().loop.activecnt == 0, gevent.get_hub()
+
+
 def many_leases():
     async def one(number, held, end):
         async with holdfast.lock(f"k{number}"):

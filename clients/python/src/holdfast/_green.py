@@ -36,14 +36,25 @@ class Hub(abc.ABC):
 
 
 class _Gevent(Hub):
+    """This avoids run_callback_threadsafe, which spoils the loop's count of watchers if it meets a timer."""
+
     def __init__(self, hub: Any) -> None:
         self._hub = hub
+        self._jobs: collections.deque[Job] = collections.deque()
+        self._alarm = hub.loop.async_(ref=False)
+        self._alarm.start(self._schedule_jobs)
 
     def post(self, job: Job) -> bool:
-        with contextlib.suppress(AttributeError, ValueError):  # The hub was destroyed.
-            self._hub.loop.run_callback_threadsafe(job)
-            return True
-        return False
+        if self._hub.loop is None:  # The hub was destroyed.
+            return False
+        self._jobs.append(job)
+        with contextlib.suppress(Exception):  # That may happen meanwhile.
+            self._alarm.send()
+        return True
+
+    def _schedule_jobs(self) -> None:
+        while self._jobs:
+            self._hub.loop.run_callback(self._jobs.popleft())
 
     def waiter(self) -> Waiter:
         event = importlib.import_module("gevent.event").Event()
