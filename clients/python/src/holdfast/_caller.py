@@ -75,7 +75,7 @@ class Caller:
             on_replies=lambda calls, replies: self._guard(calls, lambda: self._receive(calls, replies)),
             on_end=lambda calls: self._guard(calls, lambda: self._enqueue(calls)),
         )
-        self._asking: set[Call] = set()  # acquisitions on the stream, until they wait or their code goes on
+        self._asking: set[Call] = set()  # see _begin_asking; until they wait or their code goes on
 
     def run(self, call: Call) -> None:
         """Wait for the call's result. Without contention, no other thread takes part."""
@@ -128,7 +128,7 @@ class Caller:
             _unsent[call] = self
         if not self._agent.batches or exiting():
             return lambda: self._send_alone(call)
-        within_limit = self._is_within_limit(call)
+        within_limit = not call.acquires or self._begin_asking(call)
         if within_limit and call.patient and fits(call) and self._send_line(call, loop):
             return None
         if not within_limit or len(self._lingering) >= _MAX_LINGERING:
@@ -144,28 +144,23 @@ class Caller:
 
         return linger
 
-    def _is_within_limit(self, call: Call) -> bool:
-        """Report whether the call may ask in a way that brings a free lock's grant at once."""
-        if not call.acquires:
-            return True
+    def _begin_asking(self, call: Call) -> bool:
+        """Report whether an acquisition may ask in a way that brings a free lock's grant at once."""
         limit = _MAX_ASKING.get(call.request["body"].get("kind"), _MAX_ASKING_OTHERS)
-        return len(self._asking) + len(self._lingering) < limit
+        if len(self._asking) >= limit:
+            return False
+        self._asking.add(call)
+        return True
 
     def _send_line(self, call: Call, loop: asyncio.AbstractEventLoop | None) -> bool:
         """Report whether a stream has taken the call."""
-        if call.acquires:
-            self._asking.add(call)
         if self._stream and not self._stream.over:
-            taken = self._stream.send(call)
-        elif not loop and len(self._lingering) < _MAX_LINGERING:
-            taken = False  # A few threads are faster without another that reads for them.
-        elif connection := self._agent.take_stream():
-            self._stream, taken = begin(connection, self._owner, loop, call), True
-        else:
-            taken = False
-        if not taken:
-            self._asking.discard(call)
-        return taken
+            return self._stream.send(call)
+        if not loop and len(self._lingering) < _MAX_LINGERING:
+            return False  # A few threads are faster without another that reads for them.
+        if connection := self._agent.take_stream():
+            self._stream = begin(connection, self._owner, loop, call)
+        return connection is not None
 
     def forget(self, call: Call) -> None:
         """Stop repeating a call."""
