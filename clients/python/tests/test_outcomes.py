@@ -51,7 +51,13 @@ class Outcomes(unittest.TestCase):
         self.assertEqual((len(releases), self.warnings("not confirmed")), (4, 0))
         with self.locks.lock("k"):
             pass
-        self.assertEqual((len(releases), self.warnings("not confirmed")), (5, 1))
+        self.assertEqual((len(releases), self.warnings("not confirmed")), (6, 1))
+
+    def test_release_is_repeated_although_its_first_reply_is_late(self):
+        releases = self.answer_releases(lambda number: {"status": 202 if number == 1 else 204})
+        with self.locks.lock("k"):
+            pass
+        self.assertEqual((len(releases), self.warnings("not confirmed")), (2, 0))
 
     def test_outcome_is_awaited_on_the_routes_for_single_leases(self):
         clock = mock.Mock(return_value=0)

@@ -235,7 +235,7 @@ class Caller:
         for call, reply in zip(calls, replies, strict=True):
             if reply.status != 202 or not call.patient:
                 self._finish(call, reply)
-            elif call.overdue():
+            elif call.overdue() and call in self._accepted:  # The first 202 may only have been late.
                 self._finish(
                     call, UnavailableError("the agent is still waiting for the store", "unavailable")
                 )
