@@ -120,6 +120,7 @@ export class Batcher {
       // The batches find out what is wrong.
       onEnd: (entries) => {
         this.#stream = undefined;
+        this.#connections.closeIdle();
         entries.forEach((entry) => this.#enqueue(entry));
       },
     });

@@ -46,7 +46,11 @@ export class Connections {
     const sent = now();
     const connection = this.#take();
     const abort = (): void => connection.close();
-    const stopTimer = timeLimit(timeout, () => connection.close(new Error("timed out")), !background);
+    const giveUp = (): void => {
+      connection.close(new Error("timed out"));
+      this.closeIdle();
+    };
+    const stopTimer = timeLimit(timeout, giveUp, !background);
     signal?.addEventListener("abort", abort);
     try {
       const { status, text, reusable } = await connection.exchange(this.#format(request));
@@ -102,6 +106,11 @@ export class Connections {
   /** Returns the error for a reply that no agent would send. */
   strangeReply({ status }: Reply): UnavailableError {
     return this.noReply(`something else answered with HTTP status ${status}`);
+  }
+
+  /** After one connection has fallen silent, a firewall may have forgotten the others too. */
+  closeIdle(): void {
+    for (const connection of this.#idle.splice(0)) connection.close();
   }
 
   close(): void {
