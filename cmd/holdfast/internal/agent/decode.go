@@ -17,13 +17,8 @@ const maxBodyBytes = 16 << 10
 
 // isID demands a length that suggests a random ID. Two callers with one ID would share a lease.
 func isID(s string) bool {
-	for _, c := range []byte(s) {
-		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
-		if !letter && (c < '0' || c > '9') && c != '-' && c != '_' {
-			return false
-		}
-	}
-	return 16 <= len(s) && len(s) <= 64
+	const alphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
+	return 16 <= len(s) && len(s) <= 64 && strings.Trim(s, alphabet) == ""
 }
 
 // The decoder would replace such bytes, and so change a name.
