@@ -44,7 +44,7 @@ run_area() {
         PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
       ;;
     packages) try_install make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
-    systemd) try_use_servers systemd-252 && PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run '^TestUnitsRunUnderSystemd$' ./docs/commands ;;
+    systemd) try_use_servers systemd-252 && PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run '^TestUnitsRunUnderSystemd$' ./test/docs/commands ;;
     emulation)
       try_install zip unzip qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime && gotest "${flags[@]}" ./test/emulation
       ;;

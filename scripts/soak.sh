@@ -69,7 +69,7 @@ run_area() {
         gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
       ;;
     fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... ;;
-    docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest -skip='^TestUnitsRunUnderSystemd$' ./docs/... ;; # That is in release-check.sh.
+    docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest -skip='^TestUnitsRunUnderSystemd$' ./test/docs/... ;; # That is in release-check.sh.
     cli | cron | clients | console | schedulers | examples) test_feature "$1" ;;
     *) STORE=$1 try_install_stores && test_store "$1" ;;
   esac

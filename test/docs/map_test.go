@@ -21,7 +21,7 @@ func quotedIn(t *testing.T, page string) (quoted []string) {
 func TestMap(t *testing.T) {
 	quoted, readmes := quotedIn(t, "ARCHITECTURE.md"), files(t, "README.md")
 	endsWith := func(name, suffix string) bool { return strings.HasSuffix("/"+name, "/"+suffix) }
-	exempt := regexp.MustCompile(`^(\.$|docs|scripts|interop/|test/)|/testhook`)
+	exempt := regexp.MustCompile(`^(\.$|scripts|interop/|test/)|/testhook`)
 	sources := files(t, "*.go")
 	seen := map[string]bool{}
 	for _, name := range sources {

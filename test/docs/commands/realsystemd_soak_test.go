@@ -25,9 +25,9 @@ func TestUnitsRunUnderSystemd(t *testing.T) {
 		p.file("units/"+name, text)
 	}
 	p.file("enable", strings.ReplaceAll(p.blocks("sh")[0], "sudo ", ""))
-	checks := readPage(t, "commands/testdata/systemd-checks.sh")
+	checks := readFile(t, "testdata/systemd-checks.sh")
 	p.file("checks", checks)
-	servertest.Check(t, os.CopyFS(filepath.Join(p.dir, "python"), os.DirFS("../../clients/python/src")))
+	servertest.Check(t, os.CopyFS(filepath.Join(p.dir, "python"), os.DirFS("../../../clients/python/src")))
 
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Minute)
 	defer cancel()
@@ -41,7 +41,7 @@ func TestUnitsRunUnderSystemd(t *testing.T) {
 		return string(output)
 	}
 	disk := filepath.Join(t.TempDir(), "disk")
-	run("go", "build", "-o", p.dir, "../../cmd/holdfast")
+	run("go", "build", "-o", p.dir, "../../../cmd/holdfast")
 	run("mke2fs", "-q", "-t", "ext4", "-d", p.dir, disk, "200M")
 	console := run("boot-systemd", disk)
 	for _, passed := range regexp.MustCompile(`PASSED [^"]+`).FindAllString(checks, -1) {

@@ -14,7 +14,7 @@ import (
 // The commands must give a new module all that the README's program imports.
 func TestLibraryGuide(t *testing.T) {
 	p := openPage(t, "guides/library.md")
-	checkout, err := filepath.Abs("../..")
+	checkout, err := filepath.Abs("../../..")
 	servertest.Check(t, err)
 	p.replace("/path/to/checkout", quote(checkout))
 
@@ -27,7 +27,7 @@ func TestLibraryGuide(t *testing.T) {
 	p.setenv("GOMODCACHE", goEnv(t, "GOMODCACHE"))
 	p.sh("export GOPROXY=off GOSUMDB=off GOTOOLCHAIN=local && go telemetry off")
 
-	p.file("main.go", readPage(t, "start/main_test.go"))
+	p.file("main.go", readFile(t, "../start/main_test.go"))
 	p.sh("go mod init app")
 	p.run()
 	p.sh("go list -deps") // fails for a missing module or checksum

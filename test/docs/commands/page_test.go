@@ -59,9 +59,17 @@ func openPage(t *testing.T, name string) *page {
 	return p
 }
 
+// manual is the folder of the pages.
+const manual = "../../../docs/"
+
 func readPage(t *testing.T, name string) string {
 	t.Helper()
-	doc, err := os.ReadFile(filepath.Join("..", name))
+	return readFile(t, manual+name)
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	doc, err := os.ReadFile(path)
 	servertest.Check(t, err)
 	return string(doc)
 }
@@ -184,12 +192,12 @@ func TestEveryPageHasATest(t *testing.T) {
 	tests, err := filepath.Glob("*_test.go")
 	servertest.Check(t, err)
 	for _, name := range tests {
-		source += readPage(t, "commands/"+name)
+		source += readFile(t, name)
 	}
-	guides, err := filepath.Glob("../guides/*.md")
+	guides, err := filepath.Glob(manual + "guides/*.md")
 	servertest.Check(t, err)
 	for _, name := range append(guides, "tutorial.md", "mistakes.md") {
-		name = strings.TrimPrefix(name, "../")
+		name = strings.TrimPrefix(name, manual)
 		if slices.Contains([]string{"guides/agent.md", "guides/fencing-clients.md", "guides/node.md", "guides/python.md"}, name) { // test/clients runs their examples.
 			continue
 		}

@@ -95,11 +95,11 @@ func TestTableOfKinds(t *testing.T) {
 	page := read(t, "docs/guides/kinds.md")
 	want := regexp.MustCompile(`(?s)(<!-- kinds: .*?-->).*(<!-- end of kinds -->)`).ReplaceAllString(page, "$1\n\n"+table+"\n$2")
 	if *update {
-		if err := os.WriteFile("guides/kinds.md", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile("../../docs/guides/kinds.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Errorf("run go test ./docs -update; the table in kinds.md should be\n%s", table)
+		t.Errorf("run go test ./test/docs -update; the table in kinds.md should be\n%s", table)
 	}
 }
 

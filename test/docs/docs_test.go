@@ -16,7 +16,7 @@ import (
 )
 
 // module is the repository root.
-var module = os.DirFS("..")
+var module = os.DirFS("../..")
 
 // read returns the content of a file, given its path from the repository root.
 func read(t *testing.T, name string) string {

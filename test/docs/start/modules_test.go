@@ -16,7 +16,7 @@ import (
 // those tests can therefore give every user the clients of all stores.
 func TestProgramDownloadsNoOtherStoresClient(t *testing.T) {
 	const module, maxModules = "github.com/holdfast-go/holdfast", 15
-	checkout, err := filepath.Abs("../..")
+	checkout, err := filepath.Abs("../../..")
 	servertest.Check(t, err)
 	source, err := os.ReadFile("main_test.go")
 	servertest.Check(t, err)

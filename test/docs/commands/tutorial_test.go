@@ -114,7 +114,7 @@ func TestTutorial(t *testing.T) {
 // sees. It installs programs on the page's PATH.
 func (p *page) goInClone(files map[string]string) {
 	p.t.Helper()
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	servertest.Check(p.t, err)
 	replace := map[string]string{}
 	for name, content := range files {
