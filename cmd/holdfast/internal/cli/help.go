@@ -21,8 +21,21 @@ import (
 )
 
 const rootHelp = `Holdfast runs a command while holding a lock, so that only one process runs it
-at a time. It also lists held locks, revokes stuck ones, and checks a store for
-problems that could lose locks.`
+at a time. Its cron daemon runs each job of a crontab on one of several
+machines, and its agent keeps locks for Python, Node and other languages. It
+also shows who holds a lock, revokes stuck ones, and checks a store's settings.`
+
+const commandGroups = `Run jobs: run cron elect
+Lock from a script or another language: acquire renew release latch agent
+See locks and jobs, and free a stuck lock: ls show jobs leader serve unlock
+Set up a store: init doctor
+Other commands: completion version help`
+
+const topicGroups = `More on running a job, in holdfast help TOPIC: kinds signals lost-lock environment nesting events flock
+More on scheduled jobs: crontab schedule attempts every
+More on leaders and scripts: elections handles latches
+More on seeing and freeing locks: listing json console revoking
+More on stores: stores setup`
 
 const rootExamples = `  holdfast run backup -- ./backup.sh               wait for the lock, then run
   holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free

@@ -67,3 +67,26 @@ func TestCommandsListExactlyTheTopics(t *testing.T) {
 		t.Errorf("the commands list %v, want %v", listed, names)
 	}
 }
+
+func TestRootHelpGroupsEveryCommandAndTopicOnce(t *testing.T) {
+	root := Commands()
+	var commands, topics []string
+	for _, c := range root.Commands() {
+		commands = append(commands, c.Name())
+	}
+	for _, topic := range Topics() {
+		topics = append(topics, topic.Name)
+	}
+	for key, want := range map[string][]string{help.CommandGroups: commands, help.TopicGroups: topics} {
+		var got []string
+		for line := range strings.Lines(root.Annotations[key]) {
+			_, names, _ := strings.Cut(line, ":")
+			got = append(got, strings.Fields(names)...)
+		}
+		slices.Sort(got)
+		slices.Sort(want)
+		if !slices.Equal(got, want) {
+			t.Errorf("the %s have %v, want %v", key, got, want)
+		}
+	}
+}

@@ -19,6 +19,9 @@ const (
 	SeeAlso = "help topics"
 	// FlagGroups has one line for each group of flags: a title, a colon and the flags' names.
 	FlagGroups = "help flag groups"
+	// CommandGroups and TopicGroups have the same form, for subcommands and topics.
+	CommandGroups = "help command groups"
+	TopicGroups   = "help topic groups"
 )
 
 const width = 80
@@ -55,27 +58,52 @@ func Text(c *cobra.Command, topics []Topic) string {
 			commands = append(commands, row{sub.Name(), sub.Short})
 		}
 	}
-	parts = append(parts, table("Commands", commands))
+	parts = append(parts, groupedTables("Commands", commands, c.Annotations[CommandGroups])...)
 	for _, g := range Flags(c) {
-		parts = append(parts, table(g.Title, g.rows()))
+		rows := g.rows()
+		parts = append(parts, table(g.Title, rows, indentOf(rows)))
 	}
 	for _, t := range Related(c, topics) {
 		related = append(related, row{t.Name, t.Short})
 	}
-	parts = append(parts, c.Annotations[Notes], table("More in holdfast help TOPIC", related))
+	parts = append(parts, c.Annotations[Notes])
+	parts = append(parts, groupedTables("More in holdfast help TOPIC", related, c.Annotations[TopicGroups])...)
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "\n\n") + "\n"
 }
 
 type row struct{ term, description string }
 
-// table aligns and wraps the descriptions. It returns "" if there are no rows.
-func table(title string, rows []row) string {
-	if len(rows) == 0 {
-		return ""
+// groupedTables returns a table for each line of groups, and a last one with the title for the
+// remaining rows. Their descriptions start in the same column.
+func groupedTables(title string, rows []row, groups string) (tables []string) {
+	indent := indentOf(rows)
+	rest := slices.Clone(rows)
+	for line := range strings.Lines(groups) {
+		heading, terms, _ := strings.Cut(line, ":")
+		var group []row
+		for term := range strings.FieldsSeq(terms) {
+			if i := slices.IndexFunc(rest, func(r row) bool { return r.term == term }); i >= 0 {
+				group = append(group, rest[i])
+				rest = slices.Delete(rest, i, i+1)
+			}
+		}
+		tables = append(tables, table(heading, group, indent))
 	}
-	indent := 0
+	return append(tables, table(title, rest, indent))
+}
+
+// indentOf returns the width that the terms of rows need.
+func indentOf(rows []row) (indent int) {
 	for _, r := range rows {
 		indent = max(indent, len("  "+r.term+" "))
+	}
+	return indent
+}
+
+// table aligns and wraps the descriptions. It returns "" if there are no rows.
+func table(title string, rows []row, indent int) string {
+	if len(rows) == 0 {
+		return ""
 	}
 	lines := []string{title + ":"}
 	for _, r := range rows {
