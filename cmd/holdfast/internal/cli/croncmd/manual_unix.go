@@ -17,8 +17,10 @@ import (
 
 // runNow implements --run.
 func (cmd *command) runNow() error {
+	// As in holdfast run, a signal that is ignored, as under nohup, stays ignored here and in the job.
+	forwarded := slices.DeleteFunc(slices.Clone(daemonSignals), signal.Ignored)
 	if os.Getpid() == 1 {
-		return runAsInit(catchSignals())
+		return runAsInit(catch(forwarded))
 	}
 	jobs, err := cmd.load()
 	if err != nil {
@@ -32,7 +34,7 @@ func (cmd *command) runNow() error {
 		return exit.Usagef("%s has no job %s; --check prints the names", cmd.path, argtext.Quote(cmd.manual))
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	sigs, children := catchSignals(), newChildren(cmd)
+	sigs, children := catch(forwarded), newChildren(cmd)
 	ctx, stop := context.WithCancel(context.Background())
 	config := cmd.daemonConfig(children)
 	if !jobs[i].Each {

@@ -26,7 +26,7 @@ var errStopping = errors.New("this replica is stopping")
 // serve runs the daemon until a signal stops it.
 func (cmd *command) serve() error {
 	if os.Getpid() == 1 {
-		return runAsInit(catchSignals())
+		return runAsInit(catch(daemonSignals))
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE) // Neither may end the daemon.
 	file := &watcher{path: cmd.path}
@@ -38,7 +38,7 @@ func (cmd *command) serve() error {
 	if cmd.listen != "" {
 		cmd.metrics = newMetrics()
 	}
-	sigs := catchSignals()
+	sigs := catch(daemonSignals)
 	ctx, stop := context.WithCancelCause(context.Background())
 	defer stop(nil)
 	store := cmd.openStore(ctx, stop)
@@ -99,9 +99,12 @@ func (cmd *command) daemonConfig(children *children) cron.Config {
 	return cron.Config{Group: cmd.config.Group, Host: host, MaxJobs: cmd.maxJobs, Now: time.Now, Log: cmd.log, Attempt: children.attempt}
 }
 
-func catchSignals() <-chan os.Signal {
+// daemonSignals are commands to the daemon, so it catches them even under nohup.
+var daemonSignals = []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR2}
+
+func catch(list []os.Signal) <-chan os.Signal {
 	sigs := make(chan os.Signal, 16)
-	signal.Notify(sigs, syscall.SIGTERM, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGHUP, syscall.SIGUSR2)
+	signal.Notify(sigs, list...)
 	return sigs
 }
 
