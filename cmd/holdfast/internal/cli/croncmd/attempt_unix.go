@@ -23,6 +23,8 @@ type attempt struct {
 	started func(token int64)
 	stopped func() bool // whether a signal has been forwarded
 
+	timeLeft func(name, owner string) time.Duration // see children.timeLeft
+
 	number int
 	begin  time.Time
 }
@@ -56,7 +58,7 @@ func (a *attempt) handle(e output.Event) {
 			a.Reason = "the store lost its data, and the last holder may still have been working"
 		}
 		if a.start.Manual {
-			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.Reason})
+			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.describeHeld(e)})
 		}
 	case "skipped":
 		a.Reason = e.Message
@@ -68,6 +70,22 @@ func (a *attempt) handle(e output.Event) {
 	case "warning", "lost", "staying_out":
 		a.log(e)
 	}
+}
+
+// describeHeld words the event "held" as holdfast run would, and adds the time that the lock has left.
+func (a *attempt) describeHeld(e output.Event) string {
+	name := a.start.Job.Name
+	switch {
+	case !e.StaysOutUntil.IsZero():
+		return output.DescribeStayingOut(name, e.StaysOutUntil.Local())
+	case e.Holder == nil:
+		return a.Reason
+	}
+	text := fmt.Sprintf("lock %q is %s", name, output.Blockers{Holder: e.Holder, Kind: e.Kind, Reserved: e.Reserved})
+	if left := a.timeLeft(name, e.Holder.Owner); left > 0 {
+		text += "; unless its holder renews it, it expires in " + duration.Brief(left)
+	}
+	return text
 }
 
 func (a *attempt) subject() string {

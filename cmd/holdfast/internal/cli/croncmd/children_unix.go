@@ -27,6 +27,10 @@ type children struct {
 	*command
 	signaled atomic.Bool
 
+	// timeLeft returns how long an owner's lock lasts without a renewal, or 0 if that is unknown.
+	// Only a manual run that takes the lock needs it.
+	timeLeft func(name, owner string) time.Duration
+
 	mu      sync.Mutex
 	running map[*os.Process]bool
 }
@@ -45,7 +49,7 @@ func newChildren(cmd *command) *children {
 
 // attempt implements cron.Config.Attempt.
 func (cs *children) attempt(s cron.Start, started func(token int64)) cron.Result {
-	a := &attempt{start: s, started: started, stopped: cs.signaled.Load, log: func(e output.Event) {
+	a := &attempt{start: s, started: started, stopped: cs.signaled.Load, timeLeft: cs.timeLeft, log: func(e output.Event) {
 		if e.Name, e.Manual = s.Job.Name, s.Manual; !s.Manual {
 			e.Tick = s.Tick.Time
 		}

@@ -40,7 +40,7 @@ func (cmd *command) runNow() error {
 	if !jobs[i].Each {
 		store := cmd.openStore(ctx, func(error) {}) // The child reports a failure.
 		defer store.Close()
-		config.Client = store.Client
+		config.Client, children.timeLeft = store.Client, store.timeLeft
 	}
 	defer stop()
 	go func() {

@@ -4,6 +4,7 @@ package croncmd
 
 import (
 	"context"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
@@ -26,4 +27,19 @@ func (cmd *command) openStore(ctx context.Context, fail func(error)) store {
 		}
 		return opened, err
 	})}
+}
+
+// timeLeft implements children.timeLeft.
+func (s store) timeLeft(name, owner string) time.Duration {
+	c, err := s.Client()
+	if err != nil {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), connect.CloseTimeout)
+	defer cancel()
+	h, err := c.Holder(ctx, name)
+	if err != nil || h.Owner != owner {
+		return 0
+	}
+	return max(time.Until(h.Until), 0)
 }
