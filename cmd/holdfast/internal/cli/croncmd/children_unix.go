@@ -12,14 +12,20 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
+
+// recordGrace is how long a job that a forwarded signal has ended may wait for the store.
+const recordGrace = 5 * time.Second
 
 // children runs each attempt as a "holdfast run", because a process can supervise only one job.
 // If the daemon is killed, they finish under their own locks.
@@ -32,7 +38,13 @@ type children struct {
 	timeLeft func(name, owner string) time.Duration
 
 	mu      sync.Mutex
-	running map[*os.Process]bool
+	running map[*os.Process]progress
+}
+
+// progress says how far a child has come.
+type progress struct {
+	job   *crontab.Job
+	ended time.Time // of the job; the child then records its outcome
 }
 
 // self prepares a process of this program in a session of its own, which Ctrl-C does not reach.
@@ -44,7 +56,7 @@ func self(args []string) *exec.Cmd {
 }
 
 func newChildren(cmd *command) *children {
-	return &children{command: cmd, running: map[*os.Process]bool{}}
+	return &children{command: cmd, running: map[*os.Process]progress{}}
 }
 
 // attempt implements cron.Config.Attempt.
@@ -92,7 +104,7 @@ func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
 	child := self(cs.childArgs(s))
 	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), []string{"HOLDFAST_STORE=" + cs.config.Store})
 	child.ExtraFiles = []*os.File{childEnd}
-	err = cs.start(child)
+	err = cs.start(child, s.Job)
 	childEnd.Close()
 	if err != nil {
 		return err
@@ -103,11 +115,14 @@ func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
 		if decoder.Decode(&e) != nil {
 			return child.Wait()
 		}
+		if e.Event == "finished" {
+			cs.markEnded(child.Process, s.Job)
+		}
 		handle(e)
 	}
 }
 
-func (cs *children) start(child *exec.Cmd) error {
+func (cs *children) start(child *exec.Cmd, job *crontab.Job) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if cs.signaled.Load() {
@@ -115,9 +130,38 @@ func (cs *children) start(child *exec.Cmd) error {
 	}
 	err := child.Start()
 	if err == nil {
-		cs.running[child.Process] = true
+		cs.running[child.Process] = progress{job: job}
 	}
 	return err
+}
+
+// markEnded notes that a child's job has ended. If a forwarded signal was used up for that, another
+// one must end the child's wait for a store that is down.
+func (cs *children) markEnded(p *os.Process, job *crontab.Job) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.running[p] = progress{job: job, ended: time.Now()}
+	if cs.signaled.Load() && !job.Unlocked() {
+		time.AfterFunc(recordGrace, func() { _ = p.Signal(syscall.SIGTERM) }) // It has usually exited.
+	}
+}
+
+// waits returns the sorted names of the jobs that run, and of those whose outcome the store has not
+// taken in the time of a request.
+func (cs *children) waits() (running, stuck []string) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	for _, child := range cs.running {
+		switch {
+		case child.ended.IsZero():
+			running = append(running, child.job.Name)
+		case !child.job.Unlocked() && time.Since(child.ended) > connect.CloseTimeout:
+			stuck = append(stuck, child.job.Name)
+		}
+	}
+	slices.Sort(running)
+	slices.Sort(stuck)
+	return slices.Compact(running), stuck // Runs with --overlap share a name.
 }
 
 func (cs *children) forget(p *os.Process) {

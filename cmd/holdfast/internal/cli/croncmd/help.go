@@ -19,9 +19,10 @@ const cronFlagGroups = `Store: store system
 Defaults for the jobs: attempts finishes-on-stop max-hold ttl kill-grace catch-up on-lost overlap each label-output keep-output`
 
 const cronNotes = `SIGHUP and SIGUSR2 reload FILE. SIGTERM and SIGINT stop new starts and wait for
-the running jobs; a second signal is forwarded to them. An outage of the store
-does not end cron. With one attempt, a job's default --ttl is half the gap to
-its next tick, from 30s to 5m, and its default --kill-grace is 3s.
+the running jobs and for the store to record them. A second signal is forwarded
+to the jobs, and ends the wait for the store. An outage of the store does not
+end cron. With one attempt, a job's default --ttl is half the gap to its next
+tick, from 30s to 5m, and its default --kill-grace is 3s.
 
 The COMMAND of --on-failure runs in /bin/sh for at most a minute. It gets
 HOLDFAST_JOB, HOLDFAST_TICK, HOLDFAST_OUTCOME, HOLDFAST_ATTEMPT, HOLDFAST_HOST,

@@ -59,14 +59,17 @@ func (cmd *command) serve() error {
 	cmd.logLoaded(jobs)
 	go func() {
 		defer close(done)
-		defer hook.close()
+		defer cmd.awaitHook(hook)
 		cron.New(config).Run(ctx, jobs, reloads)
 	}()
+	waits := &stopLog{children: children}
 	for checks := time.Tick(watchInterval); ; {
 		select {
 		case <-checks:
 			switch {
-			case ctx.Err() != nil || !file.changed():
+			case ctx.Err() != nil:
+				waits.update()
+			case !file.changed():
 			case cmd.watch:
 				cmd.reload(ctx, reloads)
 			default:
@@ -84,7 +87,8 @@ func (cmd *command) serve() error {
 				cmd.reload(ctx, reloads)
 			case ctx.Err() == nil:
 				stop(errStopping)
-				cmd.logf("stopping", "%s: waiting for the running jobs; another signal is forwarded to them", proc.SignalName(s))
+				cmd.logf("stopping", "%s: starting no more jobs", proc.SignalName(s))
+				waits.update()
 			default:
 				children.signal(s)
 				time.AfterFunc(hookGrace, hook.abort)
