@@ -74,21 +74,21 @@ type Config struct {
 	Store    string // the URL of the daemon's store; "" if that is not known
 }
 
-// Read reads and parses a file. Its error is only about reading.
-func Read(path string, c Config) (*File, error) {
+// Read returns the content of a file for [Parse].
+func Read(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	defer f.Close()
 	content, err := usertext.ReadAll(f)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	if strings.Contains(usertext.Decode(content), "\x00") {
-		return nil, errors.New("it is not a text file")
+		return "", errors.New("it is not a text file")
 	}
-	return Parse(content, c), nil
+	return content, nil
 }
 
 type parser struct {

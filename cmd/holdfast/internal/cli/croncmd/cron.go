@@ -110,15 +110,15 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	return cmd.serve()
 }
 
-// load reads the crontab and prints its problems. With an error, it returns the valid jobs.
-func (cmd *command) load() ([]*crontab.Job, error) {
-	file, err := crontab.Read(cmd.path, cmd.config)
+// load takes the result of [crontab.Read] and prints its problems. With an error, it returns the valid jobs.
+func (cmd *command) load(content string, err error) ([]*crontab.Job, error) {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
 	if err != nil {
 		return nil, exit.Usagef("cannot read the crontab %s: %w", argtext.QuoteValue(cmd.path), err)
 	}
+	file := crontab.Parse(content, cmd.config)
 	for _, p := range file.Problems {
 		e := output.Event{Event: "error", Line: p.Line, Message: fmt.Sprintf("%s:%d: %s", cmd.path, p.Line, p.Text)}
 		if p.Warning {
@@ -139,7 +139,7 @@ func (cmd *command) load() ([]*crontab.Job, error) {
 
 // printJobs implements --check.
 func (cmd *command) printJobs() error {
-	jobs, err := cmd.load()
+	jobs, err := cmd.load(crontab.Read(cmd.path))
 	plans, now := make([]output.Plan, len(jobs)), time.Now()
 	for i, job := range jobs {
 		first := job.Schedule.Next(now)

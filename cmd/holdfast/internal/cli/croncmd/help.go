@@ -24,6 +24,9 @@ to the jobs, and ends the wait for the store. An outage of the store does not
 end cron. With one attempt, a job's default --ttl is half the gap to its next
 tick, from 30s to 5m, and its default --kill-grace is 3s.
 
+--watch ignores a FILE that is empty or has lost its final line feed, as after a
+failed write. A signal loads both.
+
 The COMMAND of --on-failure runs in /bin/sh for at most a minute. It gets
 HOLDFAST_JOB, HOLDFAST_TICK, HOLDFAST_OUTCOME, HOLDFAST_ATTEMPT, HOLDFAST_HOST,
 HOLDFAST_DETAILS and HOLDFAST_OUTPUT.

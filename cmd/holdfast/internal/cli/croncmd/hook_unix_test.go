@@ -4,8 +4,6 @@ package croncmd
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -25,22 +23,6 @@ func TestHangingHookNeitherBlocksNorPilesUp(t *testing.T) {
 	for _, want := range []string{"reports were waiting", "this replica is stopping"} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("the log lacks %q", want)
-		}
-	}
-}
-
-func TestWatcherWaitsUntilTheFileIsStable(t *testing.T) {
-	w := &watcher{path: filepath.Join(t.TempDir(), "crontab")}
-	w.reset()
-	for i, step := range []struct {
-		content string
-		changed bool
-	}{{"a", false}, {"ab", false}, {"ab", true}, {"ab", false}, {"", false}, {"ab", false}, {"ab", false}} {
-		if err := os.WriteFile(w.path, []byte(step.content), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if got := w.changed(); got != step.changed {
-			t.Errorf("in step %d, changed is %v", i, got)
 		}
 	}
 }

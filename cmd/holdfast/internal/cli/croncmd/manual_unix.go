@@ -22,7 +22,7 @@ func (cmd *command) runNow() error {
 	if os.Getpid() == 1 {
 		return runAsInit(catch(forwarded))
 	}
-	jobs, err := cmd.load()
+	jobs, err := cmd.load(crontab.Read(cmd.path))
 	if err != nil {
 		return err
 	}

@@ -30,11 +30,12 @@ func (cmd *command) serve() error {
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE) // Neither may end the daemon.
 	file := &watcher{path: cmd.path}
-	file.reset()
-	jobs, err := cmd.load()
+	first := file.first()
+	jobs, err := cmd.load(first.content, first.err)
 	if err != nil {
 		return err
 	}
+	file.loaded(first)
 	if cmd.listen != "" {
 		cmd.metrics = newMetrics()
 	}
@@ -66,14 +67,10 @@ func (cmd *command) serve() error {
 	for checks := time.Tick(watchInterval); ; {
 		select {
 		case <-checks:
-			switch {
-			case ctx.Err() != nil:
+			if ctx.Err() != nil {
 				waits.update()
-			case !file.changed():
-			case cmd.watch:
-				cmd.reload(ctx, reloads)
-			default:
-				cmd.logf("changed", "%s has changed, but its previous jobs stay in use; send SIGHUP, or start holdfast cron with --watch", cmd.path)
+			} else if v, ok := file.changed(); ok && cmd.wantsChange(file, v) {
+				cmd.reload(ctx, file, v, reloads)
 			}
 		case <-done:
 			if cause := context.Cause(ctx); cause != errStopping {
@@ -83,8 +80,7 @@ func (cmd *command) serve() error {
 		case s := <-sigs:
 			switch {
 			case s == syscall.SIGHUP || s == syscall.SIGUSR2:
-				file.reset()
-				cmd.reload(ctx, reloads)
+				cmd.reload(ctx, file, file.current(), reloads)
 			case ctx.Err() == nil:
 				stop(errStopping)
 				cmd.logf("stopping", "%s: starting no more jobs", proc.SignalName(s))
@@ -112,19 +108,34 @@ func catch(list []os.Signal) <-chan os.Signal {
 	return sigs
 }
 
-func (cmd *command) reload(ctx context.Context, reloads chan<- []*crontab.Job) {
-	const kept = "the previous crontab stays in use"
-	if info, err := os.Stat(cmd.path); err == nil && !info.Mode().IsRegular() { // A pipe would now be empty.
-		cmd.logf("warning", "%s is not a regular file; %s", cmd.path, kept)
+const keptPrevious = "the previous crontab stays in use"
+
+// wantsChange reports whether to load a new version without a signal, and otherwise logs why not.
+func (cmd *command) wantsChange(file *watcher, v version) bool {
+	switch damage := file.damage(v); {
+	case !cmd.watch:
+		cmd.logf("changed", "%s has changed, but its previous jobs stay in use; send SIGHUP, or start holdfast cron with --watch", cmd.path)
+	case damage != "":
+		cmd.logf("warning", "%s %s", cmd.path, damage)
+	default:
+		return true
+	}
+	return false
+}
+
+func (cmd *command) reload(ctx context.Context, file *watcher, v version, reloads chan<- []*crontab.Job) {
+	if v.err == errNotRegular {
+		cmd.logf("warning", "%s is not a regular file; %s", cmd.path, keptPrevious)
 		return
 	}
-	jobs, err := cmd.load()
+	jobs, err := cmd.load(v.content, v.err)
 	if coded, ok := errors.AsType[*exit.Error](err); ok {
-		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), kept)
+		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), keptPrevious)
 		return
 	}
 	select {
 	case reloads <- jobs:
+		file.loaded(v)
 		cmd.logLoaded(jobs)
 	case <-ctx.Done():
 	}

@@ -1,0 +1,75 @@
+//go:build unix
+
+package croncmd
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+)
+
+func TestWatcherWaitsUntilTheFileIsStable(t *testing.T) {
+	w := &watcher{path: filepath.Join(t.TempDir(), "crontab")}
+	w.current()
+	for i, step := range []struct {
+		content string
+		changed bool
+	}{{"a", false}, {"ab", false}, {"ab", true}, {"ab", false}, {"", false}, {"ab", false}, {"ab", false}} {
+		if err := os.WriteFile(w.path, []byte(step.content), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if _, got := w.changed(); got != step.changed {
+			t.Errorf("in step %d, changed is %v", i, got)
+		}
+	}
+}
+
+func TestWatchJudgesAFileByTheOneInUse(t *testing.T) {
+	const whole, cut, broken = "@daily rm -rf data/cache\n", "@daily rm -rf data", "nonsense"
+	utf16 := func(text string) string { return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" }
+	for name, c := range map[string]struct {
+		signaled, watched []string // the versions, in this order
+		warning           string   // about the last one; "" if it is loaded
+	}{
+		"cut":                       {[]string{whole}, []string{cut}, "cut off"},
+		"cut twice":                 {[]string{whole}, []string{cut, cut + "/ca"}, "cut off"},
+		"cut after an empty file":   {[]string{whole}, []string{"", cut}, "cut off"},
+		"cut after a refused load":  {[]string{whole, broken}, []string{cut}, "cut off"},
+		"cut after a forced empty":  {[]string{whole, ""}, []string{cut}, "cut off"},
+		"cut after a first feed":    {[]string{cut}, []string{whole, cut}, "cut off"},
+		"cut in UTF-16":             {[]string{utf16(whole)}, []string{utf16(cut)}, "cut off"},
+		"empty":                     {[]string{cut}, []string{""}, "only a comment"},
+		"only a byte order mark":    {[]string{cut}, []string{"\xff\xfe"}, "only a comment"},
+		"only a comment":            {[]string{whole}, []string{"# none\n"}, ""},
+		"completed":                 {[]string{whole}, []string{cut, whole}, ""},
+		"whole in UTF-16":           {[]string{whole}, []string{utf16(whole)}, ""},
+		"never a feed":              {[]string{cut}, []string{cut + "/tmp"}, ""},
+		"a feed only while refused": {[]string{cut}, []string{broken + "\n", cut + "/tmp"}, ""},
+		"no feed since a signal":    {[]string{whole, cut}, []string{cut + "/tmp"}, ""},
+		"first text":                {[]string{""}, []string{cut}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var log bytes.Buffer
+			cmd := &command{out: output.NewPrinter(&log), watch: true, path: "crontab"} // No such file may be read.
+			file, reloads := new(watcher), make(chan []*crontab.Job, 4)
+			for _, content := range c.signaled {
+				cmd.reload(t.Context(), file, version{content: content}, reloads)
+			}
+			for _, content := range c.watched {
+				log.Reset()
+				if v := (version{content: content}); cmd.wantsChange(file, v) {
+					cmd.reload(t.Context(), file, v, reloads)
+				}
+			}
+			loaded := strings.Contains(log.String(), "loaded ")
+			if loaded != (c.warning == "") || !strings.Contains(log.String(), c.warning) {
+				t.Errorf("the log is %q, want the warning %q", log.String(), c.warning)
+			}
+		})
+	}
+}
