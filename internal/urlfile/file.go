@@ -25,6 +25,7 @@ type file struct {
 	param   storeurl.Param
 	path    string // absolute, because the program may change its directory
 	once    bool   // the path cannot be read again
+	folder  bool   // the path is a folder of certificates, which count as one file
 	content string // as last read
 }
 
@@ -100,7 +101,11 @@ func (f *file) reload() bool {
 	if f.once {
 		return false
 	}
-	content, err := read(f.path)
+	readAgain := read
+	if f.folder {
+		readAgain = readCertificates
+	}
+	content, err := readAgain(f.path)
 	if err != nil || content == f.content {
 		return false
 	}

@@ -15,6 +15,7 @@ type TLSParams struct {
 	ServerName    storeurl.Param
 	Insecure      storeurl.Param
 	Passphrase    string // of Key; only libpq's sslpassword sets one
+	CAIsFolder    bool   // only redis-py's ssl_ca_path sets it
 }
 
 // ByName maps the name of each tls_ parameter to its field in p.
@@ -53,7 +54,11 @@ func OpenTLS(p TLSParams) (t *TLS, err error) {
 		return nil, lockerr.Invalid("tls_cert and tls_key must be set together; they may be the same file")
 	}
 	if p.CA.Value != "" {
-		if t.ca, err = open(p.CA); err != nil {
+		openCA := open
+		if p.CAIsFolder {
+			openCA = openFolder
+		}
+		if t.ca, err = openCA(p.CA); err != nil {
 			return nil, err
 		}
 		if t.roots, err = parseRoots(t.ca); err != nil {

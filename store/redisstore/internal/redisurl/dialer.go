@@ -15,10 +15,14 @@ func (p *parser) setDialer() error {
 		d.Login = p.server.current
 	}
 	if p.scheme.tls {
+		if err := p.dropUnusedTrust(); err != nil {
+			return err
+		}
 		files, err := urlfile.OpenTLS(p.tls)
 		if err != nil {
 			return err
 		}
+		files.Base.MinVersion = max(files.Base.MinVersion, p.minTLSVersion)
 		if p.scheme.topology == topologyServer { // With several hosts, the dialer sets the name.
 			files.Base.ServerName = cmp.Or(files.Base.ServerName, p.url.Hosts[0].Name)
 		}

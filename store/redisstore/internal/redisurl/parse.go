@@ -53,6 +53,7 @@ type parser struct {
 	dialTimeout                  time.Duration
 	serverParams, sentinelParams credentialParams
 	tls                          urlfile.TLSParams
+	minTLSVersion                uint16
 }
 
 func (p *parser) parseHosts() error {

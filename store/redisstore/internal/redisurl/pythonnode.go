@@ -1,6 +1,7 @@
 package redisurl
 
 import (
+	"crypto/tls"
 	"slices"
 	"strings"
 
@@ -27,11 +28,13 @@ var tuningParams = []string{
 // cannot select other locks, so they may be empty.
 func (p *parser) pythonNodeParams() map[string]setter {
 	setters := map[string]setter{
-		"ssl_ca_certs":  keep(&p.tls.CA),
-		"ssl_certfile":  keep(&p.tls.Cert),
-		"ssl_keyfile":   keep(&p.tls.Key),
-		"ssl_cert_reqs": p.setCertReqs,
-		"encoding":      checkEncoding,
+		"ssl_ca_certs":    keep(&p.tls.CA),
+		"ssl_ca_path":     p.setCAPath,
+		"ssl_min_version": p.setMinVersion,
+		"ssl_certfile":    keep(&p.tls.Cert),
+		"ssl_keyfile":     keep(&p.tls.Key),
+		"ssl_cert_reqs":   p.setCertReqs,
+		"encoding":        checkEncoding,
 	}
 	for _, name := range tuningParams {
 		setters[name] = checkPlain
@@ -67,4 +70,36 @@ func (p *parser) setCertReqs(v storeurl.Param) error {
 		return keep(&p.tls.Insecure)(v)
 	}
 	return rediserr.Invalid("parameter ssl_cert_reqs is neither required nor none; use required")
+}
+
+// dropUnusedTrust lets a URL name authorities although ssl_cert_reqs=none ignores them, as redis-py does.
+func (p *parser) dropUnusedTrust() error {
+	if p.tls.Insecure.Name != "ssl_cert_reqs" {
+		return nil
+	}
+	if strings.HasPrefix(p.tls.CA.Name, "ssl_") {
+		p.tls.CA = storeurl.Param{}
+	}
+	if p.tls.CA.Value != "" || p.tls.ServerName.Value != "" {
+		return rediserr.Invalid("ssl_cert_reqs=none accepts any certificate, so tls_ca and tls_server_name have no effect; remove ssl_cert_reqs")
+	}
+	return nil
+}
+
+func (p *parser) setCAPath(v storeurl.Param) error {
+	p.tls.CAIsFolder = true
+	return keep(&p.tls.CA)(v)
+}
+
+// setMinVersion takes the numbers of Python's ssl.TLSVersion, in which -2 is the oldest version
+// and -1 the newest. Holdfast uses none before TLS 1.2.
+func (p *parser) setMinVersion(v storeurl.Param) error {
+	switch v.Value {
+	case "-2", "768", "769", "770", "771":
+		return nil
+	case "-1", "772":
+		p.minTLSVersion = tls.VersionTLS13
+		return nil
+	}
+	return rediserr.Invalid("parameter ssl_min_version is not the number of a version; use 771 for TLS 1.2 or 772 for TLS 1.3")
 }
