@@ -8,6 +8,21 @@ updates:
     groups:
       go:
         patterns: ["*"]
+  - package-ecosystem: npm
+    directory: /clients/node
+    schedule:
+      interval: monthly
+    groups:
+      node:
+        patterns: ["*"]
+  # This covers tools.txt.
+  - package-ecosystem: pip
+    directory: /clients/python
+    schedule:
+      interval: monthly
+    groups:
+      python:
+        patterns: ["*"]
   - package-ecosystem: github-actions
     directory: /
     schedule:
