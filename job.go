@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -36,11 +35,11 @@ func (c *Client) Job(name string) *Job { return &Job{client: c, name: name} }
 
 // State returns the job's state, which is zero if there is none.
 func (j *Job) State(ctx context.Context) (JobState, error) {
-	r, err := j.read(ctx, 0)
+	s, err := j.read(ctx, 0)
 	if err != nil {
 		return JobState{}, j.wrap(ctx, "look up", err)
 	}
-	return newJobState(r.Job, time.Now()), nil
+	return newJobState(s, time.Now()), nil
 }
 
 // Ticks is like [Client.Record], but saves a request by ignoring the job's state. It returns the
@@ -53,7 +52,7 @@ func (j *Job) Ticks(ctx context.Context) (Record, error) {
 	if err != nil {
 		return Record{}, j.wrap(ctx, "look up", err)
 	}
-	found, err := j.client.describeRecord(ctx, r, nil)
+	found, err := j.client.describeRecord(ctx, r, nil, nil)
 	return found, j.wrap(ctx, "look up", err)
 }
 
@@ -65,15 +64,13 @@ func (j *Job) Register(ctx context.Context, first Tick) error {
 		return j.wrap(ctx, "register", err)
 	}
 	return j.update(ctx, "register", func(s *record.JobState, now time.Time) {
-		if s.Registered = now; s.Schedule != first.Schedule {
-			s.Schedule, s.Since, s.Due, s.Next = first.Schedule, now, first.Time.UTC(), first.Next.UTC()
-		}
+		s.SetSchedule(first.Schedule, first.Time, first.Next, now)
 	})
 }
 
 // Pause asks the schedulers to skip the job's ticks until [Job.Resume]. It does not stop a run.
 func (j *Job) Pause(ctx context.Context) error {
-	return j.update(ctx, "pause", func(s *record.JobState, now time.Time) {
+	return j.operate(ctx, "pause", func(s *record.JobState, now time.Time) {
 		host, _ := j.client.hostAndPID()
 		s.Pause(now, host)
 	})
@@ -88,7 +85,7 @@ func (j *Job) Resume(ctx context.Context, next Tick) error {
 	if err := j.checkClock(ctx); err != nil {
 		return j.wrap(ctx, "resume", err)
 	}
-	return j.update(ctx, "resume", func(s *record.JobState, now time.Time) {
+	return j.operate(ctx, "resume", func(s *record.JobState, now time.Time) {
 		if next.Time.Before(now) { // The pause has skipped it after all.
 			next = Tick{Time: next.Next, Next: next.Next.Add(next.Next.Sub(next.Time))}
 		}
@@ -149,45 +146,46 @@ func (j *Job) checkClock(ctx context.Context) error {
 	return err
 }
 
-// read returns the record of the state, whose Job is not nil.
-func (j *Job) read(ctx context.Context, patience time.Duration) (r record.Record, err error) {
+func (j *Job) checkState() error {
 	if err := j.check(); err != nil {
-		return r, err
+		return err
 	}
-	if err := j.client.checkName(record.JobPrefix + j.name); err != nil {
-		return r, err
-	}
-	r, err = j.client.records.Get(ctx, record.JobPrefix+j.name, patience)
-	r.Job = cmp.Or(r.Job, new(record.JobState))
-	return r, cmp.Or(err, r.Check(record.Job))
+	return j.client.checkName(record.JobPrefix + j.name)
 }
 
-// update applies change by compare-and-set. It must be safe to repeat, because a write whose reply
-// was lost may have been followed by another.
+func (j *Job) read(ctx context.Context, patience time.Duration) (*record.JobState, error) {
+	if err := j.checkState(); err != nil {
+		return nil, err
+	}
+	return j.client.records.GetJob(ctx, j.name, patience)
+}
+
 func (j *Job) update(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {
-	r, err := j.read(ctx, defaultTTL)
-	for err == nil {
-		state, now := cmp.Or(r.Job, new(record.JobState)), record.Stamp(time.Now())
-		before, _ := json.Marshal(state)
-		change(state, now)
-		if after, _ := json.Marshal(state); string(after) == string(before) {
-			return nil
-		}
-		var res record.Result
-		next := record.Record{Name: r.Name, Version: r.NextVersion(), Kind: record.Job, Job: state}
-		if res, err = j.client.records.Put(ctx, next, r.Version, state.TTL(now), defaultTTL); res.Written {
-			return nil
-		}
-		r, err = res.Stored, cmp.Or(err, res.Stored.Check(record.Job))
+	err := j.checkState()
+	if err == nil {
+		err = j.client.records.UpdateJob(ctx, j.name, defaultTTL, change)
 	}
 	return j.wrap(ctx, op, err)
 }
 
+// operate is like update, for an operator's change that the job's replicas should know of soon.
+func (j *Job) operate(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {
+	group := ""
+	err := j.update(ctx, op, func(s *record.JobState, now time.Time) {
+		group = cmp.Or(s.Group, group)
+		change(s, now)
+	})
+	if err == nil {
+		j.client.notifyGroup(ctx, group)
+	}
+	return err
+}
+
 // lookUp returns the job's state, or nil. A client may lack the right to read it.
 func (j *Job) lookUp(ctx context.Context, patience time.Duration) (*record.JobState, error) {
-	switch r, err := j.read(ctx, patience); {
-	case err == nil && !r.Job.IsEmpty():
-		return r.Job, nil
+	switch s, err := j.read(ctx, patience); {
+	case err == nil && !s.IsEmpty():
+		return s, nil
 	case ctx.Err() != nil || isPassing(err):
 		return nil, err
 	}
@@ -199,5 +197,5 @@ func (j *Job) forget(ctx context.Context, patience time.Duration) error {
 	if s, err := j.lookUp(ctx, patience); s == nil {
 		return err
 	}
-	return j.update(ctx, "reset", func(s *record.JobState, _ time.Time) { *s = record.JobState{} })
+	return j.operate(ctx, "reset", func(s *record.JobState, _ time.Time) { *s = record.JobState{} })
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -16,6 +15,11 @@ type JobState struct {
 	Registered time.Time // when that was
 	Due        time.Time // the first tick after the job got that schedule, or was last resumed
 	Pauses     []Pause   // up to ten, the latest first
+
+	// These say where "holdfast cron" has found the job. They are zero if that is unknown.
+	Group string
+	File  string
+	Line  int
 
 	// Runs has the manual and overlapping runs and the failures to start, the latest first. Only
 	// the last 20 are kept, and those in progress.
@@ -41,7 +45,7 @@ func (s *JobState) Skips(tick time.Time) bool {
 }
 
 func newJobState(s *record.JobState, now time.Time) JobState {
-	state := JobState{Schedule: s.Schedule, Registered: s.Registered, Due: s.Due}
+	state := JobState{Schedule: s.Schedule, Registered: s.Registered, Due: s.Due, Group: s.Group, File: s.Origin.File, Line: s.Origin.Line}
 	for _, p := range s.Pauses {
 		state.Pauses = append(state.Pauses, Pause(p))
 	}
@@ -79,71 +83,6 @@ func (s *JobState) resolve(run RunInfo) RunInfo {
 		}
 	}
 	return run
-}
-
-// describeJob fills in the fields of a job from the record of its ticks and its state, which may be nil.
-func (found *Record) describeJob(r record.Record, state *record.JobState, now time.Time) {
-	if state == nil {
-		state = new(record.JobState)
-	} else {
-		found.State = new(newJobState(state, now))
-	}
-	if r.Token != 0 {
-		found.LastRun = found.State.resolve(newRunInfo(r))
-		if len(r.Earlier) > 0 {
-			found.earlier = &r.Earlier
-		}
-	}
-	found.describeOutcomes(r, state, now)
-
-	found.Schedule, found.Due = r.Schedule, r.Next
-	gap := r.Next.Sub(r.Tick)
-	// The state knows better if the schedule has changed, or a pause has ended, since the last run began.
-	changed := state.Schedule != "" && state.Schedule != r.Schedule
-	if r.Token == 0 || changed && r.StartTime(now).Before(state.Since) {
-		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
-	} else if !r.Next.IsZero() && found.State.Skips(r.Next) {
-		found.Due, gap = state.Due, state.Next.Sub(state.Due)
-	}
-	if state.Paused() {
-		found.Due = time.Time{}
-	}
-	found.Overdue = !found.Due.IsZero() && now.Sub(found.Due) > min(gap, maxLateness) || r.Tick.Sub(now) > maxTickLead
-}
-
-// describeOutcomes sets Failed, LastSuccess and LastFailure. The runs of ticks are in order, so
-// only the others need to be compared by time.
-func (found *Record) describeOutcomes(r record.Record, state *record.JobState, now time.Time) {
-	var latest, failedAt time.Time
-	for i, run := range slices.Backward(found.Runs()) {
-		if run.Overlapping || run.Outcome == RunInProgress {
-			continue
-		}
-		if latest = run.Started.Add(run.Took); i == 0 {
-			latest = r.StartTime(now).Add(run.Took)
-		}
-		if found.Failed = run.Outcome == RunFailed || run.Outcome == RunInterrupted; found.Failed {
-			found.LastFailure, failedAt = run, latest
-		}
-	}
-	for _, run := range append(slices.Clip(state.Runs), state.Failure) {
-		info := newJobRun(run, now)
-		if run.Started.IsZero() || info.Outcome != RunFailed && info.Outcome != RunInterrupted {
-			continue
-		}
-		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
-		if !hidesOutput && !run.End().Before(failedAt) || run.Token != 0 && run.Token == found.LastFailure.Token {
-			found.LastFailure, failedAt = info, run.End()
-		}
-		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)
-		if !run.IsTickRun() && !startedAfterAll && !run.End().Before(latest) {
-			found.Failed, latest = true, run.End()
-		}
-	}
-	if !state.Success.IsZero() && !state.Success.Before(latest) {
-		found.Failed = false
-	}
-	found.LastSuccess = clock.Later(r.LastSuccess(now), state.Success)
 }
 
 // isPassing reports whether err says nothing about the client's rights or the stored data.

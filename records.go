@@ -40,14 +40,27 @@ type Record struct {
 	// that it stops the job.
 	Overdue bool
 
+	// Removed means that the replicas of "holdfast cron" have dropped the job from their crontab, and
+	// that it has not run since. Such a job has no Due, and is neither Overdue nor Failed.
+	Removed bool
+
+	// Waiting is zero unless "holdfast cron" is still trying to start a tick, or to repeat it.
+	Waiting WaitingTick
+
 	// State is nil unless the job has one, and the client may read it.
 	State *JobState
 
 	earlier *[]record.EarlierRun // a pointer keeps Record comparable
+	group   *jobGroup
 }
 
-// maxLateness is how late the run of a tick may be before its job is overdue.
-const maxLateness = 5 * time.Minute
+// A WaitingTick is a tick that has needed an attempt for more than a few seconds.
+type WaitingTick struct {
+	Tick   time.Time
+	Since  time.Time // on the clock of Host
+	Host   string    // of the replica that recorded the wait first
+	Reason string    // the obstacle at that time
+}
 
 // Runs returns up to 20 runs of a [Once], beginning with LastRun. The earlier ones lack PID,
 // Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200
@@ -92,7 +105,11 @@ func (c *Client) findRecord(ctx context.Context, name string) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	return c.describeRecord(ctx, r, state)
+	group, err := c.findGroup(ctx, state)
+	if err != nil {
+		return Record{}, err
+	}
+	return c.describeRecord(ctx, r, state, group)
 }
 
 // Records returns all records, sorted by name. It may omit very recent ones. Options.Timeout
@@ -107,9 +124,17 @@ func (c *Client) listRecords(ctx context.Context) (all []Record, err error) {
 		return nil, err
 	}
 	stored, err := c.records.List(ctx)
-	stored, states := record.SplitStates(stored)
+	stored, states, groupStates := record.SplitStates(stored)
+	groups := make(map[string]*jobGroup, len(groupStates))
+	for name, g := range groupStates {
+		groups[name] = newJobGroup(g, time.Now())
+	}
 	for _, r := range stored {
-		found, err := c.describeRecord(ctx, r, states[r.Name])
+		var group *jobGroup
+		if state := states[r.Name]; state != nil {
+			group = groups[state.Group]
+		}
+		found, err := c.describeRecord(ctx, r, states[r.Name], group)
 		if err != nil {
 			return nil, err
 		}
@@ -120,12 +145,12 @@ func (c *Client) listRecords(ctx context.Context) (all []Record, err error) {
 	return all, err
 }
 
-// describeRecord returns the zero Record if r has nothing to show. The state may be nil.
-func (c *Client) describeRecord(ctx context.Context, r record.Record, state *record.JobState) (Record, error) {
+// describeRecord returns the zero Record if r has nothing to show. The state and the group may be nil.
+func (c *Client) describeRecord(ctx context.Context, r record.Record, state *record.JobState, group *jobGroup) (Record, error) {
 	if r.Kind == "" && state != nil {
 		r.Kind = record.Once
 	}
-	found := Record{Name: r.Name, Kind: string(r.Kind), Count: int(r.Count)}
+	found := Record{Name: r.Name, Kind: string(r.Kind), Count: int(r.Count), group: group}
 	var err error
 	switch r.Kind {
 	case record.Election:

@@ -20,6 +20,9 @@ const OverlapText = "started with --overlap; the outcome is recorded separately"
 // MaxOutput is the limit of JobRun.Output in bytes.
 const MaxOutput = 2000
 
+// MaxLateness is how late the run of a tick may be before its job is overdue.
+const MaxLateness = 5 * time.Minute
+
 const (
 	maxPauses = 10
 	maxAlerts = 32
@@ -40,6 +43,39 @@ type JobState struct {
 	Success time.Time `json:"success,omitzero"` // the latest end of one of them that succeeded
 	Failure JobRun    `json:"failure,omitzero"`
 	Alerts  []Alert   `json:"alerts,omitempty"`
+
+	// Clients of v0.5.0 drop these fields when they write. The job then has no known replicas.
+	Group    string    `json:"group,omitempty"`
+	Origin   Origin    `json:"origin,omitzero"`
+	Crontabs []string  `json:"crontabs,omitempty"` // the digests of those that have the job
+	Removed  time.Time `json:"removed,omitzero"`   // when that was found; it outlasts the group's evidence
+	Wait     Wait      `json:"wait,omitzero"`      // the latest
+}
+
+// A Wait says that a replica has a tick that needs an attempt, and keeps trying it.
+type Wait struct {
+	Tick     time.Time `json:"tick"`
+	Attempts int       `json:"attempts,omitempty"` // those that the tick has had
+	Since    time.Time `json:"since"`
+	Until    time.Time `json:"until"` // when the replicas give it up
+	Host     string    `json:"host,omitempty"`
+	Reason   string    `json:"reason,omitempty"`
+}
+
+// IsFor reports whether the wait is for the attempt of tick that follows the given number.
+func (w Wait) IsFor(tick time.Time, attempts int) bool {
+	return w.Tick.Equal(tick) && w.Attempts == attempts
+}
+
+// NoteWait records w, unless that wait or a later one is on record.
+func (s *JobState) NoteWait(w Wait, now time.Time) {
+	known := cmp.Or(s.Wait.Tick.Compare(w.Tick), cmp.Compare(s.Wait.Attempts, w.Attempts)) >= 0
+	if known && !s.Wait.Tick.After(now) { // A wrong clock must not keep later waits out.
+		return
+	}
+	w.Tick, w.Since, w.Until = w.Tick.UTC(), Stamp(w.Since), Stamp(w.Until)
+	w.Host, w.Reason = Cut(w.Host, maxEarlierText), Cut(MaskSecrets(w.Reason), 2*maxEarlierText)
+	s.Wait = w
 }
 
 // A Pause has no Until while it lasts.
@@ -159,15 +195,20 @@ func (s *JobState) IsEmpty() bool {
 	return s.Schedule == "" && len(s.Pauses) == 0 && len(s.Runs) == 0 && s.Failure.Outcome == ""
 }
 
-// SplitStates takes the states of jobs out of a sorted list, and returns them by the job's name. A job
+// SplitStates takes the states of jobs and groups out of a sorted list, and returns them by name. A job
 // that has only a state gets a record without a kind.
-func SplitStates(all []Record) (rest []Record, states map[string]*JobState) {
-	states, named := map[string]*JobState{}, map[string]bool{}
+func SplitStates(all []Record) (rest []Record, states map[string]*JobState, groups map[string]*GroupState) {
+	states, groups, named := map[string]*JobState{}, map[string]*GroupState{}, map[string]bool{}
 	for _, r := range all {
-		if name, ok := strings.CutPrefix(r.Name, JobPrefix); !ok || r.Kind != Job {
+		job, isJob := strings.CutPrefix(r.Name, JobPrefix)
+		group, isGroup := strings.CutPrefix(r.Name, GroupPrefix)
+		switch {
+		case isGroup && r.Kind == Group:
+			groups[group] = r.Group
+		case !isJob || r.Kind != Job:
 			rest, named[r.Name] = append(rest, r), true
-		} else if r.Job != nil && !r.Job.IsEmpty() {
-			states[name] = r.Job
+		case r.Job != nil && !r.Job.IsEmpty():
+			states[job] = r.Job
 		}
 	}
 	for name := range states {
@@ -176,7 +217,7 @@ func SplitStates(all []Record) (rest []Record, states map[string]*JobState) {
 		}
 	}
 	slices.SortStableFunc(rest, func(a, b Record) int { return strings.Compare(a.Name, b.Name) })
-	return rest, states
+	return rest, states, groups
 }
 
 func prepend[T any](first T, rest []T, limit int) []T {

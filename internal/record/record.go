@@ -21,6 +21,7 @@ const (
 	Latch    Kind = "latch"
 	Waits    Kind = "waits" // see package deadlock
 	Job      Kind = "job"   // the state of a scheduled job; see JobPrefix
+	Group    Kind = "group" // the replicas of "holdfast cron"; see GroupPrefix
 )
 
 // Record is the decoded form of a driver.Value. It is stored as JSON, and readers ignore the
@@ -66,6 +67,9 @@ type Record struct {
 
 	// The state of a job only.
 	Job *JobState `json:"job,omitempty"`
+
+	// A group only.
+	Group *GroupState `json:"group,omitempty"`
 }
 
 // IdleTTL is how long the record of an open latch or an election without a leader is kept. It

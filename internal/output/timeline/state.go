@@ -47,7 +47,8 @@ func OtherRuns(r holdfast.Record) []holdfast.RunInfo {
 	}
 	ticks := r.Runs()
 	return slices.DeleteFunc(slices.Clone(r.State.Runs), func(run holdfast.RunInfo) bool {
-		return run.Overlapping && slices.ContainsFunc(ticks, func(t holdfast.RunInfo) bool { return t.Overlapping && t.Token == run.Token })
+		// An overlapping run is in both lists, and so is a manual one that has counted for a tick.
+		return run.Token != 0 && slices.ContainsFunc(ticks, func(t holdfast.RunInfo) bool { return t.Token == run.Token })
 	})
 }
 

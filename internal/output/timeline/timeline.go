@@ -39,12 +39,12 @@ func hasTickOf(s *schedule.Schedule, run holdfast.RunInfo) bool {
 }
 
 // NextTick returns the first tick that is still to come. It returns the zero time for a run per
-// period, for a paused job, and if the recorded next tick has passed and the schedule is unknown.
+// period, for a paused or removed job, and if the recorded next tick has passed and the schedule is unknown.
 func (t Timeline) NextTick() time.Time {
 	switch {
 	case t.Record.Due.After(t.Now):
 		return t.Record.Due
-	case t.Schedule != nil && !t.Record.State.Paused():
+	case t.Schedule != nil && !t.Record.State.Paused() && !t.Record.Removed:
 		return t.Schedule.Next(t.Now)
 	}
 	return time.Time{}

@@ -1,0 +1,68 @@
+package record
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// registrationAge is when a registration is repeated, well before it expires.
+	registrationAge = 30 * 24 * time.Hour
+
+	maxJobCrontabs = 8
+)
+
+// An Origin is the line from which "holdfast cron" has taken a job's schedule.
+type Origin struct {
+	Crontab string `json:"crontab"` // a digest, as in a Replica
+	File    string `json:"file,omitempty"`
+	Line    int    `json:"line,omitempty"`
+}
+
+// A Registration is a job as one replica has it.
+type Registration struct {
+	Origin
+	Group     string
+	Schedule  string
+	Due, Next time.Time // its next two ticks
+	Loaded    bool      // the replica has just loaded it, so it is the latest word
+}
+
+// SetSchedule registers a schedule with its next two ticks.
+func (s *JobState) SetSchedule(schedule string, due, next, now time.Time) {
+	s.Registered = now
+	if s.Schedule != schedule {
+		s.Schedule, s.Since, s.Due, s.Next = schedule, now, due.UTC(), next.UTC()
+		s.Origin = Origin{}
+	}
+}
+
+// Register records that a replica has the job. It changes nothing if the state says so already.
+// The group is nil if it is unknown.
+func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
+	r.File = Cut(r.File, maxEarlierText)
+	if s.yieldsTo(r, g, now) && (s.Schedule != r.Schedule || s.Origin != r.Origin) {
+		s.SetSchedule(r.Schedule, r.Due, r.Next, now)
+		s.Origin = r.Origin
+	}
+	if !slices.Contains(s.Crontabs, r.Crontab) {
+		others := slices.DeleteFunc(s.Crontabs, func(digest string) bool { return g != nil && !g.InUse(digest, now) })
+		s.Crontabs = prepend(r.Crontab, others, maxJobCrontabs)
+	}
+	s.Group, s.Removed = r.Group, time.Time{}
+	if now.Sub(s.Registered) > registrationAge {
+		s.Registered = now
+	}
+}
+
+// yieldsTo reports whether r may replace the schedule and its origin. Two live replicas must not
+// overwrite each other without end.
+func (s *JobState) yieldsTo(r Registration, g *GroupState, now time.Time) bool {
+	switch {
+	case r.Loaded || s.Schedule == "":
+		return true
+	case s.Origin.Crontab == "": // An older daemon has written last, and may still be live.
+		return s.Schedule == r.Schedule
+	}
+	return g != nil && s.Origin.Crontab != r.Crontab && !g.InUse(s.Origin.Crontab, now)
+}

@@ -1,0 +1,91 @@
+package holdfast
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+func init() {
+	record.StoreOf = func(client any, name string) (*record.Store, error) {
+		c := client.(*Client)
+		if err := c.checkRecordCall(name, record.Once); err != nil {
+			return nil, err
+		}
+		return c.records, nil
+	}
+}
+
+// A Replica is one "holdfast cron" of a group. Those of v0.5.0 and earlier are not on record.
+// Anyone who can write to the store controls its strings.
+type Replica struct {
+	Host    string
+	PID     int
+	Version string
+	Started time.Time // on its own clock
+	Seen    time.Time // its last sign of life, likewise
+	Jobs    int
+
+	// Crontab is the same for the replicas whose jobs have the same names, schedules and flags.
+	Crontab string
+
+	// A replica that is neither live nor stopped has been silent for two minutes.
+	Live, Stopped bool
+}
+
+// Replicas returns the replicas of the job's group, in the order in which they joined it. It includes
+// those that were lost in the last hour and, if none is live, the last ones. Do not change the slice.
+func (r Record) Replicas() []Replica {
+	if r.group == nil {
+		return nil
+	}
+	return r.group.replicas
+}
+
+// A jobGroup is a group as it was read. All of its jobs share it.
+type jobGroup struct {
+	*record.GroupState
+	replicas []Replica
+}
+
+// newJobGroup returns nil if g is nil.
+func newJobGroup(g *record.GroupState, now time.Time) *jobGroup {
+	if g == nil {
+		return nil
+	}
+	group := &jobGroup{GroupState: g}
+	for _, r := range g.Replicas {
+		group.replicas = append(group.replicas, Replica{
+			Host: r.Host, PID: r.PID, Version: r.Version, Started: r.Started, Seen: r.Seen, Jobs: r.Jobs, Crontab: r.Crontab,
+			Live: r.IsLive(now), Stopped: r.Stopped,
+		})
+	}
+	return group
+}
+
+// findGroup returns the group of a job whose state may be nil. A client may lack the right to read it.
+func (c *Client) findGroup(ctx context.Context, state *record.JobState) (*jobGroup, error) {
+	if state == nil || state.Group == "" || c.checkName(record.GroupPrefix+state.Group) != nil {
+		return nil, nil
+	}
+	switch g, err := c.records.GetGroup(ctx, state.Group); {
+	case err == nil:
+		return newJobGroup(g, time.Now()), nil
+	case ctx.Err() != nil || isPassing(err):
+		return nil, err
+	}
+	return nil, nil
+}
+
+// notifyGroup makes the replicas read their jobs' states again. Without it they do so at the next
+// tick, so a failure does not matter.
+func (c *Client) notifyGroup(ctx context.Context, name string) {
+	if name == "" || c.checkName(record.GroupPrefix+name) != nil {
+		return
+	}
+	_ = c.records.UpdateGroup(ctx, name, func(g *record.GroupState, now time.Time) bool {
+		g.Changes++
+		return g.HasLiveReplica(now)
+	})
+}

@@ -1,0 +1,123 @@
+package holdfast
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// describeJob decides a job's status, from the record of its ticks, its state, which may be nil, and
+// its group. Everything that shows a job, or raises an alarm for it, follows these rules:
+//
+//   - It has failed if the run that ended last did, or if a tick could not start after that.
+//     Manual runs count like the others.
+//   - Its due tick follows that of the last run, unless a new schedule or the end of a pause has set
+//     another since. A paused job has none.
+//   - It is overdue if that tick is too old, or if the last one lies in the future.
+//   - A tick waits if a replica has said so, nothing has happened to it since, and the group is not dead.
+//   - A removed job is none of these.
+func (found *Record) describeJob(r record.Record, state *record.JobState, now time.Time) {
+	if state == nil {
+		state = new(record.JobState)
+	} else {
+		found.State = new(newJobState(state, now))
+	}
+	if r.Token != 0 {
+		found.LastRun = found.State.resolve(newRunInfo(r))
+		if len(r.Earlier) > 0 {
+			found.earlier = &r.Earlier
+		}
+	}
+	found.describeOutcomes(r, state, now)
+	found.describeDue(r, state, now)
+	found.Removed = found.group != nil && found.group.HasRemoved(state, lastRunTime(r, state, now), now)
+	if found.Removed {
+		found.Due, found.Overdue, found.Failed = time.Time{}, false, false
+	} else if w := state.Wait; found.stillWaits(w, now) {
+		found.Waiting = WaitingTick{Tick: w.Tick, Since: w.Since, Host: w.Host, Reason: w.Reason}
+	}
+}
+
+// describeDue sets Schedule, Due and Overdue.
+func (found *Record) describeDue(r record.Record, state *record.JobState, now time.Time) {
+	found.Schedule, found.Due = r.Schedule, r.Next
+	gap := r.Next.Sub(r.Tick)
+	changed := state.Schedule != "" && state.Schedule != r.Schedule && r.StartTime(now).Before(state.Since)
+	if r.Token == 0 || changed {
+		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
+	} else if !r.Next.IsZero() && found.State.Skips(r.Next) {
+		found.Due, gap = state.Due, state.Next.Sub(state.Due)
+	}
+	if state.Paused() {
+		found.Due = time.Time{}
+	}
+	late := !found.Due.IsZero() && now.Sub(found.Due) > min(gap, record.MaxLateness)
+	// A tick from a clock that was ahead keeps all earlier ticks from running.
+	blocked := r.Tick.Sub(now) > maxTickLead
+	found.Overdue = late || blocked
+}
+
+func (found *Record) stillWaits(w record.Wait, now time.Time) bool {
+	switch last := found.LastRun; {
+	case !now.Before(w.Until) || found.State.Skips(w.Tick):
+		return false
+	case found.group != nil && !found.group.HasLiveReplica(now):
+		return false
+	case last.Tick.Equal(w.Tick):
+		return last.Attempt == w.Attempts && (last.Outcome == RunFailed || last.Outcome == RunInterrupted)
+	default:
+		return last.Tick.Before(w.Tick)
+	}
+}
+
+// lastRunTime returns when the job was last known to be in use, or the zero time. For a tick that is
+// its own time, because its run may start just after the replica has dropped the job.
+func lastRunTime(r record.Record, state *record.JobState, now time.Time) time.Time {
+	last := r.Tick
+	if r.Token != 0 && last.IsZero() {
+		last = r.StartTime(now)
+	}
+	for _, run := range state.Runs {
+		if run.Manual {
+			last = clock.Later(last, run.Started)
+		}
+	}
+	return last
+}
+
+// describeOutcomes sets Failed, LastSuccess and LastFailure. The runs of ticks are in order, so
+// only the others need to be compared by time.
+func (found *Record) describeOutcomes(r record.Record, state *record.JobState, now time.Time) {
+	var latest, failedAt time.Time
+	for i, run := range slices.Backward(found.Runs()) {
+		if run.Overlapping || run.Outcome == RunInProgress {
+			continue
+		}
+		if latest = run.Started.Add(run.Took); i == 0 {
+			latest = r.StartTime(now).Add(run.Took)
+		}
+		if found.Failed = run.Outcome == RunFailed || run.Outcome == RunInterrupted; found.Failed {
+			found.LastFailure, failedAt = run, latest
+		}
+	}
+	for _, run := range append(slices.Clip(state.Runs), state.Failure) {
+		info := newJobRun(run, now)
+		if run.Started.IsZero() || info.Outcome != RunFailed && info.Outcome != RunInterrupted {
+			continue
+		}
+		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
+		if !hidesOutput && !run.End().Before(failedAt) || run.Token != 0 && run.Token == found.LastFailure.Token {
+			found.LastFailure, failedAt = info, run.End()
+		}
+		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)
+		if !run.IsTickRun() && !startedAfterAll && !run.End().Before(latest) {
+			found.Failed, latest = true, run.End()
+		}
+	}
+	if !state.Success.IsZero() && !state.Success.Before(latest) {
+		found.Failed = false
+	}
+	found.LastSuccess = clock.Later(r.LastSuccess(now), state.Success)
+}
