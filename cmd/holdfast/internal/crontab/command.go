@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/user"
+	"path"
 	"runtime"
 	"slices"
 	"strconv"
@@ -57,6 +59,39 @@ func (p *parser) isUserColumn(j *Job, text string) bool {
 	return common || strings.Contains(next, "/") || slices.Contains(shellWords, next) || j.hasProgram(next)
 }
 
+// resemblesUserColumn reports whether text starts with a user that [parser.isUserColumn] takes for a
+// program, although another command seems to follow.
+func (p *parser) resemblesUserColumn(j *Job, text string) bool {
+	word, rest := cutWord(text)
+	if rest == "" || !userName().MatchString(word) || slices.Contains(shellWords, word) {
+		return false
+	}
+	isUser := slices.Contains(commonUsers, word) || p.userID(word) != ""
+	if !isUser || !j.hasProgram(word) {
+		return false
+	}
+	switch next, _ := cutWord(rest); {
+	case slices.Contains(subcommands, next):
+		return false
+	case slices.Contains(shellWords, next), commandStart().MatchString(next):
+		return true
+	case !strings.Contains(next, "/"):
+		return j.hasProgram(next)
+	case lint.IsInterpreter(word): // Its script may be executable too.
+		return lint.IsInterpreter(next) || path.Ext(next) == ".sh"
+	default:
+		_, err := exec.LookPath(next)
+		return err == nil || inBinDirectory().MatchString(next)
+	}
+}
+
+var (
+	// subcommands are also programs or words of the shell, as in "git reset".
+	subcommands    = strings.Fields("diff exec reset sync")
+	commandStart   = lazyregexp.New(`^(?:[A-Z][A-Z\d_]*=|[.[{]$)`)
+	inBinDirectory = lazyregexp.New(`^/(?:\S*/)?s?bin/[^/]+$`)
+)
+
 // userID returns "" for an unknown user.
 func (p *parser) userID(name string) string {
 	id, known := p.users[name]
@@ -85,6 +120,10 @@ func (p *parser) checkCommand(j *Job, text string) {
 	}
 	if word, _ := cutWord(text); moreSchedule().MatchString(text) && (word == "at" || !j.hasProgram(word)) {
 		p.warnf(`the command starts like a part of a schedule; put the time into five fields, as in "0 3 * * MON", and the zone into CRON_TZ`)
+		return
+	}
+	if word, _ := cutWord(text); p.resemblesUserColumn(j, text) {
+		p.warnf("%q runs as a program, but is also a user; remove it if it is a user column, or else write the program's path", word)
 		return
 	}
 	percent := strings.IndexByte(strings.ReplaceAll(text, `\%`, "_"), '%')

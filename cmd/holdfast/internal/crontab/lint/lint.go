@@ -32,6 +32,9 @@ var dialects = map[string]dialect{"sh": bash, "bash": bash, "dash": dash, "ash":
 // Knows reports whether a shell has the syntax of sh.
 func Knows(shell string) bool { return dialects[path.Base(shell)] != foreign }
 
+// IsInterpreter reports whether a program takes a script as its argument.
+func IsInterpreter(program string) bool { return interpreter().MatchString(path.Base(program)) }
+
 // A Checker checks commands. It remembers what it has learned about files, and is not safe for
 // concurrent use.
 type Checker struct {
