@@ -34,6 +34,26 @@ var forms = []func() *regexp.Regexp{
 	lazyregexp.New(`PRIVATE KEY-----\n([\w+/=\n]*[\w+/=])`),
 }
 
+// commonError matches the first two words of errors that follow a colon, as in "auth: connection refused".
+// One word would not do, because a password can be any word.
+var commonError = lazyregexp.New(`(?i)^(?:connection (?:refused|reset|closed|timed)|(?:signature|token) (?:has|is|expired)|` +
+	`(?:permission|access) denied|(?:failed|unable) to|could not|no such|not found|authentication failed|` +
+	`invalid (?:credentials|signature|character)|context (?:deadline|canceled)|dial tcp|i/o timeout|unexpected EOF)\b`)
+
+// findForms returns the start and the end of each secret that has one of the forms.
+func findForms(text string) (spans [][2]int) {
+	for _, form := range forms {
+		for _, match := range form().FindAllStringSubmatchIndex(text, -1) {
+			start, end := match[2], match[3]
+			wordAfterColon := strings.HasSuffix(text[:start], ": ") && !strings.Contains(text[start:end], " ")
+			if !wordAfterColon || !commonError().MatchString(text[start:]) {
+				spans = append(spans, [2]int{start, end})
+			}
+		}
+	}
+	return spans
+}
+
 var (
 	secretName = lazyregexp.New(`(?i)pass|pwd|secret|token|key|credential|auth(?:[^o]|oriz|$)|private|salt|cookie|signature|webhook|dsn|(?:^|_)(?:pw|pat|pin)$`)
 	// notSecret matches the variables that only have such a name.
@@ -60,12 +80,11 @@ func newMasker(env, args []string) *masker {
 
 // learn adds the secrets within text, which a job may also print alone.
 func (m *masker) learn(text string) {
-	for _, form := range forms {
-		for _, match := range form().FindAllStringSubmatch(text, -1) {
-			m.addValue(strings.Trim(match[1], `"';`))
-			if end := strings.IndexAny(match[1], `"';&`); end > 0 {
-				m.addValue(match[1][:end])
-			}
+	for _, span := range findForms(text) {
+		secret := text[span[0]:span[1]]
+		m.addValue(strings.Trim(secret, `"';`))
+		if end := strings.IndexAny(secret, `"';&`); end > 0 {
+			m.addValue(secret[:end])
 		}
 	}
 }
@@ -82,7 +101,7 @@ func (m *masker) addValue(secret string) {
 
 // mask finds all secrets before it replaces any, because they can overlap.
 func (m *masker) mask(text string) string {
-	var spans [][2]int
+	spans := findForms(text)
 	for secret := range m.values {
 		for start := 0; ; start++ {
 			i := strings.Index(text[start:], secret)
@@ -91,11 +110,6 @@ func (m *masker) mask(text string) string {
 			}
 			start += i
 			spans = append(spans, [2]int{start, start + len(secret)})
-		}
-	}
-	for _, form := range forms {
-		for _, match := range form().FindAllStringSubmatchIndex(text, -1) {
-			spans = append(spans, [2]int{match[2], match[3]})
 		}
 	}
 	slices.SortFunc(spans, func(a, b [2]int) int { return a[0] - b[0] })

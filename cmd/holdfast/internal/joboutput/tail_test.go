@@ -47,6 +47,28 @@ func TestTailHidesSecrets(t *testing.T) {
 	}
 }
 
+func TestTailKeepsACommonErrorAfterATellingWord(t *testing.T) {
+	for text, want := range map[string]string{
+		"auth: connection refused":                  "auth: connection refused",
+		"invalid token: signature has expired":      "invalid token: signature has expired",
+		"read secret: Permission denied":            "read secret: Permission denied",
+		"auth: failed to send password=hunter22":    "auth: failed to send password=xxxxx",
+		"password: hunter was refused":              "password: xxxxx was refused",
+		"password: access for bob":                  "password: xxxxx for bob",
+		"password: connection\nrefused":             "password: xxxxx\nrefused",
+		"password=access denied":                    "password=xxxxx denied",
+		"password: no suchlike":                     "password: xxxxx suchlike",
+		"Authorization: access denied for hunter22": "Authorization: xxxxx",
+	} {
+		if got := newMasker(nil, []string{"echo", text}).mask(text); got != want {
+			t.Errorf("%q is kept as %q", text, got)
+		}
+	}
+	if got := newMasker([]string{"PASSWORD=access"}, nil).mask("password: access denied"); got != "password: xxxxx denied" {
+		t.Errorf("a known secret is kept as %q", got)
+	}
+}
+
 func TestTailMasksBeforeItCuts(t *testing.T) {
 	if got := tailOf("a correct", "other\n", " horse\n", "open"); got != "other\na xxxxx\nopen" {
 		t.Errorf("a secret in two writes is kept as %q", got)
