@@ -72,6 +72,8 @@ func TestLineThatCannotDoWhatItSaysGetsOneWarning(t *testing.T) {
 		"only a comment": {
 			"# holdfst: --attempts 2", "# hold-fast --name a", "# holdfast; --max-hold 1h --ttl 1m", "# holdfast cron: --attempts=2", "# --attempts 2",
 			"# holdfast: atempts 2", "# holdfast: retries=3", "# holdfast attempts=2", "# holdfast: -- name a", "# holdfast：--name a", "$ ./a # holdfast --name a",
+			"# holdfast: report --attempts 2", "# holdfast: our jobs", "# holdfast:", "#Holdfast : --", "## holdfast: # --name a", "# holdfast: @daily ./a",
+			`# holdfast: "--name a"`, "$ ./a\n# holdfast: report", "$ ./a # holdfast: report --attempts 2", "$ ./a #holdfast: attempts 2",
 		},
 	} {
 		for _, text := range texts {
@@ -95,11 +97,36 @@ func TestOrdinaryLineGetsNoWarning(t *testing.T) {
 		"SHELL=shells/bash\n$ [[ -n a ]] && source ./a &>log", "SHELL=shells/bash\nBASH_ENV=x\n$ no; ./no", "SHELL=shells/fish\n$ no (date) &", "SHELL=shells/zsh\n$ no *(.) ${(U)a}",
 		"PATH=app\n$ b", "HOME=.", "MAILTO=\"\"", "CRON_TO=ops", "CRON_LOG=x", "SPELL=1", "PATHS=a:b", "OPTS=-e A=b", "HOLDFAST_AGENT=x", "TIMEZONE=UTC\n$ ./a $TIMEZONE",
 		"*/7 */5 */2 */6 * ./a", "*/60 */24 * */12 * ./a", "0-59/30 9-17/4 * * */7 ./a", "5/10 */12 */15 * * ./a",
-		"# holdfast: our jobs", "# Holdfast - the nightly jobs", "# holdfast cron --attempts 2 shop crontab", "# --- backups ---", "# --name is optional here", "# m h dom mon dow",
+		"# Holdfast - the nightly jobs", "# holdfast cron --attempts 2 shop crontab", "# --- backups ---", "# --name is optional here", "# m h dom mon dow",
 		"# holdfast runs these", "# Holdfast crontab", "# holdfast version 2", "# - name",
 	} {
 		if got := parse(crontabOf(text)).Problems; got != nil {
 			t.Errorf("%q has the problems %v", text, got)
+		}
+	}
+}
+
+func TestFlagWithoutEffectGetsAWarningOnItsLine(t *testing.T) {
+	onTestMachine(t)
+	for flags, want := range map[string]string{
+		"--name a\n--name b":              "--name is replaced on line 2",
+		"--attempts 2 --attempts 3":       "--attempts is replaced on line 1",
+		"--attempts 2\n--overlap":         "--attempts has no effect",
+		"--overlap --ttl 1m":              "--ttl has no effect",
+		"--on-lost warn\n--each":          "--on-lost has no effect",
+		"--each --catch-up 1h":            "--catch-up has no effect",
+		"--attempts 2\n--attempts=2":      "",
+		"--overlap --catch-up 1h":         "",
+		"--overlap --attempts 1":          "",
+		"--each --catch-up 0":             "",
+		"--each --ttl 9m --kill-grace 1m": "",
+	} {
+		got := parse("# holdfast: " + strings.ReplaceAll(flags, "\n", "\n# holdfast: ") + "\n@daily ./a").Problems
+		if want == "" && got == nil {
+			continue
+		}
+		if want == "" || len(got) != 1 || !got[0].Warning || got[0].Line != 1 || !strings.Contains(got[0].Text, want) {
+			t.Errorf("%q has the problems %v, want %q", flags, got, want)
 		}
 	}
 }

@@ -144,9 +144,11 @@ func (p *parser) fail(line int, err error) {
 	p.errors = append(p.errors, Problem{Line: line, Text: err.Error()})
 }
 
-func (p *parser) warnf(format string, args ...any) {
+func (p *parser) warnf(format string, args ...any) { p.warnAt(p.line, format, args...) }
+
+func (p *parser) warnAt(line int, format string, args ...any) {
 	if !p.tooManyWarnings() {
-		p.warnings = append(p.warnings, Problem{p.line, fmt.Sprintf(format, args...), true})
+		p.warnings = append(p.warnings, Problem{line, fmt.Sprintf(format, args...), true})
 	}
 }
 
@@ -161,7 +163,7 @@ func (p *parser) parseLine(line string) error {
 	case line[0] == '#':
 		text := usertext.Clean(strings.TrimLeft(line, "#"))
 		if !directiveForm().MatchString(text) && resemblesDirective(text) {
-			p.warnf(`this line is only a comment; to give the next job flags, write them as in "# holdfast: --attempts 2"`)
+			p.warnf(`this line is only a comment; to give the next job flags, write them as in "# holdfast: --name report --attempts 2"`)
 		}
 		return p.parseComment(text)
 	}
@@ -175,6 +177,7 @@ func (p *parser) parseJob(line string) (err error) {
 	job, name := &Job{Options: p.Defaults, Line: p.line, Env: slices.Clip(p.env)}, ""
 	if d := p.directive; d != nil {
 		job.Options, name, p.directive = d.Options, d.name, nil
+		p.warnAboutIdleFlags(d)
 	}
 	times, command := splitTimes(line)
 	if job.Schedule, err = p.parseTimes(times, command); err != nil {

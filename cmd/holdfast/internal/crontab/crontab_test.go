@@ -41,7 +41,7 @@ g/report|CRON_TZ=Europe/Berlin 0 0 3 * * FRI#3|./report.sh|b c|[--attempts=2 --m
 `
 	for _, text := range []string{
 		plain, "\ufeff" + plain, strings.TrimSpace(plain),
-		strings.ReplaceAll(plain, "\n", " \r\n"), strings.ReplaceAll(plain, "\n", "\n\n\t# holdfast: our jobs\n  "),
+		strings.ReplaceAll(plain, "\n", " \r\n"), strings.ReplaceAll(plain, "\n", "\n\n\t# holdfast runs our jobs\n  "),
 		strings.ReplaceAll(plain, "* ", "*\t "), strings.ReplaceAll(plain, "* ", "*\u00a0"),
 		strings.ReplaceAll(plain, "A=b c", `A = "b c"`), strings.ReplaceAll(plain, "name report ", "name='report'\n#holdfast "),
 		strings.Join(strings.Split(plain, ""), "\x00") + "\x00",

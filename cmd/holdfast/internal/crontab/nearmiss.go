@@ -79,6 +79,8 @@ func (p *parser) meantVariable(name, value string) (meant string) {
 }
 
 var (
+	// ownComment matches the start of every directive that the manual shows.
+	ownComment = lazyregexp.New(`(?i)^holdfast[\s\pZ]*[:：]`)
 	// dashedComment matches a few words, and a flag after them.
 	dashedComment = lazyregexp.New(`^(.{0,24}?)(?:^|[^\pL\pN\p{Pd}])(\p{Pd}+ ?)(\pL[\pL_-]*)(.*)$`)
 	// bareComment matches a word, a colon, and a setting without dashes.
@@ -89,6 +91,9 @@ var (
 
 // resemblesDirective reports whether a comment was probably meant as flags for the next job.
 func resemblesDirective(text string) bool {
+	if ownComment().MatchString(text) {
+		return true
+	}
 	if m := dashedComment().FindStringSubmatch(text); m != nil {
 		head, dashes, isFlag := letters(m[1]), m[2], similarFlag(m[3]) != ""
 		onlyFlags := isFlag && flagValues().MatchString(m[4])

@@ -112,8 +112,14 @@ func (j *Job) Flags() []string {
 // A directive is a comment with flags for the next job.
 type directive struct {
 	Options
-	name string
-	line int
+	name  string
+	line  int // the first
+	given []givenFlag
+}
+
+type givenFlag struct {
+	name, value string
+	line        int
 }
 
 var (
@@ -132,10 +138,10 @@ func (p *parser) parseComment(text string) error {
 	}
 	p.directive = cmp.Or(p.directive, &directive{Options: p.Defaults, line: p.line})
 	flags, _, _ := strings.Cut(m[1]+m[2], " #")
-	return p.directive.parse(quotedWord().FindAllString(flags, -1))
+	return p.directive.parse(p.line, quotedWord().FindAllString(flags, -1))
 }
 
-func (d *directive) parse(words []string) error {
+func (d *directive) parse(line int, words []string) error {
 	s := pflag.NewFlagSet("", pflag.ContinueOnError)
 	s.SetOutput(io.Discard)
 	d.Register(s)
@@ -150,6 +156,9 @@ func (d *directive) parse(words []string) error {
 		} else if f.Name == "name" {
 			invalid = CheckName("--name", d.name)
 		}
+		if invalid == nil {
+			d.given = append(d.given, givenFlag{f.Name, f.Value.String(), line})
+		}
 		return invalid
 	})
 	if err == nil && s.NArg() > 0 {
@@ -162,4 +171,35 @@ func (d *directive) parse(words []string) error {
 		return errors.New("a job with --overlap or --each has one attempt; remove --attempts")
 	}
 	return cmp.Or(invalid, d.Check())
+}
+
+// warnAboutIdleFlags warns about the flags that have no effect on the directive's job.
+func (p *parser) warnAboutIdleFlags(d *directive) {
+	last := map[string]givenFlag{}
+	for _, f := range d.given {
+		last[f.name] = f
+	}
+	for _, f := range d.given {
+		switch final := last[f.name]; {
+		case f.value != final.value:
+			p.warnAt(f.line, "this --%s is replaced on line %d, because both apply to the job on line %d", f.name, final.line, p.line)
+		case d.Each && d.ignores(f.name):
+			p.warnAt(f.line, "--%s has no effect on a job with --each", f.name)
+		case d.Overlap && d.ignores(f.name):
+			p.warnAt(f.line, "--%s has no effect on a job with --overlap", f.name)
+		}
+	}
+}
+
+// ignores reports whether a job without a lock does not do what a flag asks for.
+func (o *Options) ignores(flag string) bool {
+	switch flag {
+	case "attempts":
+		return o.Run.Attempts > 1
+	case "catch-up":
+		return o.Each && o.CatchUp > 0
+	case "ttl":
+		return o.Run.KillGrace == 0 // A long grace is accepted only with a long TTL.
+	}
+	return flag == "on-lost"
 }

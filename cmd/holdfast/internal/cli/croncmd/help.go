@@ -63,7 +63,8 @@ refuses the file. The job's full name is GROUP/NAME. The default NAME is the
 program and a hash of the line, so an edited line is a new job.
 
 --check, the start and a reload warn about a job that this machine cannot start,
-a command that its shell would misread, and a misspelled flag or variable. They
-run nothing for that, and show at most 40 problems. Only errors refuse the file.
+a command that its shell would misread, a misspelled variable, and a comment or
+flag of holdfast without effect. They run nothing for that, and show at most 40
+problems. Only errors refuse the file.
 
 A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.`

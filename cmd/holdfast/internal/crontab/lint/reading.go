@@ -71,7 +71,7 @@ func (r *reading) walk(root syntax.Node, enclosed bool) {
 }
 
 var (
-	flagsComment   = lazyregexp.New(`(?i)^[#\s]*hold-?fast\W*\s\p{Pd}+\pL`)
+	flagsComment   = lazyregexp.New(`(?i)^[#\s]*hold-?fast(?:\s*:|\W*\s\p{Pd}+\pL)`)
 	endsWithOption = lazyregexp.New(`\s--?(?:channel|room|color|tag|label|topic|to|password)\s+$`)
 	formatsPercent = strings.Fields("date printf find stat git curl time ffmpeg rotatelogs cronolog ts xargs expr")
 )
