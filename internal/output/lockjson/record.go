@@ -41,15 +41,18 @@ type Stored struct {
 	Count  int     `json:"count,omitempty"` // of a closed latch
 
 	// A job only.
-	LastRun     *Run      `json:"last_run,omitempty"`
-	Schedule    string    `json:"schedule,omitempty"`
-	Registered  string    `json:"registered_schedule,omitempty"`
-	Overdue     bool      `json:"overdue,omitempty"`
-	Failed      bool      `json:"failed,omitempty"`
-	Paused      bool      `json:"paused,omitempty"`
-	PausedSince time.Time `json:"paused_since,omitzero"`
-	LastSuccess time.Time `json:"last_success,omitzero"`
-	LastFailure *Run      `json:"last_failure,omitempty"`
+	LastRun     *Run        `json:"last_run,omitempty"`
+	Schedule    string      `json:"schedule,omitempty"`
+	Registered  string      `json:"registered_schedule,omitempty"`
+	Overdue     bool        `json:"overdue,omitempty"`
+	Failed      bool        `json:"failed,omitempty"`
+	Paused      bool        `json:"paused,omitempty"`
+	PausedSince time.Time   `json:"paused_since,omitzero"`
+	LastSuccess time.Time   `json:"last_success,omitzero"`
+	LastFailure *Run        `json:"last_failure,omitempty"`
+	Removed     bool        `json:"removed,omitempty"`
+	Waiting     WaitingTick `json:"waiting,omitzero"`
+	Cron        Origin      `json:"cron,omitzero"`
 
 	// The latest first; only where one job is shown.
 	Runs      []Run `json:"runs,omitempty"`
@@ -61,13 +64,15 @@ type Stored struct {
 func NewStored(r holdfast.Record) Stored {
 	s := Stored{
 		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
-		Paused: r.State.Paused(), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
+		Paused: timeline.IsPaused(r), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
+		Removed: r.Removed, Waiting: newWaitingTick(r.Waiting),
 	}
 	if timeline.HasRun(r) {
 		s.LastRun, s.Schedule = new(NewRun(r.LastRun)), r.LastRun.Schedule
 	}
 	if r.State != nil {
 		s.Registered = r.State.Schedule
+		s.Cron = Origin{Group: r.State.Group, File: r.State.File, Line: r.State.Line}
 	}
 	if r.LastFailure.Outcome != "" {
 		s.LastFailure = new(NewRun(r.LastFailure))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // A gap's ticks are counted one by one, and the search for a rare tick is slow.
@@ -32,7 +33,7 @@ type Gap struct {
 // Attempt returns the number of the run's attempt, or a word for a run that has none.
 func Attempt(run holdfast.RunInfo) string {
 	switch {
-	case run.Manual:
+	case run.Manual, run.Outcome == holdfast.RunSucceeded && run.Details == record.ManualText:
 		return "manual"
 	case run.Attempt == 0:
 		return "no start"
@@ -80,16 +81,20 @@ func (t Timeline) tickEvents() []Event {
 
 // latestGaps returns the gaps since the last run.
 func (t Timeline) latestGaps() (events []Event) {
-	r := t.Record
+	r, end := t.Record, t.Now
+	if IsWaiting(r) { // That tick has not been missed yet.
+		end = r.Waiting.Tick
+	}
 	switch {
+	case r.Removed:
 	case t.Schedule == nil:
-		if r.Overdue && r.Due.Before(t.Now) && r.Due.After(r.LastRun.Tick) && !t.failedToStart(r.Due) {
+		if r.Overdue && r.Due.Before(end) && r.Due.After(r.LastRun.Tick) && !t.failedToStart(r.Due) {
 			events = []Event{{Gap: &Gap{First: r.Due, Ticks: 1, More: true}}}
 		}
 	case !awaitsFirstRun(r):
-		events = t.gaps(r.LastRun.Due, t.Now)
+		events = t.gaps(r.LastRun.Due, end)
 	default:
-		events = t.gaps(r.State.Due, t.Now)
+		events = t.gaps(r.State.Due, end)
 		if pauses := r.State.Pauses; len(pauses) > 0 { // Before State.Due, only the pauses are certain.
 			first := t.Schedule.Next(clock.Later(pauses[len(pauses)-1].Since.Add(-1), r.LastRun.Tick))
 			earlier := t.gaps(first, slices.MinFunc([]time.Time{r.State.Due, t.Now}, time.Time.Compare))

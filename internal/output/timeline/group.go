@@ -3,6 +3,7 @@ package timeline
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,6 +48,61 @@ func Groups(records []holdfast.Record) []Group {
 		groups = append(groups, *byName[name])
 	}
 	return groups
+}
+
+// GroupOf returns the job's group from a result of [Groups], or nil.
+func GroupOf(r holdfast.Record, groups []Group) *Group {
+	i, ok := slices.BinarySearchFunc(groups, GroupName(r), func(g Group, name string) int { return strings.Compare(g.Name, name) })
+	if !ok {
+		return nil
+	}
+	return &groups[i]
+}
+
+// IsAbandoned is like the field Abandoned, but g may be nil.
+func (g *Group) IsAbandoned() bool { return g != nil && g.Abandoned }
+
+// ReplicaStates are the results of [ReplicaState].
+var ReplicaStates = []string{"live", "stopped", "lost"}
+
+// ReplicaState returns "lost" for a replica that has fallen silent without stopping.
+func ReplicaState(r holdfast.Replica) string {
+	switch {
+	case r.Live:
+		return "live"
+	case r.Stopped:
+		return "stopped"
+	}
+	return "lost"
+}
+
+// Count returns the number of replicas in one of [ReplicaStates].
+func (g *Group) Count(state string) (n int) {
+	for _, r := range g.Replicas {
+		if ReplicaState(r) == state {
+			n++
+		}
+	}
+	return n
+}
+
+// Summary counts the replicas, as in "2 live, 1 lost".
+func (g *Group) Summary() string {
+	var parts []string
+	for _, state := range ReplicaStates {
+		if n := g.Count(state); n > 0 {
+			parts = append(parts, strconv.Itoa(n)+" "+state)
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// LastSeen returns the latest sign of life of any replica.
+func (g *Group) LastSeen() (last time.Time) {
+	for _, r := range g.Replicas {
+		last = clock.Later(last, r.Seen)
+	}
+	return last
 }
 
 func newGroup(name string, replicas []holdfast.Replica) *Group {

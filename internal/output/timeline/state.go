@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // NoRun stands in for the outcome of a job that has not run.
@@ -21,6 +22,29 @@ func IsPeriodic(r holdfast.Record) bool {
 
 // IsRegistered reports whether a scheduler that obeys a pause has loaded the job.
 func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Schedule != "" }
+
+var defaultName = lazyregexp.New(`/.+-[0-9a-f]{10}$`)
+
+// HasDefaultName reports whether "holdfast cron" seems to have named the job after its program and a
+// hash of its line.
+func HasDefaultName(r holdfast.Record) bool {
+	return IsRegistered(r) && defaultName().MatchString(r.Name)
+}
+
+// IsPaused reports whether a pause keeps the job from running. A removed job keeps its pause in case
+// it returns, but nobody needs to end it.
+func IsPaused(r holdfast.Record) bool { return r.State.Paused() && !r.Removed }
+
+// IsWaiting reports whether a replica is still trying one of the job's ticks.
+func IsWaiting(r holdfast.Record) bool { return !r.Waiting.Tick.IsZero() }
+
+// GroupName returns the job's group, or "" if it is unknown.
+func GroupName(r holdfast.Record) string {
+	if r.State == nil {
+		return ""
+	}
+	return r.State.Group
+}
 
 // PausedSince returns the start of the job's pause, or the zero time if it is not paused.
 func PausedSince(r holdfast.Record) time.Time {
@@ -80,4 +104,32 @@ func Current(r holdfast.Record) holdfast.RunInfo {
 func HasToken(r holdfast.Record, token int64) bool {
 	return token != 0 && (token == r.LastRun.Token ||
 		r.State != nil && slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Token == token }))
+}
+
+// States are the words by which jobs can be selected. A job may be in several states.
+var States = []string{"problem", "overdue", "failed", "abandoned", "waiting", "paused", "removed", "running", "succeeded", "new"}
+
+// InState reports whether the job is in one of [States]. Its group may be nil.
+func InState(r holdfast.Record, g *Group, state string) bool {
+	switch state {
+	case "problem":
+		return r.Overdue || r.Failed || g.IsAbandoned()
+	case "overdue":
+		return r.Overdue
+	case "failed":
+		return r.Failed
+	case "abandoned":
+		return g.IsAbandoned()
+	case "waiting":
+		return IsWaiting(r)
+	case "paused":
+		return IsPaused(r)
+	case "removed":
+		return r.Removed
+	case "running":
+		return Current(r).Outcome == holdfast.RunInProgress
+	}
+	// As in the lists, any other state takes the place of a success and of "new".
+	other := r.Overdue || r.Failed || r.Removed || IsWaiting(r) || IsPaused(r)
+	return !other && string(Current(r).Outcome) == state
 }

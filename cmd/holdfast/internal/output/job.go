@@ -93,7 +93,42 @@ func (j job) fields() [][2]string {
 		{"success", success},
 		{"failure", j.describeFailure()},
 		{"paused", j.describePause()},
-	}, timing)
+		{"removed", j.describeRemoval()},
+		{"waiting", j.describeWait()},
+	}, timing, j.originFields())
+}
+
+// originFields say where holdfast cron has found the job.
+func (j job) originFields() [][2]string {
+	if timeline.GroupName(j.Record) == "" {
+		return nil
+	}
+	fields := [][2]string{{"group", quoteCell(j.State.Group)}}
+	if j.State.Line > 0 {
+		fields = append(fields, [2]string{"crontab", fmt.Sprintf("%s, line %d", quoteCell(j.State.File), j.State.Line)})
+	}
+	return fields
+}
+
+func (j job) describeRemoval() string {
+	if !j.Removed {
+		return ""
+	}
+	return "no replica has the job any more; holdfast jobs --forget takes it off the list"
+}
+
+func (j job) describeWait() string {
+	if !timeline.IsWaiting(j.Record) {
+		return ""
+	}
+	w := j.Waiting
+	return fmt.Sprintf("tick %s is still being tried; %s ago, %s reported: %s",
+		j.formatTime(w.Tick), duration.Brief(j.timeline.Now.Sub(w.Since)), quoteCell(w.Host), record.Cut(w.Reason, maxField))
+}
+
+// DescribeWait returns a sentence about a job that has a waiting tick.
+func DescribeWait(r holdfast.Record) string {
+	return fmt.Sprintf("job %q: %s", r.Name, newJob(r).describeWait())
 }
 
 // describeManualRun returns "" unless a manual run gives the job its state.
@@ -208,6 +243,9 @@ func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.Da
 // jobState fills the column STATE of a job without a hold.
 func jobState(r holdfast.Record) string {
 	flags, run := jobFlags(r), timeline.Current(r)
+	if r.Removed && run.Outcome != holdfast.RunInProgress { // Its last outcome no longer matters.
+		return "removed"
+	}
 	if r.Failed && run.Overlapping && !timeline.IsFailure(run) { // Such a job may always be running.
 		flags = slices.Insert(flags, 0, string(holdfast.RunFailed))
 	}
@@ -222,8 +260,14 @@ func jobFlags(r holdfast.Record) (flags []string) {
 	if r.Overdue {
 		flags = append(flags, "overdue")
 	}
-	if r.State.Paused() {
+	if timeline.IsWaiting(r) {
+		flags = append(flags, "waiting")
+	}
+	if timeline.IsPaused(r) {
 		flags = append(flags, "paused")
+	}
+	if r.Removed {
+		flags = append(flags, "removed")
 	}
 	return flags
 }

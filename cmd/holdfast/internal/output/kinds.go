@@ -40,6 +40,9 @@ func shownKind(h holdfast.Holder, r holdfast.Record) string {
 
 // recordState is like [lockjson.RecordState], but a job's other runs count too.
 func recordState(r holdfast.Record) string {
+	if r.Removed {
+		return "removed"
+	}
 	if r.Kind == KindOnce {
 		return string(timeline.Current(r).Outcome)
 	}
