@@ -31,12 +31,13 @@ func JobList(records []holdfast.Record, width int) string {
 type JobObject struct {
 	lockjson.Unheld
 	NextTicks []time.Time `json:"next_ticks,omitempty"`
+	Abandoned bool        `json:"abandoned,omitempty"`
 }
 
 // JobsJSON converts the records of jobs.
-func JobsJSON(records []holdfast.Record, withRuns bool) (objects []JobObject) {
+func JobsJSON(records []holdfast.Record, groups []timeline.Group, withRuns bool) (objects []JobObject) {
 	for _, r := range records {
-		o := JobObject{lockjson.NewUnheld(r), newJob(r).timeline.NextTicks()}
+		o := JobObject{lockjson.NewUnheld(r), newJob(r).timeline.NextTicks(), timeline.GroupOf(r, groups).IsAbandoned()}
 		if withRuns {
 			o.Stored = lockjson.NewStoredInFull(r)
 		}

@@ -142,6 +142,18 @@ func (p *Printer) Emit(e Event) {
 	fmt.Fprintf(p.w, "%s\n", escapeJSON(line))
 }
 
+// PrintTable prints the lines of a table as they are, so its cells must have been quoted.
+func (p *Printer) PrintTable(table string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	fmt.Fprint(p.w, table)
+}
+
+// CanConfirm reports whether the user can see and answer a prompt.
+func CanConfirm() bool {
+	return term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
+}
+
 // Confirm prints a question and reports whether the user answered yes.
 func (p *Printer) Confirm(question string, in io.Reader) bool {
 	p.mu.Lock()

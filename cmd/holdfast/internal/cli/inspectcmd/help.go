@@ -64,25 +64,32 @@ Exit codes:
    77  the store refused the request, or NAME has another kind`
 
 const jobsHelp = `Jobs lists the jobs of holdfast cron, --schedule and --every, or those that
-match PATTERN. With NAME, it prints that job's next three ticks, its last runs,
-and its last failure with any output that cron --keep-output has stored.`
+match PATTERN. With NAME, it prints that job's file and line, its next three
+ticks, its last runs, and its last failure with any output that cron
+--keep-output has stored. It warns of a group that has no live replica.`
 
-const jobsExamples = `  # List the jobs of one crontab.
-  holdfast jobs 'shop/*'
-
-  # Print a job's runs for a script.
+const jobsExamples = `  holdfast jobs 'shop/*'            # the jobs of one group
+  holdfast jobs --replicas shop     # its daemons
+  holdfast jobs --state problem     # overdue, failed or abandoned
   holdfast jobs --json shop/report
-
-  # Skip a job's ticks for a while, on all replicas.
   holdfast jobs --pause shop/report
-  holdfast jobs --resume shop/report`
+  holdfast jobs --resume 'shop/*'
+  holdfast jobs --forget --state removed`
 
-const jobsNotes = `A pause stops no run, and its ticks are never made up. A paused job is not
-overdue. Only holdfast cron newer than v0.4.0 obeys a pause: run --schedule,
-run --every and the Go, Python and Node APIs ignore it.
+const jobsNotes = `STATE is problem, overdue, failed, abandoned (no replica is live), waiting (a
+tick is still being tried), paused, removed (from the crontab), running,
+succeeded or new. A replica is live, stopped, or lost after two minutes of
+silence. Those with the same DIGEST have the same names, schedules and flags.
+
+A pause stops no run, and its ticks are never made up. A paused job is not
+overdue. Only holdfast cron newer than v0.4.0 obeys a pause.
+
+A change by PATTERN or --state, and --forget, lists the jobs and asks first.
+Without a terminal, use --yes. A PATTERN that is a job's name changes only it.
 
 Jobs exits with 0 whatever the outcomes of the runs are, or with:
-   64  invalid flag or pattern
-   66  the job NAME is not on record
+   64  invalid flag or pattern, or no terminal for confirmation
+   66  the job NAME is not on record, or no job matches the PATTERN to change
    69  the store is unreachable
+   75  you declined, or a job has changed since it was listed
    77  the store refused the request`

@@ -1,5 +1,5 @@
 // Package inspectcmd implements the subcommands ls, show, jobs and leader. They only read
-// the store, except that jobs can pause and resume a job.
+// the store, except that jobs can pause, resume and forget jobs.
 package inspectcmd
 
 import (

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,13 +14,18 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/jobbatch"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // jobsCommand implements "holdfast jobs".
 type jobsCommand struct {
 	inspector
-	pause, resume bool
+	state                 string
+	replicas              bool
+	pause, resume, forget bool
+	yes                   bool
 }
 
 // NewJobs returns the subcommand jobs.
@@ -27,7 +33,7 @@ func NewJobs(out *output.Printer) *cobra.Command {
 	in := &jobsCommand{inspector: inspector{lookup.New(out)}}
 	c := &cobra.Command{
 		Use:     "jobs [flags] [NAME | PATTERN]",
-		Short:   "List scheduled jobs or the runs of one, or pause one",
+		Short:   "List scheduled jobs and their replicas, or pause or forget jobs",
 		Long:    jobsHelp,
 		Example: jobsExamples,
 		Annotations: map[string]string{
@@ -43,49 +49,122 @@ func NewJobs(out *output.Printer) *cobra.Command {
 	}
 	in.Register(c)
 	in.RegisterJSON(c)
-	c.Flags().BoolVar(&in.pause, "pause", false, "make holdfast cron skip the ticks of the job NAME")
-	c.Flags().BoolVar(&in.resume, "resume", false, "end the pause of the job NAME")
+	f := c.Flags()
+	f.Var(cmdline.String(&in.state, "STATE"), "state", "select only the jobs in this state, or in any of a list with commas")
+	f.BoolVar(&in.replicas, "replicas", false, "list the replicas of holdfast cron in place of their jobs")
+	f.BoolVar(&in.pause, "pause", false, "make holdfast cron skip the ticks of the jobs")
+	f.BoolVar(&in.resume, "resume", false, "end the pause of the jobs")
+	f.BoolVar(&in.forget, "forget", false, "forget the jobs, as unlock --reset does")
+	f.BoolVarP(&in.yes, "yes", "y", false, "do not ask for confirmation")
 	return c
 }
 
 func (in *jobsCommand) run(c *cobra.Command, args []string) error {
 	ctx := c.Context()
-	switch err := cmp.Or(in.Resolve(c), checkPattern(args)); {
+	action, actionErr := in.action()
+	switch err := cmp.Or(in.Resolve(c), checkPattern(args), in.checkState(c), actionErr); {
 	case err != nil:
 		return err
-	case !in.pause && !in.resume:
+	case in.replicas:
+		return in.WithStore(ctx, func() error { return in.printReplicas(ctx, args) })
+	case action == "":
 		return in.WithStore(ctx, func() error { return in.printJobs(ctx, args) })
-	case in.pause && in.resume:
-		return exit.Usagef("--pause and --resume cannot be used together")
-	case len(args) == 0 || args[0] == "":
-		return exit.Usagef("no job is named; give a NAME that holdfast jobs lists")
+	case len(args) == 0 && in.state == "", len(args) == 1 && args[0] == "":
+		return exit.Usagef("no job is named; give a NAME that holdfast jobs lists, a PATTERN or --state")
 	}
-	return in.WithStore(ctx, func() error { return in.changePause(ctx, args[0]) })
+	return in.WithStore(ctx, func() error { return in.change(ctx, action, args) })
 }
 
-func (in *inspector) printJobs(ctx context.Context, args []string) error {
-	jobs, err := in.findRecords(ctx, args)
-	jobs = slices.DeleteFunc(jobs, func(r holdfast.Record) bool { return r.Kind != output.KindOnce })
-	switch one := isLiteral(args); {
-	case err != nil:
-		return err
-	case one && len(jobs) == 0:
-		return in.unknownJobError(ctx, args[0])
-	case in.JSON:
-		return output.WriteRecords(output.JobsJSON(jobs, one)...)
-	case one:
-		return in.showText(nil, jobs[0], nil, nil)
-	case len(jobs) == 0:
-		in.Out.Warnf("no job was found%s", in.Store.LocationSuffix())
+// action returns "" if the flags ask only for a list.
+func (in *jobsCommand) action() (jobbatch.Action, error) {
+	var given []string
+	for flag, set := range map[string]bool{"pause": in.pause, "resume": in.resume, "forget": in.forget, "replicas": in.replicas} {
+		if set {
+			given = append(given, flag)
+		}
+	}
+	slices.Sort(given)
+	switch {
+	case len(given) > 1:
+		return "", exit.Usagef("--%s and --%s cannot be used together", given[0], given[1])
+	case len(given) == 0 || in.replicas:
+		return "", nil
+	}
+	return jobbatch.Action(given[0]), nil
+}
+
+// checkState refuses an empty --state too, which with --yes would select all jobs.
+func (in *jobsCommand) checkState(c *cobra.Command) error {
+	if !c.Flags().Changed("state") {
 		return nil
 	}
-	return output.Write(output.JobList(jobs, output.StdoutWidth()))
+	for state := range strings.SplitSeq(in.state, ",") {
+		if !slices.Contains(timeline.States, state) {
+			return exit.Usagef("unknown --state %.40q; use one of %s", state, strings.Join(timeline.States, ", "))
+		}
+	}
+	return nil
 }
 
-func (in *inspector) unknownJobError(ctx context.Context, name string) error {
-	hint := "; give one name, not a pattern"
-	if !listing.IsPattern(name) {
-		hint = in.SuggestJob(ctx, name)
+// printJobs keeps all but the jobs off standard output, where scripts expect nothing else.
+func (in *jobsCommand) printJobs(ctx context.Context, args []string) error {
+	one := isLiteral(args)
+	s, err := in.selectJobs(ctx, args)
+	switch {
+	case err != nil:
+		return err
+	case in.JSON:
+		return output.WriteRecords(output.JobsJSON(s.jobs, s.groups, one)...)
+	case len(s.jobs) == 0:
+		in.Out.Warnf("no job was found%s", in.Store.LocationSuffix())
+		return nil
+	case one:
+		err = in.showText(nil, s.jobs[0], nil, nil)
+	default:
+		err = output.Write(output.JobList(s.jobs, output.StdoutWidth()))
+		in.explainWaits(s.jobs)
 	}
-	return exit.Errorf(exit.NotHeld, "job %q is not on record%s%s", name, in.Store.LocationSuffix(), hint)
+	if width := output.StdoutWidth(); width > 0 && len(s.groups) > 0 && !in.Quiet {
+		in.Out.PrintTable("\n" + output.ReplicaList(s.groups, width))
+	}
+	in.explainGroups(s.groups)
+	return err
+}
+
+// printReplicas prints the groups whose own name matches the argument, or that of one of their jobs.
+func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
+	matches := nameMatcher(args)
+	s, err := in.readJobs(ctx, nameMatcher(nil))
+	s.jobs = slices.DeleteFunc(s.jobs, func(r holdfast.Record) bool { return !matches(r.Name) && !matches(timeline.GroupName(r)) })
+	groups := s.inState(in.state).groups
+	switch {
+	case err != nil:
+		return err
+	case in.JSON:
+		return output.WriteRecords(lockjson.NewCronGroups(groups)...)
+	case len(groups) == 0:
+		in.Out.Warnf("no replica was found%s; those of v0.5.0 and earlier are not on record", in.Store.LocationSuffix())
+		return nil
+	}
+	defer in.explainGroups(groups)
+	return output.Write(output.ReplicaList(groups, output.StdoutWidth()))
+}
+
+func (in *inspector) explainWaits(jobs []holdfast.Record) {
+	const maxNotes = 10
+	waiting := filter(jobs, timeline.IsWaiting)
+	for _, r := range waiting[:min(len(waiting), maxNotes)] {
+		in.Out.Warnf("%s", output.DescribeWait(r))
+	}
+	if more := len(waiting) - maxNotes; more > 0 {
+		in.Out.Warnf("%d more are waiting; holdfast jobs NAME has the obstacle of each", more)
+	}
+}
+
+func (in *inspector) explainGroups(groups []timeline.Group) {
+	for _, g := range groups {
+		if problem := output.GroupProblem(g); problem != "" {
+			in.Out.Warnf("%s", problem)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -23,7 +24,7 @@ func register(t *testing.T, in *inspector, name string) *holdfast.Job {
 
 func runJobs(t *testing.T, in *inspector, args ...string) string {
 	t.Helper()
-	stdout, err := captureStdout(t, func() error { return in.printJobs(t.Context(), args) })
+	stdout, err := captureStdout(t, func() error { return (&jobsCommand{inspector: *in}).printJobs(t.Context(), args) })
 	must(t, err)
 	return stdout
 }
@@ -123,7 +124,7 @@ func TestPauseAndResume(t *testing.T) {
 		change := func(pause bool) string {
 			t.Helper()
 			stderr.Reset()
-			stdout, err := captureStdout(t, func() error { return (&jobsCommand{*in, pause, !pause}).changePause(t.Context(), "k") })
+			stdout, err := runChange(t, jobsCommand{inspector: *in, pause: pause, resume: !pause}, "k")
 			must(t, err)
 			return stdout + stderr.String()
 		}
@@ -158,12 +159,11 @@ func TestUnknownJobIsAnErrorThatSuggestsItsGroup(t *testing.T) {
 		register(t, in, "shop/report")
 		register(t, in, "shop/old-report")
 		pause := &jobsCommand{inspector: *in, pause: true}
-		for _, err := range []error{in.printJobs(t.Context(), []string{"report"}), pause.changePause(t.Context(), "report")} {
+		for _, err := range []error{pause.printJobs(t.Context(), []string{"report"}), pause.change(t.Context(), jobbatch.Pause, []string{"report"})} {
 			if text := clitest.ErrorText(err); exit.Code(err) != exit.NotHeld || !strings.HasSuffix(text, `; did you mean "shop/report"?`) {
 				t.Errorf("got %q with exit code %d", text, exit.Code(err))
 			}
 		}
-		wantText(t, clitest.ErrorText(pause.changePause(t.Context(), "shop/*")), "not a pattern")
 		if list := runJobs(t, in); strings.Contains(list, "paused") {
 			t.Errorf("a job was paused:\n%s", list)
 		}

@@ -3,34 +3,31 @@ package inspectcmd
 import (
 	"context"
 	"fmt"
+	"path"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// changePause implements --pause and --resume.
-func (in *jobsCommand) changePause(ctx context.Context, name string) error {
-	r, err := in.Record(ctx, name)
-	switch {
-	case err != nil:
-		return err
-	case r.Kind != output.KindOnce:
-		return in.unknownJobError(ctx, name)
-	case in.pause:
+// changePause implements --pause and --resume for one job, which need no confirmation.
+func (in *jobsCommand) changePause(ctx context.Context, action jobbatch.Action, r holdfast.Record) (err error) {
+	if action == jobbatch.Pause {
 		err = in.pauseJob(ctx, r)
-	default:
+	} else {
 		err = in.resumeJob(ctx, r)
 	}
 	if err != nil || !in.JSON {
 		return err
 	}
-	if r, err = in.Record(ctx, name); err != nil {
+	s, err := in.readJob(ctx, r.Name)
+	if err != nil {
 		return fmt.Errorf("the change was made, but the job cannot be shown: %w", err)
 	}
-	return output.WriteRecords(output.JobsJSON(recordList(r), false)...)
+	return output.WriteRecords(output.JobsJSON(s.jobs, s.groups, false)...)
 }
 
 func (in *jobsCommand) pauseJob(ctx context.Context, r holdfast.Record) error {
@@ -38,14 +35,31 @@ func (in *jobsCommand) pauseJob(ctx context.Context, r holdfast.Record) error {
 		return err
 	}
 	in.Out.Infof("paused", "job %q is paused until holdfast jobs --resume; a run in progress finishes", r.Name)
-	const others = "run --schedule, run --every, the Go, Python and Node APIs and cron of v0.4.0 ignore"
-	if timeline.IsRegistered(r) {
-		in.Out.Infof("paused", "only holdfast cron newer than v0.4.0 obeys a pause; %s it", others)
-	} else {
-		in.Out.WarnOnce(fmt.Sprintf("job %q may keep running, because no holdfast cron newer than v0.4.0 has loaded it, "+
-			"and %s a pause; stop it where it is started", r.Name, others))
-	}
+	in.explainPause([]holdfast.Record{r})
 	return nil
+}
+
+// explainPause says how the jobs may run in spite of a pause.
+func (in *jobsCommand) explainPause(jobs []holdfast.Record) {
+	const others = "run --schedule, run --every, the Go, Python and Node APIs and cron of v0.4.0 ignore"
+	if unloaded := filter(jobs, func(r holdfast.Record) bool { return !timeline.IsRegistered(r) }); len(unloaded) > 0 {
+		in.Out.WarnOnce(fmt.Sprintf("%s may keep running, because no holdfast cron newer than v0.4.0 has loaded it, "+
+			"and %s a pause; stop it where it is started", nameFirst(unloaded), others))
+	} else {
+		in.Out.Infof("paused", "only holdfast cron newer than v0.4.0 obeys a pause; %s it", others)
+	}
+	if unnamed := filter(jobs, timeline.HasDefaultName); len(unnamed) > 0 {
+		in.Out.WarnOnce(fmt.Sprintf("%s is named after its line, so an edited line is a new job that is not paused; "+
+			"to keep the pause, put \"# holdfast: --name %s\" above the line", nameFirst(unnamed), path.Base(unnamed[0].Name)))
+	}
+}
+
+// nameFirst returns the subject of a sentence that is true of each of the jobs.
+func nameFirst(jobs []holdfast.Record) string {
+	if len(jobs) == 1 {
+		return fmt.Sprintf("job %q", jobs[0].Name)
+	}
+	return fmt.Sprintf("job %q, like %s,", jobs[0].Name, output.Count(len(jobs)-1, "other"))
 }
 
 func (in *jobsCommand) resumeJob(ctx context.Context, r holdfast.Record) error {

@@ -26,7 +26,8 @@ period, and LEFT is the time until the next one is due.
 A scheduled job is overdue if no run has started for a tick that has passed.
 STATE then says "overdue", or for example "failed,overdue". If the last run
 still holds the lock, NOTE says "overdue", and a warning names the job. Both
-say "paused" in the same way. A job that has never run is "new".
+say "paused", "waiting" (a tick is still being tried) and "removed" (from its
+crontab) in the same way. A job that has never run is "new".
 
 NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
 for this one. A warning then names all processes in the cycle.
@@ -67,7 +68,8 @@ A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}. A job has last_run
 {outcome, details, tick, attempt, started, took, period, due, token, host, pid}
 and, where they apply, schedule, registered_schedule, overdue, failed, paused,
-paused_since, last_success and last_failure. A new job has no last_run.
+paused_since, removed, waiting {tick, since, host, reason}, cron {group, file,
+line}, last_success and last_failure. A new job has no last_run.
 A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
 holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,

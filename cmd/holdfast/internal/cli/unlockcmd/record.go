@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -26,6 +27,8 @@ func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
 	}
 	err = u.NotHeldError(name, u.Waiters(ctx, name))
 	switch {
+	case r.Removed:
+		return fmt.Errorf("%w; use --reset to forget the removed job", err)
 	case r.State.Paused():
 		return fmt.Errorf("%w; use holdfast jobs --resume to end the job's pause", err)
 	case timeline.IsRegistered(r):
@@ -52,13 +55,15 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 	switch {
 	case err != nil:
 		return err
+	case r.Kind != output.KindOnce && listing.IsPattern(name):
+		return exit.Errorf(exit.NotHeld, "%q has no last run%s; for a pattern, use holdfast jobs --forget", name, u.Store.LocationSuffix())
 	case r.Kind != output.KindOnce:
 		return exit.Errorf(exit.NotHeld, "%q has no last run%s%s", name, u.Store.LocationSuffix(), u.SuggestJob(ctx, name))
 	case u.token.given && !u.isToken(r.LastRun.Token):
 		return recordChangedError(r)
 	}
 	flags, question, text := describeReset(r)
-	if !timeline.IsPeriodic(r) && !u.JSON {
+	if !timeline.IsPeriodic(r) && !r.Removed && !u.JSON {
 		u.Out.Infof("warning", "after a reset, holdfast cron waits for the next tick; to repeat a run now, use holdfast cron --run NAME GROUP FILE")
 	}
 	if err := u.confirmRecord(ctx, r, flags, question); err != nil {
@@ -99,7 +104,7 @@ func (u *unlocker) confirmRecord(ctx context.Context, r holdfast.Record, flags, 
 	switch {
 	case u.yes || u.selected:
 		return nil
-	case !isInteractive():
+	case !output.CanConfirm():
 		return exit.Usagef("%s, and confirmation needs a terminal; use %s", output.DescribeRecord(r), flags)
 	}
 	u.Out.Printf("holder", "%s%s", output.DescribeRecord(r), u.Store.LocationSuffix())

@@ -21,7 +21,7 @@ func (u *unlocker) unlockShared(ctx context.Context, hs []holdfast.Holder) error
 		return u.reportShared(ctx, hs)
 	case !u.now && i >= 0:
 		return exit.Usagef("a %s of lock %q never expires: %s; use --now to remove it", noun, name, output.NewHolder(hs[i]).Identity())
-	case !u.yes && !u.selected && !isInteractive():
+	case !u.yes && !u.selected && !output.CanConfirm():
 		b := output.HeldBy(hs...)
 		return exit.Usagef("lock %q %s %s, and confirmation needs a terminal; use --yes for all %ss, or %s for the first only",
 			name, b.Verb(), b, noun, flagsFor(hs[0]))

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
@@ -90,11 +89,6 @@ func (u *unlocker) run(c *cobra.Command, args []string) error {
 	return u.WithStore(c.Context(), func() error { return u.unlock(c.Context(), name) })
 }
 
-// isInteractive reports whether the user can see and answer a prompt.
-func isInteractive() bool {
-	return term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
-}
-
 func (u *unlocker) unlock(ctx context.Context, name string) error {
 	if u.reset {
 		return u.forgetRun(ctx, name)
@@ -132,7 +126,7 @@ func (u *unlocker) unlockExclusive(ctx context.Context, h holdfast.Holder) error
 		return u.report(ctx, h)
 	case neverExpires(h) && !u.now:
 		return exit.Usagef("lock %q is %s and never expires; use --now to free it", name, output.HeldBy(h))
-	case !u.yes && !u.selected && !isInteractive():
+	case !u.yes && !u.selected && !output.CanConfirm():
 		return exit.Usagef("lock %q is %s, and confirmation needs a terminal; use --yes, or %s for this holder only",
 			name, output.HeldBy(h), flagsFor(h))
 	case !u.yes && !u.selected && !u.confirm(h):
