@@ -27,9 +27,10 @@ func (x *exchange) listJSON() {
 }
 
 func (x *exchange) jobsJSON() {
+	q, queryErr := snapshot.ParseJobQuery(x.r.Form)
 	offset, offsetErr := x.number("offset")
 	limit, limitErr := x.number("limit")
-	if err := cmp.Or(offsetErr, limitErr); err != nil {
+	if err := cmp.Or(queryErr, offsetErr, limitErr); err != nil {
 		x.refuse(http.StatusBadRequest, err)
 		return
 	}
@@ -38,7 +39,7 @@ func (x *exchange) jobsJSON() {
 		x.refuse(http.StatusServiceUnavailable, cmp.Or(s.Err, s.RecordsErr))
 		return
 	}
-	found := s.SearchJobs(x.r.Form.Get("q"))
+	found := s.SearchJobs(q)
 	x.w.Header().Set("Content-Type", jsonType)
 	_ = api.WriteJobs(x.w, s, window(found, offset, limit), len(found)) // the client notices that the JSON is incomplete
 }

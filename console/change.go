@@ -15,6 +15,7 @@ import (
 // changes maps the paths that change the store to the log message of a success.
 var changes = map[string]string{
 	"revoke": "hold revoked", "open": "latch opened", "reset": "job reset", "pause": "job paused", "resume": "job resumed",
+	"pause-jobs": "job paused", "resume-jobs": "job resumed", "forget-jobs": "job reset",
 }
 
 // mayChange reports whether the console may change the store. Otherwise it replies.
@@ -39,7 +40,7 @@ func (x *exchange) changed(name, done string) {
 }
 
 // logChange records the outcome if the request is an attempt to change the store.
-func (x *exchange) logChange(err error) {
+func (x *exchange) logChange(err error, more ...slog.Attr) {
 	if changes[x.path] == "" || x.r.Method != http.MethodPost {
 		return
 	}
@@ -50,6 +51,7 @@ func (x *exchange) logChange(err error) {
 	if x.admitted && x.r.Form.Has("name") {
 		attrs = append(attrs, x.formAttrs()...)
 	}
+	attrs = append(attrs, more...)
 	if err != nil {
 		x.opts.Logger.LogAttrs(x.r.Context(), slog.LevelWarn, x.path+" failed", append(attrs, slog.Any("error", err))...)
 		return

@@ -8,7 +8,7 @@
 //	/               the list of locks, with links to the other pages
 //	/api/v1/locks   the list as JSON
 //	/api/v1/lock    the holders, the queue and the timeline of the lock ?name=NAME
-//	/api/v1/jobs    the jobs with their latest runs
+//	/api/v1/jobs    the jobs with their latest runs, and the replicas of their groups
 //	/api/v1/doctor  the findings of holdfast.Client.Diagnose
 //	/metrics        gauges for the whole store and for each job
 //	/healthz        "ok" while the console runs

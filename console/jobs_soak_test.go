@@ -3,7 +3,9 @@
 package console_test
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"runtime"
 	"slices"
 	"testing"
@@ -11,10 +13,12 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
@@ -81,5 +85,34 @@ func TestThousandsOfJobsWith20Runs(t *testing.T) {
 				t.Logf("%s: median %v, %d KB", target, times[2], size>>10)
 			}
 		})
+	}
+}
+
+func TestTenThousandJobsArePausedResumedAndForgotten(t *testing.T) {
+	t.Parallel()
+	e, store := &env{T: t}, redistest.Start(t, redistest.Spec{}).URL()
+	locks := e.own(holdfast.Open(t.Context(), store, nil))
+	var names []string
+	for i := range 10000 {
+		names = append(names, fmt.Sprintf("php-%.5x", sha256.Sum256(fmt.Append(nil, i))))
+	}
+	fakereplica.New(t, locks, "shop", "web-1").Load(names...)
+	e.startOn(locks, console.Options{AllowRevoke: true, Refresh: time.Hour})
+	for _, path := range []string{"/pause-jobs", "/resume-jobs", "/forget-jobs"} {
+		began := time.Now()
+		r := e.get(path + "?q=shop/*").shows("10,000 jobs?")
+		size, asked, requests := len(r.form().Encode()), time.Since(began), 0
+		if size > 1<<19 {
+			t.Errorf("the form has %d bytes, which is near what nginx accepts", size)
+		}
+		for ; r.Code != http.StatusSeeOther; requests++ {
+			if r = e.post(path, r.form()); r.Code != http.StatusSeeOther {
+				r.status(http.StatusConflict).omits("The change failed")
+			}
+		}
+		t.Logf("%s: %v for the question, %d KB in the form, %v in all, %d requests", path, asked, size>>10, time.Since(began), requests)
+	}
+	if left, err := locks.Records(t.Context()); len(left) > 0 || err != nil {
+		t.Errorf("%d jobs are left: %v", len(left), err)
 	}
 }

@@ -199,8 +199,8 @@ func TestManyJobsArePagedAndHealthyOnesOmittedFirst(t *testing.T) {
 		e.start(console.Options{})
 		metrics := e.get("/metrics").shows(`job_failed{name="zz-failing"} 1`, `job_overdue{name="zz-stopped"} 1`,
 			`jobs_omitted{healthy="true"} 4`, `jobs_omitted{healthy="false"} 0`)
-		if n := strings.Count(metrics.text(), "{name="); n != 4000 {
-			e.Errorf("the jobs have %d series, want 4000", n)
+		if n := strings.Count(metrics.text(), "{name="); n != 6000 {
+			e.Errorf("the jobs have %d series, want 6000", n)
 		}
 		e.get("/jobs").shows("zz-failing", "zz-stopped", "1–50 of 1,004 jobs")
 		e.get("/jobs" + e.get("/jobs?q=order-1").link("?page=")[1:]).shows("51–100 of 113 jobs")

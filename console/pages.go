@@ -35,13 +35,16 @@ func (x *exchange) listPage() {
 }
 
 func (x *exchange) jobsPage() {
-	page, err := x.number("page")
-	if err != nil {
+	q, queryErr := snapshot.ParseJobQuery(x.r.Form)
+	page, pageErr := x.number("page")
+	if err := cmp.Or(queryErr, pageErr); err != nil {
 		x.refuse(http.StatusBadRequest, err)
 		return
 	}
-	s, search := x.reader.Visit(x.r.Context()), x.r.Form.Get("q")
-	x.sendLive(s, view.Page{Template: "jobs", Title: "Jobs", Content: view.NewJobs(search, s.SearchJobs(search), page)})
+	s := x.reader.Visit(x.r.Context())
+	content := view.NewJobs(s, q, page, x.opts.AllowRevoke)
+	content.Done = x.r.Form.Get("done")
+	x.sendLive(s, view.Page{Template: "jobs", Title: "Jobs", Content: content})
 }
 
 var errNoName = errors.New("no lock is named; add ?name=NAME")

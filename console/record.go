@@ -7,13 +7,11 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/view"
+	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
-	"github.com/holdfast-go/holdfast/internal/output/timeline"
-	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // A recordChange opens a latch or changes a job. Its template and its notice have the name of its path.
@@ -39,23 +37,10 @@ var (
 		unchanged: func(form url.Values, r holdfast.Record) bool {
 			return form.Get("token") == strconv.FormatInt(r.LastRun.Token, 10) && samePause(form, r)
 		},
-		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
-			return locks.Once(r.Name, holdfast.MinPeriod, nil).Reset(ctx)
-		},
+		apply: jobbatch.Forget.Do,
 	}
-	pauseJob = recordChange{
-		verb: "Pause", kind: "once", unchanged: samePause,
-		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
-			return locks.Job(r.Name).Pause(ctx)
-		},
-	}
-	resumeJob = recordChange{
-		verb: "Resume", kind: "once", unchanged: samePause,
-		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
-			s, _ := schedule.ParseIn(r.Schedule, time.UTC) // a program may describe its ticks in any way
-			return locks.Job(r.Name).Resume(ctx, timeline.New(r, s, time.Now()).ResumeTick())
-		},
-	}
+	pauseJob  = recordChange{verb: "Pause", kind: "once", unchanged: samePause, apply: jobbatch.Pause.Do}
+	resumeJob = recordChange{verb: "Resume", kind: "once", unchanged: samePause, apply: jobbatch.Resume.Do}
 )
 
 func samePause(form url.Values, r holdfast.Record) bool { return form.Get("paused") == view.PauseID(r) }

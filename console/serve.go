@@ -18,11 +18,12 @@ import (
 
 // The limits of one request. The longest name takes 5 KB in the login form.
 const (
-	maxQuery    = 8 << 10
-	maxBody     = 16 << 10
-	readTime    = 10 * time.Second // for the body
-	handlerTime = 25 * time.Second
-	writeTime   = handlerTime + 5*time.Second
+	maxQuery     = 8 << 10
+	maxBody      = 16 << 10
+	maxBatchBody = 4 << 20          // for a list of confirmed jobs
+	readTime     = 10 * time.Second // for the body
+	handlerTime  = 25 * time.Second
+	writeTime    = handlerTime + 5*time.Second
 )
 
 var errNoPage = errors.New("the console has no such page; if it is served below a path, give it that address with --public-url (Options.PublicURL in Go)")
@@ -57,6 +58,8 @@ func findRoute(path string) route {
 		return route{get: pauseJob.confirm, post: pauseJob.run}
 	case "resume":
 		return route{get: resumeJob.confirm, post: resumeJob.run}
+	case "pause-jobs", "resume-jobs", "forget-jobs":
+		return route{get: (*exchange).confirmBatch, post: (*exchange).runBatch}
 	case "login":
 		return route{get: (*exchange).login, post: (*exchange).login}
 	case "logout":
@@ -147,10 +150,14 @@ func (x *exchange) mountWithoutSlash() string {
 
 // parseForm reports whether the request's parameters are valid. Otherwise it replies.
 func (x *exchange) parseForm() bool {
-	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, maxBody)
+	limit := int64(maxBody)
+	if x.batchAction() != "" {
+		limit = maxBatchBody
+	}
+	x.r.Body = http.MaxBytesReader(x.w, x.r.Body, limit)
 	err := x.r.ParseForm()
-	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge || x.r.ContentLength > maxBody {
-		x.refuse(http.StatusRequestEntityTooLarge, fmt.Errorf("the body has more than %d bytes; shorten it", maxBody))
+	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge || x.r.ContentLength > limit {
+		x.refuse(http.StatusRequestEntityTooLarge, fmt.Errorf("the body has more than %d bytes; shorten it", limit))
 		return false
 	}
 	if err != nil { // it may quote a part of the token

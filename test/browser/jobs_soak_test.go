@@ -4,6 +4,7 @@ package browser
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/url"
 	"regexp"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/schedule"
+	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
@@ -98,6 +100,27 @@ func TestJobsPageKeepsOpenRunsAndSearch(t *testing.T) {
 	b.want("location.href", s.url+"jobs?q=REP")
 }
 
+func TestDozenHealthyJobsFitALaptopsScreen(t *testing.T) {
+	s := newSite(t)
+	for _, group := range []string{"billing", "production-shop", "search"} {
+		var names []string
+		for i := range 4 {
+			names = append(names, fmt.Sprint("send-reminders.sh-5c7923e0d", i))
+			s.record(pastJob{group + "/" + names[i], "CRON_TZ=Europe/Berlin 30 2 * * *", "worker-1", "", strings.Repeat("s", 20)})
+		}
+		replica := fakereplica.New(t, s.client("cron", "worker-1", 7), group, "worker-1")
+		replica.Schedule = schedule.MustParse("CRON_TZ=Europe/Berlin 30 2 * * *")
+		replica.Load(names...)
+	}
+	b := newTab(t)
+	b.open(s.loginLink())
+	b.open(s.url + "jobs")
+	b.await(`document.querySelectorAll(".origin").length == 12`)
+	b.shoot("jobs-dozen")
+	b.do(chromedp.EmulateViewport(1360, 768-100)) // The browser's own bars take some of the screen.
+	b.want(`[...document.querySelectorAll(".jobs li")].filter(job => job.getBoundingClientRect().bottom <= innerHeight).length`, "12")
+}
+
 // The file jobs-wide-light.png is the source of docs/guides/console-jobs.png.
 func TestScreenshotsOfJobs(t *testing.T) {
 	s := newSite(t)
@@ -131,9 +154,13 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	servertest.Check(t, err)
 	servertest.Check(t, run.Report(holdfast.RunSucceeded, ""))
 	servertest.Check(t, run.Unlock())
-	visit("jobs", "jobs", "zones/refresh")
+	for _, host := range []string{"worker-1", "worker-2"} {
+		replica := fakereplica.New(t, s.client("cron", host, 7), "billing", host).Load("invoices", "export")
+		replica.Load("invoices", "reminders")
+	}
+	visit("jobs", "jobs", "billing/reminders")
 	b.do(chromedp.EmulateViewport(1100, 560))
-	b.want(`[...document.querySelectorAll(".jobs dl > :last-child .sub")].filter(tick => tick.offsetHeight > 25).length`, "0") // none wraps
+	b.want(`[...document.querySelectorAll(".jobs dl > :last-child dd")].filter(tick => tick.offsetHeight > 25).length`, "0") // none wraps
 	visit("jobs-in-list", "", "zones/refresh")
 	visit("job", "lock?name=billing/invoices", "2 ticks had no run")
 
@@ -143,9 +170,9 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	r.LastRun.Output = strings.Repeat("invoice\tsent\n", 40) + markup + "\nERROR: relation orders does not exist\n"
 	servertest.Check(t, c.Job(r.Name).Report(t.Context(), r.LastRun))
 	servertest.Check(t, c.Job(r.Name).Pause(t.Context()))
-	visit("job-paused", "lock?name=billing/invoices", "may keep running")
+	visit("job-paused", "lock?name=billing/invoices", "Replicas of billing")
 	b.want("document.images.length", "0")
-	visit("job-pause", "pause?name=cache/warm", "Pause this job?")
+	visit("job-pause", "pause?name=cache/warm", "may keep running")
 	visit("job-reset", "reset?name=billing/invoices", "pause ends")
 	b.open(s.url + "jobs?q=mail")
 	openRuns("jobs-open")
@@ -161,5 +188,14 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	b.open(s.url + "jobs?q=onerror")
 	openRuns("jobs-markup-open")
 	b.want("document.images.length", "0")
+	group := "x" + markup + strings.Repeat("w", 60)
+	for _, job := range []string{"a", "b"} {
+		fakereplica.New(t, c, group, job+long).Load(job).Wait(job, markup+long)
+	}
+	fakereplica.New(t, c, group+"-gone", markup).Load("php-5c7923e0d5").Stop()
+	visit("jobs-replicas", "jobs?q=wwww", "has no live replica")
+	b.want("document.images.length", "0")
+	visit("list-abandoned", "", "has no live replica")
+	visit("jobs-pause", "pause-jobs?q=x", "no name in the crontab")
 	visit("job-long", "lock?name="+url.QueryEscape(long), "Details of the last run")
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
-// maxGroups limits the groups of shards that have series.
+// maxGroups limits the groups of shards that have series, and likewise those of cron.
 const maxGroups = 1000
 
 // groups leaves out fully served groups first, and all of them if the list of locks is incomplete.
@@ -22,5 +23,26 @@ func (m *metrics) groups(s *snapshot.Snapshot) {
 	m.header("shards_unserved", "Shards of a group that no live worker holds.")
 	for _, g := range shown {
 		m.sample("shards_unserved"+label("name", g.Name), float64(len(g.Unserved)))
+	}
+}
+
+// cronGroups leaves out the abandoned groups last.
+func (m *metrics) cronGroups(s *snapshot.Snapshot) {
+	shown := slices.Clone(s.CronGroups)
+	slices.SortStableFunc(shown, func(a, b timeline.Group) int { return cmp.Compare(oneIf(b.Abandoned), oneIf(a.Abandoned)) })
+	shown = shown[:min(len(shown), maxGroups)]
+	m.header("cron_replicas", "Replicas of a group of holdfast cron.")
+	for _, g := range shown {
+		for _, state := range timeline.ReplicaStates {
+			m.sample("cron_replicas{"+pair("name", g.Name)+","+pair("state", state)+"}", float64(g.Count(state)))
+		}
+	}
+	m.header("cron_abandoned", "1 if no replica of the group is live, and none of its ticks has run since.")
+	for _, g := range shown {
+		m.sample("cron_abandoned"+label("name", g.Name), oneIf(g.Abandoned))
+	}
+	m.header("cron_jobs_differ", "1 if the live replicas of the group do not all have the same jobs.")
+	for _, g := range shown {
+		m.sample("cron_jobs_differ"+label("name", g.Name), oneIf(g.Differ))
 	}
 }

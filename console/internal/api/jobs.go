@@ -12,16 +12,18 @@ type job struct {
 	lockjson.Unheld
 	NextTick  time.Time   `json:"next_tick,omitzero"`
 	NextTicks []time.Time `json:"next_ticks,omitempty"`
+	Abandoned bool        `json:"abandoned,omitempty"`
 }
 
 // WriteJobs writes the reply of /api/v1/jobs: a page of the total results of a search in s.
 func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total int) error {
 	head := struct {
 		freshness
-		Total int `json:"total"`
-	}{newFreshness(s.ReadAt, s.Err), total}
+		Total  int                  `json:"total"`
+		Groups []lockjson.CronGroup `json:"groups"`
+	}{newFreshness(s.ReadAt, s.Err), total, lockjson.NewCronGroups(s.GroupsOf(page))}
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
-		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(j.NextTick()), j.NextTicks()}
+		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(j.NextTick()), j.NextTicks(), j.Group.IsAbandoned()}
 		entry.Stored = lockjson.NewStoredInFull(*j.Record)
 		entry.Failed = j.Failed
 		return []any{entry}

@@ -45,6 +45,7 @@ func Metrics(s *snapshot.Snapshot) []byte {
 	m.gauge("jobs_up", "1 if the last read of the store returned its jobs.", oneIf(s.RecordsErr == nil))
 	if s.RecordsErr == nil {
 		m.jobs(s)
+		m.cronGroups(s)
 	}
 	return m.text
 }
@@ -72,7 +73,11 @@ func (m *metrics) jobs(s *snapshot.Snapshot) {
 	perJob("job_failed", "1 if the latest run that has ended failed or was interrupted, or the job failed to start since.",
 		func(j *snapshot.Job) float64 { return oneIf(j.Failed) })
 	perJob("job_paused", "1 if the job is paused.",
-		func(j *snapshot.Job) float64 { return oneIf(j.State.Paused()) })
+		func(j *snapshot.Job) float64 { return oneIf(j.InState("paused")) })
+	perJob("job_waiting", "1 if a replica is still trying to start a tick, or to repeat it.",
+		func(j *snapshot.Job) float64 { return oneIf(j.InState("waiting")) })
+	perJob("job_removed", "1 if the job has been removed from its crontab.",
+		func(j *snapshot.Job) float64 { return oneIf(j.Removed) })
 }
 
 func (m *metrics) gauge(name, help string, value float64) {
@@ -90,9 +95,12 @@ func (m *metrics) sample(series string, value float64) {
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// label returns a set of one label. Invalid UTF-8 would make Prometheus reject the whole scrape.
-func label(name, value string) string {
-	return "{" + name + `="` + labelEscaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"}`
+// label returns a set of one label.
+func label(name, value string) string { return "{" + pair(name, value) + "}" }
+
+// pair formats a label. Invalid UTF-8 would make Prometheus reject the whole scrape.
+func pair(name, value string) string {
+	return name + `="` + labelEscaper.Replace(strings.ToValidUTF8(value, "\uFFFD")) + `"`
 }
 
 func age(l *snapshot.Lock) float64 {

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -16,10 +17,12 @@ import (
 type Job struct {
 	*holdfast.Record
 	ReadAt time.Time
+	Group  *timeline.Group // nil unless its replicas are known
 
 	// Failed is that of the Record, but also lasts while a client of v0.2.0 runs the job again.
 	Failed bool
 
+	place int                                // the result of rank
 	parse func() (*schedule.Schedule, error) // shared by the jobs with the same schedule
 }
 
@@ -35,12 +38,14 @@ func (s *Snapshot) indexJobs(before *Snapshot) {
 			parsers[text] = sync.OnceValues(func() (*schedule.Schedule, error) { return schedule.ParseIn(text, time.UTC) })
 		}
 		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, Failed: hasFailed(l.Record, before), parse: parsers[text]}
+		l.Job.Group = timeline.GroupOf(*l.Record, s.CronGroups)
+		l.Job.place = l.Job.rank()
 		if s.Jobs = append(s.Jobs, l.Job); l.Job.NeedsAttention() {
 			s.Totals.Attention++
 		}
 	}
 	slices.SortFunc(s.Jobs, func(a, b *Job) int {
-		return cmp.Or(cmp.Compare(b.urgency(), a.urgency()), strings.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.Name, b.Name))
 	})
 }
 
@@ -73,25 +78,64 @@ func (j *Job) Current() holdfast.RunInfo { return timeline.Current(*j.Record) }
 // NeedsAttention reports whether the job is overdue or has failed.
 func (j *Job) NeedsAttention() bool { return j.Overdue || j.Failed }
 
-func (j *Job) urgency() int {
-	switch {
-	case j.Overdue:
-		return 3
-	case j.Failed:
-		return 2
-	case j.State.Paused():
-		return 1
-	}
-	return 0
+// InState is [timeline.InState].
+func (j *Job) InState(state string) bool {
+	r := *j.Record
+	r.Failed = j.Failed
+	return timeline.InState(r, j.Group, state)
 }
 
-// SearchJobs returns the jobs that match text, as in [Reader.Search].
-func (s *Snapshot) SearchJobs(text string) (found []*Job) {
-	m := newMatcher(text)
+// urgent are the states whose jobs come first, in that order.
+var urgent = []string{"overdue", "failed", "paused", "waiting", "abandoned"}
+
+func (j *Job) rank() int {
+	if i := slices.IndexFunc(urgent, j.InState); i >= 0 {
+		return i
+	}
+	if j.Removed {
+		return len(urgent) + 1
+	}
+	return len(urgent)
+}
+
+// Abandoned returns the groups that have lost all their replicas.
+func (s *Snapshot) Abandoned() []timeline.Group {
+	return slices.DeleteFunc(slices.Clone(s.CronGroups), func(g timeline.Group) bool { return !g.Abandoned })
+}
+
+// A JobQuery selects jobs.
+type JobQuery struct {
+	Text  string // as in [Reader.Search]
+	State string // one of timeline.States, or empty
+}
+
+// ParseJobQuery reads the parameters q and state.
+func ParseJobQuery(v url.Values) (JobQuery, error) {
+	q := JobQuery{Text: v.Get("q"), State: v.Get("state")}
+	return q, checkChoice("state", q.State, timeline.States)
+}
+
+// Values returns the parameters of the page for q.
+func (q JobQuery) Values() url.Values {
+	return Query{Text: q.Text, State: q.State, Sort: ByProblem}.Values()
+}
+
+// SearchJobs returns the jobs that match q.
+func (s *Snapshot) SearchJobs(q JobQuery) (found []*Job) {
+	m := newMatcher(q.Text)
 	for _, j := range s.Jobs {
-		if m.lock(s.Find(j.Name)) {
+		if (q.State == "" || j.InState(q.State)) && m.lock(s.Find(j.Name)) {
 			found = append(found, j)
 		}
 	}
 	return found
+}
+
+// GroupsOf returns the groups of the jobs, sorted by name.
+func (s *Snapshot) GroupsOf(jobs []*Job) []timeline.Group {
+	used := make(map[string]bool)
+	for _, j := range jobs {
+		used[timeline.GroupName(*j.Record)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(s.CronGroups), func(g timeline.Group) bool { return !used[g.Name] })
 }

@@ -43,8 +43,8 @@ func (m matcher) waiter(w holdfast.Waiter) bool {
 
 func (m matcher) record(r *holdfast.Record) bool {
 	run := timeline.Current(*r)
-	return m.in(r.Leader.Value) || m.process(r.Leader.Host, r.Leader.PID) ||
-		m.process(run.Host, run.PID) || r.Kind == "once" && string(run.Outcome) == m.lower
+	hasOutcome := r.Kind == "once" && !r.Removed && string(run.Outcome) == m.lower
+	return m.in(r.Leader.Value) || m.process(r.Leader.Host, r.Leader.PID) || m.process(run.Host, run.PID) || hasOutcome
 }
 
 func (m matcher) process(host string, pid int) bool { return m.in(host) || pid != 0 && pid == m.pid }

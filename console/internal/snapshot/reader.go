@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 const (
@@ -167,6 +168,7 @@ func (r *Reader) read(ctx context.Context) *Snapshot {
 	records, s.RecordsErr = r.client.Records(ctx)
 	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
 	s.index(list.Holders, records)
+	s.CronGroups = timeline.Groups(records)
 	s.indexJobs(r.latest.Load())
 	s.indexGroups(r.latest.Load())
 	r.readQueues(ctx, s)

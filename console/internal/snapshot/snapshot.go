@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // A Snapshot is the state of the store at one time. It is shared, and must not be modified.
@@ -16,13 +17,14 @@ type Snapshot struct {
 	ReadAt time.Time // zero if no read has succeeded
 	Err    error     // if not nil, the other fields are those of the last successful read
 
-	Locks     []*Lock  // sorted by name
-	Jobs      []*Job   // the overdue ones, then the failed ones, then the others, each by name
-	Groups    []*Group // sorted by name
-	Omitted   int      // as in holdfast.Listing
-	Failures  []error  // as in holdfast.Listing
-	Deadlocks []holdfast.Deadlock
-	Totals    Totals
+	Locks      []*Lock          // sorted by name
+	Jobs       []*Job           // by urgency, and then by name
+	CronGroups []timeline.Group // sorted by name
+	Groups     []*Group         // sorted by name
+	Omitted    int              // as in holdfast.Listing
+	Failures   []error          // as in holdfast.Listing
+	Deadlocks  []holdfast.Deadlock
+	Totals     Totals
 
 	Trend        []Sample // the oldest first; it includes the reads that failed
 	UnreadQueues int      // the locks with waiters whose Queue is missing

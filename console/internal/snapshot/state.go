@@ -19,13 +19,16 @@ var problems = []State{
 	{"deadlock", "deadlock", func(l *Lock) bool { return l.Deadlocked }},
 	{"overdue", "overdue", func(l *Lock) bool { return l.Job != nil && l.Job.Overdue }},
 	{"failed", "failed", func(l *Lock) bool { return l.Job != nil && l.Job.Failed }},
+	{"abandoned", "no live replica", func(l *Lock) bool { return l.Job != nil && l.Job.Group.IsAbandoned() }},
 	{"unserved", "unserved shards", (*Lock).LongUnserved},
 	{"long-wait", "long wait", func(l *Lock) bool { return !l.LongWaitSince.IsZero() }},
 }
 
 // States are all states, in the order of the menu.
 var States = slices.Concat([]State{{"problem", "any problem", (*Lock).HasProblem}}, problems, []State{
-	{"paused", "paused", func(l *Lock) bool { return l.Job != nil && l.Job.State.Paused() }},
+	{"paused", "paused", func(l *Lock) bool { return l.Job != nil && l.Job.InState("paused") }},
+	{"waiting", "waiting tick", func(l *Lock) bool { return l.Job != nil && l.Job.InState("waiting") }},
+	{"removed", "removed", func(l *Lock) bool { return l.Job != nil && l.Job.Removed }},
 	{"waiters", "with waiters", (*Lock).MayHaveWaiters},
 	{"held", "held", anyHold(func(h holdfast.Holder) bool { return !h.Resting })},
 	{"resting", "resting", anyHold(func(h holdfast.Holder) bool { return h.Resting })},

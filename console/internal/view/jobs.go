@@ -2,7 +2,6 @@ package view
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -11,24 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
-
-// Jobs is the content of the template "jobs".
-type Jobs struct {
-	Search string
-	Jobs   []*snapshot.Job // those on this page
-	Pager  Pager
-}
-
-// NewJobs returns the given page of the results of a search, or else the last page.
-func NewJobs(search string, found []*snapshot.Job, page int) Jobs {
-	query := make(url.Values)
-	if search != "" {
-		query.Set("q", search)
-	}
-	j := Jobs{Search: search}
-	j.Jobs, j.Pager = paginate(found, page, "job", query)
-	return j
-}
 
 // A mark stands for an outcome. Its symbol is for those who cannot tell the colors apart.
 type mark struct{ Word, Symbol, Class string }

@@ -7,6 +7,7 @@ import (
 	"embed"
 	"encoding/base64"
 	"html/template"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -39,7 +40,7 @@ type Page struct {
 // AboutJobs reports whether p is the list of jobs or the page of one.
 func (p Page) AboutJobs() bool {
 	l, isLock := p.Content.(Lock)
-	return slices.Contains([]string{"jobs", "reset", "pause", "resume"}, p.Template) || isLock && l.Job != nil
+	return slices.Contains([]string{"jobs", "reset", "pause", "resume", "batch"}, p.Template) || isLock && l.Job != nil
 }
 
 // Render returns the HTML of p.
@@ -89,10 +90,11 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID,
-	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html"))
+		"defaultName": timeline.HasDefaultName, "replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
+	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "batch", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all

@@ -6,7 +6,7 @@
   // A wrong token must leave the address bar too, and a reload must not repeat a notice.
   const page = document.body.dataset.page;
   const address = new URL(location.href);
-  const once = { login: "token", lock: "done" }[page];
+  const once = { login: "token", lock: "done", jobs: "done" }[page];
   if (once && address.searchParams.has(once) && !address.searchParams.has("fingerprint")) {
     address.searchParams.delete(once);
     history.replaceState(null, "", address);

@@ -1,0 +1,68 @@
+package console_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
+)
+
+func (e *env) replica(group, host string, jobs ...string) *fakereplica.Replica {
+	return fakereplica.New(e, e.client(""), group, host).Load(jobs...)
+}
+
+func TestGroupWithoutReplicasIsAProblemUntilOneStarts(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.replica("shop", "web-1", "report")
+		second := e.replica("shop", "<img src=x>", "sync", "report")
+		e.start(console.Options{Refresh: time.Minute})
+		e.get("/jobs").shows("Replicas shop 2 live jobs differ", "web-1 pid 7 live v0.6.0 <1s ago", "shop/report new crontab:2").omits("<img")
+		e.get("/lock?name=shop/report").shows("Crontab /etc/crontab line 2", "Replicas of shop 2 live")
+		e.get("/metrics").shows(`cron_replicas{name="shop",state="live"} 2`, `cron_jobs_differ{name="shop"} 1`, `cron_abandoned{name="shop"} 0`)
+
+		second.Stop()
+		e.pass(3 * time.Minute)
+		for _, page := range []string{"/", "/jobs", "/jobs?q=nothing", "/lock?name=shop/sync"} {
+			e.get(page).shows("The group shop has no live replica", "Start a replica, or forget its jobs")
+		}
+		e.get("/").shows("Problems 2")
+		e.get("/api/v1/locks?state=problem").lists("shop/report shop/sync")
+		e.get("/api/v1/jobs?state=abandoned").listsJobs("shop/report shop/sync").
+			shows(`"groups":[{"name":"shop","live":0,"abandoned":true,"replicas":[{"state":"lost","host":"web-1"`)
+		e.get("/metrics").shows(`cron_replicas{name="shop",state="stopped"} 1`, `cron_abandoned{name="shop"} 1`)
+
+		e.replica("shop", "web-3", "sync", "report")
+		e.pass(time.Minute)
+		e.get("/").shows("Problems 0").omits("has no live replica")
+		e.get("/metrics").shows(`cron_abandoned{name="shop"} 0`)
+	})
+}
+
+func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c, replica := e.client(""), e.replica("g", "web-1", "old", "slow", "well")
+		e.endRun(e.startRun(c, "g/old", tickOf("@hourly")), errDiskFull)
+		e.check(c.Job("g/old").Pause(e.Context()))
+		e.pass(time.Second)
+		replica.Load("slow", "well")
+		e.pass(time.Hour + time.Minute)
+		replica.Beat()
+		replica.Wait("slow", "<img> no connection is free")
+		e.endRun(e.startRun(c, "g/well", tickOf("@hourly")), nil)
+		e.start(console.Options{})
+
+		const wait = "The tick of 01:00:00 UTC is still being tried. <1s ago, web-1 reported: <img> no connection is free"
+		e.get("/jobs").shows("g/slow waiting crontab:1 "+wait, "g/old removed Schedule").omits("<img", "overdue or failed", "had no run")
+		e.get("/lock?name=g/slow").shows(wait)
+		e.get("/").shows("Problems 0")
+		e.get("/api/v1/locks?q=failed").lists("")
+		for state, want := range map[string]string{"": "g/slow g/well g/old", "removed": "g/old", "waiting": "g/slow", "succeeded": "g/well", "paused": "", "problem": ""} {
+			e.get("/api/v1/jobs?state=" + state).listsJobs(want)
+		}
+		e.get("/api/v1/jobs?state=removed").shows(`"removed":true`).omits("next_tick", `"paused":`, `"failed":`, `"overdue":`)
+		e.get("/jobs?state=paused").shows("No job matches these filters")
+		e.get("/jobs?state=gone").status(400).shows("Unknown state")
+		e.get("/metrics").shows(`job_removed{name="g/old"} 1`, `job_paused{name="g/old"} 0`, `job_failed{name="g/old"} 0`, `job_waiting{name="g/slow"} 1`)
+	})
+}
