@@ -130,6 +130,16 @@ groups:
         annotations:
           summary: "{{ $value }} overdue or failed jobs have no alert of their own; see the Jobs page on {{ $labels.instance }}."
 
+      # The gauge is also 1 while a group's only replica restarts. "for" exceeds the range, so that does
+      # not fire even if the console restarts with it.
+      - alert: HoldfastCronAbandoned
+        expr: last_over_time(holdfast_store_cron_abandoned[2m]) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cron group {{ $labels.name }} has no live replica; start one, or retire it with holdfast jobs --forget '{{ $labels.name }}/*'."
+
       - alert: HoldfastJobsUnreadable
         expr: holdfast_store_jobs_up == 0
         for: 2m

@@ -138,3 +138,14 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 9h}
       - {expr: *firing, eval_time: 24h5m, exp_samples: [{labels: '{alertname="HoldfastJobPaused", name="forgotten"}', value: 1}]}
+
+  - name: a group without replicas alerts, but not a restart of its only one
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_cron_abandoned{name="dead"}', values: 0 1 1 stale 1x6 0x5}
+      - {series: 'holdfast_store_cron_abandoned{name="restarted"}', values: 0 1 1 1 1 0x11}
+      - {series: 'holdfast_store_cron_abandoned{name="forgotten"}', values: 0 1 1 stale}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="HoldfastCronAbandoned", name="dead"}', value: 1}]}
+      - {expr: *firing, eval_time: 11m}
