@@ -106,9 +106,6 @@ const (
 // semaphoreLimit is high enough that no workload waits for a permit. Worker.java has it too.
 const semaphoreLimit = 2000
 
-// Release is the earlier version that the working tree is compared with.
-var Release = Contestant{Name: "v0.2.0", Library: "Holdfast", Commit: "c920afb82664be2417c27947d2340c25b09a7385"}
-
 // LatestRelease is the version whose speed the working tree must keep.
 var LatestRelease = Contestant{Name: "v0.5.0", Library: "Holdfast", Commit: "d28376b7ee5ed39a7883fb59d9d4dee4b1aad501"}
 

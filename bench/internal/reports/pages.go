@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
@@ -57,17 +56,6 @@ func (r Report) cell(benchmark, contestant, key string, unit float64) string {
 		return formatNumber(workloads.Median(all) / unit)
 	}
 	return noValue
-}
-
-// ratioCell formats the ratio of two contestants' medians. It stands in for a figure that
-// storesPage gives from another run, so that the docs do not have two figures for one thing.
-func (r Report) ratioCell(benchmark, contestant, yardstick, key string) string {
-	own, other := r.Rounds(benchmark, contestant).Values(key), r.Rounds(benchmark, yardstick).Values(key)
-	if len(own) == 0 || len(other) == 0 {
-		return noValue
-	}
-	twoDigits := strconv.FormatFloat(workloads.Median(own)/workloads.Median(other), 'g', 2, 64)
-	return formatNumber(workloads.Number(twoDigits))
 }
 
 func withID(benchmarks []workloads.Benchmark, id string) workloads.Benchmark {
@@ -156,27 +144,6 @@ func sharedSection(r Report, _ []workloads.Benchmark) string {
 
 func renewalSection(r Report, benchmarks []workloads.Benchmark) string {
 	return r.details(withID(benchmarks, "redis/renewal")).markdown()
-}
-
-func quorumSection(r Report, _ []workloads.Benchmark) string {
-	t := table{{"Servers", "Workload", "Holdfast's rate ÷ redsync's"}}
-	for _, b := range workloads.QuorumBenchmarks() {
-		t = append(t, []string{b.Store.Title, b.Title, r.ratioCell(b.ID(), "Holdfast", "redsync", "rate")})
-	}
-	return t.markdown()
-}
-
-// yardsticksSection compares each store with the usual way to lock on its server.
-func yardsticksSection(r Report, benchmarks []workloads.Benchmark) string {
-	t := table{{"Store", "Workload", "Yardstick", "Holdfast's rate ÷ its rate"}}
-	for _, b := range benchmarks {
-		for _, c := range b.Contestants[1:] {
-			if c.Store == "" {
-				t = append(t, []string{b.Store.Title, b.Title, c.Name, r.pairedCell(b.ID(), "Holdfast", c.Name, "rate")})
-			}
-		}
-	}
-	return t.markdown()
 }
 
 func storesSection(r Report, _ []workloads.Benchmark) string {

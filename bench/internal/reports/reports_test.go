@@ -54,18 +54,6 @@ func copyPages(t *testing.T) string {
 	return dir
 }
 
-func TestYardsticksCompareTheSameRound(t *testing.T) {
-	r := Report{new(workloads.Results)}
-	r.add("etcd/serial", "Holdfast", "rate", 10, 40, 30)
-	r.add("etcd/serial", "concurrency.Mutex", "rate", 20, 50, 10)
-	table := yardsticksSection(r, StoreSuite().Benchmarks)
-	for _, want := range []string{"| etcd | 1 goroutine | concurrency.Mutex | 0.8 |", "| MySQL | 1 goroutine | bare MySQL | – |"} {
-		if !strings.Contains(table, want) {
-			t.Errorf("no row %s in:\n%s", want, table)
-		}
-	}
-}
-
 func TestPublishMergedResults(t *testing.T) {
 	dir := copyPages(t)
 	var loaded workloads.Results

@@ -19,7 +19,6 @@ func LibrarySuite(s workloads.Sizes) Suite {
 			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
 			{page: performancePage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
-			{page: performancePage, name: "quorum", render: quorumSection},
 			{page: benchPage, name: "targets", render: targetsSection},
 		},
 	}
@@ -28,7 +27,6 @@ func LibrarySuite(s workloads.Sizes) Suite {
 // StoreSuite returns the suite of -stores.
 func StoreSuite() Suite {
 	return Suite{workloads.StoreBenchmarks(), []section{
-		{page: performancePage, name: "yardsticks", render: yardsticksSection},
 		{page: benchPage, name: "store targets", render: targetsSection},
 		{page: storesPage, name: "comparison", render: storesSection},
 	}}

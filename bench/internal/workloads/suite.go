@@ -10,7 +10,7 @@ import (
 // LibraryBenchmarks compares Holdfast with other Redis libraries, and with itself at other sizes
 // and versions.
 func LibraryBenchmarks(s Sizes) []Benchmark {
-	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), QuorumBenchmarks(), releaseBenchmarks())
+	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), releaseBenchmarks())
 }
 
 var (
@@ -96,32 +96,35 @@ func growthBenchmarks(s Sizes) []Benchmark {
 	}
 }
 
-// QuorumBenchmarks compares Redlock with redsync.
-func QuorumBenchmarks() []Benchmark {
+// quorumBenchmarks compares Redlock with redsync.
+func quorumBenchmarks() []Benchmark {
 	both, once := contestants.Libraries("Holdfast", "redsync"), Serial
 	once.once = true // with a fault, one cycle of redsync takes seconds
+	rate := []Target{shown("rate", "redsync")}
 	return []Benchmark{
-		{redlockStore, Serial, both, nil},
+		{redlockStore, Serial, both, rate},
 		{redlockStore, parallel, both, []Target{AtLeast("rate", 2.5, "redsync")}},
 		{redlockDistant, Serial, both, []Target{AtLeast("rate", 1, "redsync")}},
-		{redlockKilled, once, both, nil},
-		{redlockFrozen, once, both, nil},
+		{redlockKilled, once, both, rate},
+		{redlockFrozen, once, both, rate},
 	}
 }
 
+// releaseBenchmarks guards against regressions since the latest release.
 func releaseBenchmarks() []Benchmark {
-	both := append(contestants.Libraries("Holdfast"), contestants.Release)
-	paired, latest := RedisStore, append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
+	latest := contestants.LatestRelease.Name
+	both := append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
+	paired := RedisStore
 	paired.Name, paired.Title = "redis-paired", "Redis, beside the latest release"
-	asFast := []Target{AtLeast("rate", 0.95, contestants.LatestRelease.Name)}
+	asFast := []Target{AtLeast("rate", 0.95, latest)}
 	return []Benchmark{
-		{paired, Serial, latest, asFast},
-		{paired, parallel, latest, asFast},
-		{paired, contended(2, 16), latest, asFast},
-		{sqliteStore, parallel, both, []Target{AtLeast("rate", 3, contestants.Release.Name)}},
-		{sqliteStore, idleRun, both, []Target{shown("p50", contestants.Release.Name), {Key: "p50"}}},
-		{sqliteStore, busyRun, both, []Target{AtMost("p50", 2, contestants.Release.Name), AtMost("mean", 2, contestants.Release.Name)}},
-		{toolchain, ColdBuild, both, []Target{shown("cpu", contestants.Release.Name), {Key: "time"}}},
+		{paired, Serial, both, asFast},
+		{paired, parallel, both, asFast},
+		{paired, contended(2, 16), both, asFast},
+		{sqliteStore, parallel, both, asFast},
+		{sqliteStore, idleRun, both, []Target{shown("p50", latest), {Key: "p50"}}},
+		{sqliteStore, busyRun, both, []Target{AtMost("p50", 2, latest), AtMost("mean", 2, latest)}},
+		{toolchain, ColdBuild, contestants.Libraries("Holdfast"), []Target{{Key: "time"}}},
 	}
 }
 
@@ -151,7 +154,7 @@ func StoreBenchmarks() []Benchmark {
 	}
 	all = append(all,
 		versus(postgresStore, Serial, "bare PostgreSQL", 0.9),
-		Benchmark{postgresStore, parallel, contestants.Libraries("Holdfast", "pg_advisory_lock"), nil},
+		Benchmark{postgresStore, parallel, contestants.Libraries("Holdfast", "pg_advisory_lock"), []Target{shown("rate", "pg_advisory_lock")}},
 		versus(postgresNear, parallel, "pg_advisory_lock", 1),
 		Benchmark{postgresStore, sqlRenewal(openPostgresMeter), alone, renewing},
 		versus(mysqlStore, Serial, "bare MySQL", 0.9),
