@@ -1,5 +1,5 @@
-// Package agent keeps leases for programs in other languages, and serves them over HTTP. It uses
-// only the public API of package holdfast. clients/README.md explains the rules that keep a
+// Package agent keeps leases for programs in other languages, and serves them over HTTP. It locks
+// through the public API of package holdfast. clients/README.md explains the rules that keep a
 // second holder out, and clients/openapi.yaml describes the requests.
 package agent
 
