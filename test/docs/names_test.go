@@ -190,7 +190,7 @@ func TestDoctorChecks(t *testing.T) {
 	}
 }
 
-// TestDependencies checks that dependencies.md and test/README.md together list
+// TestDependencies checks that CONTRIBUTING.md and test/README.md together list
 // exactly the direct requirements of go.mod.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
@@ -200,13 +200,14 @@ func TestDependencies(t *testing.T) {
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
 	_, ofTests, _ := strings.Cut(read(t, "test/README.md"), "## Dependencies of the tests")
-	for _, r := range row.FindAllString(read(t, "docs/reference/dependencies.md")+ofTests, -1) {
+	_, ofPrograms, _ := strings.Cut(read(t, "CONTRIBUTING.md"), "## Dependencies")
+	for _, r := range row.FindAllString(ofPrograms+ofTests, -1) {
 		if !required[r] {
 			t.Errorf("%s is listed as a dependency, but go.mod does not require it directly", r)
 		}
 		delete(required, r)
 	}
 	for r := range required {
-		t.Errorf("neither docs/reference/dependencies.md nor test/README.md has a row that starts with %s", r)
+		t.Errorf("neither CONTRIBUTING.md nor test/README.md has a row that starts with %s", r)
 	}
 }

@@ -15,7 +15,7 @@ func LibrarySuite(s workloads.Sizes) Suite {
 		workloads.LibraryBenchmarks(s),
 		[]section{
 			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear), chart: performanceChart},
-			{page: performancePage, name: "distant", render: librariesSection(workloads.RedisFar)},
+			{page: benchPage, name: "distant", render: librariesSection(workloads.RedisFar)},
 			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
 			{page: performancePage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},

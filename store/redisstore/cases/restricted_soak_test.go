@@ -87,7 +87,7 @@ func (e *env) checkLateDuplicateAcquires() {
 }
 
 // denyOptionalCommands returns ACL rules that deny the commands that
-// docs/stores/redis.md lists as optional.
+// the store's README lists as optional.
 func denyOptionalCommands() (rules []any) {
 	for _, command := range words("info publish subscribe unsubscribe pubsub type hget zadd zremrangebyscore zrange zrem mget") {
 		rules = append(rules, "-"+command)

@@ -64,11 +64,14 @@ func readRedisDoc(t testing.TB) string {
 	return string(doc)
 }
 
-// optionalPermissions returns the permissions that docs/stores/redis.md lists as
-// optional.
+// optionalPermissions returns the permissions that the store's README lists as optional.
 func optionalPermissions(t testing.TB) []string {
 	t.Helper()
-	_, table, _ := strings.Cut(readRedisDoc(t), "| Missing permission | Effect |\n")
+	doc, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(doc), "| Missing permission | Effect |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	var found []string
 	for _, row := range regexp.MustCompile("(?m)^\\| (`[^|]*`) \\|").FindAllStringSubmatch(strings.ReplaceAll(table, `\|`, "¦"), -1) {
@@ -77,7 +80,7 @@ func optionalPermissions(t testing.TB) []string {
 		}
 	}
 	if len(found) == 0 {
-		t.Fatal("docs/stores/redis.md has no table of optional permissions")
+		t.Fatal("the store's README has no table of optional permissions")
 	}
 	return found
 }
