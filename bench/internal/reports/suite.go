@@ -17,7 +17,7 @@ func LibrarySuite(s workloads.Sizes) Suite {
 			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear), chart: performanceChart},
 			{page: benchPage, name: "distant", render: librariesSection(workloads.RedisFar)},
 			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
-			{page: performancePage, name: "shared", render: sharedSection},
+			{page: benchPage, name: "shared", render: sharedSection},
 			{page: performancePage, name: "renewal", render: renewalSection},
 			{page: benchPage, name: "targets", render: targetsSection},
 		},
