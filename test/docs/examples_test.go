@@ -19,7 +19,7 @@ func TestGuideExamplesAreRun(t *testing.T) {
 	}
 	n := 0
 	for _, page := range files(t, "*.md") {
-		if path.Dir(page) != "docs/guides" {
+		if path.Dir(page) != "docs/guides" && page != "examples/tablestore/README.md" {
 			continue
 		}
 		for _, block := range blocks(read(t, page), "go") {

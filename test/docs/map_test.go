@@ -8,23 +8,22 @@ import (
 	"testing"
 )
 
-// quotedIn returns the names that a page has in code font.
+// quotedIn returns the names that a page has in code font, without the "…/" of a shortened path.
 func quotedIn(t *testing.T, page string) (quoted []string) {
-	for _, m := range regexp.MustCompile("`([\\w./]+)`").FindAllStringSubmatch(read(t, page), -1) {
+	for _, m := range regexp.MustCompile("`(?:…/)?([\\w./-]+)`").FindAllStringSubmatch(read(t, page), -1) {
 		quoted = append(quoted, m[1])
 	}
 	return quoted
 }
 
+func endsWith(name, suffix string) bool { return strings.HasSuffix("/"+name, "/"+suffix) }
+
 // Every package of the product is named in ARCHITECTURE.md or in the README of a folder above it.
-// ARCHITECTURE.md names only files that exist.
 func TestMap(t *testing.T) {
 	quoted, readmes := quotedIn(t, "ARCHITECTURE.md"), files(t, "README.md")
-	endsWith := func(name, suffix string) bool { return strings.HasSuffix("/"+name, "/"+suffix) }
 	exempt := regexp.MustCompile(`^(\.$|scripts|interop/|test/)|/testhook`)
-	sources := files(t, "*.go")
 	seen := map[string]bool{}
-	for _, name := range sources {
+	for _, name := range files(t, "*.go") {
 		dir := path.Dir(name)
 		if seen[dir] || exempt.MatchString(dir) {
 			continue
@@ -40,9 +39,16 @@ func TestMap(t *testing.T) {
 			t.Errorf("neither ARCHITECTURE.md nor a README names the package %s", dir)
 		}
 	}
-	for _, q := range quoted {
-		if path.Ext(q) == ".go" && !slices.ContainsFunc(sources, func(name string) bool { return endsWith(name, q) }) {
-			t.Errorf("ARCHITECTURE.md names %s, which does not exist", q)
+}
+
+func TestMapsNameOnlyFilesThatExist(t *testing.T) {
+	sources := files(t, "*.go", "*.py", "*.ts", "*.sh")
+	for _, page := range []string{"ARCHITECTURE.md", "clients/README.md"} {
+		for _, q := range quotedIn(t, page) {
+			isSource := slices.Contains([]string{".go", ".py", ".ts", ".sh"}, path.Ext(q))
+			if isSource && !slices.ContainsFunc(sources, func(name string) bool { return endsWith(name, q) }) {
+				t.Errorf("%s names %s, which does not exist", page, q)
+			}
 		}
 	}
 }
