@@ -1,8 +1,8 @@
 //go:build unix
 
 // Cron measures what "holdfast cron" costs when three replicas share many daily jobs with one tick,
-// and compares that with the latest release. It needs redis-server, PostgreSQL and the git history,
-// and runs from the folder bench.
+// and compares that with the first release that had it. It needs redis-server, PostgreSQL and the git
+// history, and runs from the folder bench.
 package main
 
 import (
