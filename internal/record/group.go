@@ -150,6 +150,17 @@ func (g *GroupState) InUse(digest string, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return r.Crontab == digest })
 }
 
+// LiveCrontabs returns the sorted digests that are in use.
+func (g *GroupState) LiveCrontabs(now time.Time) (digests []string) {
+	for _, r := range g.Replicas {
+		if r.IsLive(now) {
+			digests = append(digests, r.Crontab)
+		}
+	}
+	slices.Sort(digests)
+	return slices.Compact(digests)
+}
+
 // Has reports whether a live replica has the job.
 func (g *GroupState) Has(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return slices.Contains(job.Crontabs, r.Crontab) })

@@ -66,3 +66,11 @@ func (s *JobState) yieldsTo(r Registration, g *GroupState, now time.Time) bool {
 	}
 	return g != nil && s.Origin.Crontab != r.Crontab && !g.InUse(s.Origin.Crontab, now)
 }
+
+// NoteRemoval records that the job was found to be removed, unless it has been registered since the
+// group was read. The group itself forgets old crontabs.
+func (s *JobState) NoteRemoval(g *GroupState, now time.Time) {
+	if _, known := g.history(s); known && !g.Has(s, now) && s.Removed.IsZero() {
+		s.Removed = now
+	}
+}
