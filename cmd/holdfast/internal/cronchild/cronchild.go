@@ -32,6 +32,10 @@ const (
 // --kill-grace. A store may grant less without a warning.
 const TTLFlag = "cron-ttl"
 
+// SettleFlag is the name of a hidden flag that makes the success of a manual run count for its tick.
+// Its value is the job's schedule.
+const SettleFlag = "cron-settle"
+
 // eventsFD is the first of exec.Cmd.ExtraFiles.
 const eventsFD = 3
 

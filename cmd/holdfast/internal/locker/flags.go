@@ -37,6 +37,7 @@ type Flags struct {
 	Tick           holdfast.Tick // of Schedule, for the start of this process
 	CronTick       int64         // see cronchild.TickFlag
 	CronTTL        time.Duration // see cronchild.TTLFlag
+	CronSettle     string        // see cronchild.SettleFlag
 	Every          time.Duration
 	Attempts       int
 	FinishesOnStop bool

@@ -42,6 +42,9 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 
 // checkOnce validates --schedule, --every and the flags beside them.
 func (f *Flags) checkOnce(c *cobra.Command, url string) error {
+	if f.CronSettle != "" {
+		return nil
+	}
 	if !f.RunsOnce() {
 		for _, name := range []string{"attempts", "finishes-on-stop", "skip-exit"} {
 			if c.Flags().Changed(name) {

@@ -55,6 +55,8 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f.Lookup(cronchild.TickFlag).Hidden = true
 	f.DurationVar(&r.Flags.CronTTL, cronchild.TTLFlag, 0, "")
 	f.Lookup(cronchild.TTLFlag).Hidden = true
+	f.StringVar(&r.Flags.CronSettle, cronchild.SettleFlag, "", "")
+	f.Lookup(cronchild.SettleFlag).Hidden = true
 	r.output.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)

@@ -1,16 +1,21 @@
 package runcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // recordOutcome stores how a run with --schedule or --every ended. Call it before the release,
@@ -25,8 +30,35 @@ func (r *runner) recordOutcome(outcome holdfast.Outcome, details string) (expire
 		r.Out.WarnOnce(fmt.Sprintf("%s ended (%s), but that may not be on record, so the run may count as interrupted and another attempt may repeat it: %v",
 			r.argv[0], details, err))
 	}
-	cause := r.Run.Check()
-	return held && errors.Is(cause, holdfast.ErrLost) && !errors.Is(cause, driver.ErrGone)
+	return held && hasExpired(r.Run.Lease)
+}
+
+func hasExpired(l *holdfast.Lease) bool {
+	cause := l.Check()
+	return errors.Is(cause, holdfast.ErrLost) && !errors.Is(cause, driver.ErrGone)
+}
+
+// settleTick is like recordOutcome, for a manual run of "holdfast cron" that counts for its tick.
+func (r *runner) settleTick(l *holdfast.Lease, started time.Time) (expired bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*r.Flags.EffectiveTTL())
+	defer cancel()
+	held, at := l.Check() == nil, time.Unix(r.Flags.CronTick, 0)
+	var settled atomic.Bool // The write may outlast the wait for it.
+	err := r.awaitRecord(func() error {
+		s, err := schedule.Parse(r.Flags.CronSettle)
+		if err != nil {
+			return err
+		}
+		written, err := locker.SettleTick(ctx, r.Store.Client, l, s.Tick(at), locker.ProgramName(r.argv), started)
+		settled.Store(written)
+		return err
+	})
+	if err != nil {
+		r.Out.WarnOnce(fmt.Sprintf("the manual run has succeeded, but that may not be on record for its tick, which may then run again: %v", err))
+	} else if settled.Load() {
+		r.Out.Emit(output.Event{Event: "settled", Name: r.Name, Token: l.Token()})
+	}
+	return held && hasExpired(l)
 }
 
 // undoRun keeps a command that never started from using up its tick, period or attempt.

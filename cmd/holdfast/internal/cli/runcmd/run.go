@@ -184,6 +184,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 	if r.Flags.MaxHold > 0 {
 		j.maxHold = time.After(r.Flags.MaxHold)
 	}
+	started := time.Now()
 	if err := j.run(spec); err != nil {
 		if errors.Is(err, proc.ErrMayHaveRun) {
 			r.recordOutcome(holdfast.RunFailed, "the watchdog process died")
@@ -197,6 +198,9 @@ func (r *runner) runCommand(g locker.Grant) error {
 		r.emitFinished(j, spec, outcome, details)
 	}
 	expired := r.recordOutcome(outcome, details)
+	if r.Flags.CronSettle != "" && outcome == holdfast.RunSucceeded && (!j.rest.signaled || r.Flags.FinishesOnStop) {
+		expired = r.settleTick(g.Leases[0], started)
+	}
 	if j.unkillable {
 		return exit.Silent(exit.Lost)
 	}
