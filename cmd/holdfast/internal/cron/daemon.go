@@ -1,8 +1,11 @@
 // Package cron decides when a replica of "holdfast cron" starts an attempt.
 //
-// Replicas do not know each other. Each follows a job's record from a tick until that tick is
+// Replicas need no leader. Each follows a job's record from a tick until that tick is
 // settled, and starts an attempt if the record allows one. That is only a hint: the attempt itself
-// takes the lock and checks the record again.
+// takes the lock and checks the record again. Type progress draws the states of a tick.
+//
+// Each replica also keeps itself in the record of its group, and its jobs registered. That is for
+// operators, and no job depends on it.
 package cron
 
 import (
@@ -32,6 +35,12 @@ type Start struct {
 	Tick   holdfast.Tick // for a manual run, the latest
 	Manual bool
 	Token  int64 // with --overlap, that of the tick's claim
+
+	// Settles means that the success of a manual run counts for Tick.
+	Settles bool
+
+	// Ended may be nil. It is called when the job has ended, before its outcome is on record.
+	Ended func(Result)
 }
 
 // A Result is the end of an attempt.
@@ -53,6 +62,8 @@ type Result struct {
 type Config struct {
 	Group   string
 	Host    string
+	Version string
+	File    string                           // the crontab's path
 	MaxJobs int                              // the limit of concurrent attempts; 0 for none
 	Client  func() (*holdfast.Client, error) // its error matches holdfast.ErrUnavailable
 	Now     func() time.Time                 // the wall clock
@@ -61,8 +72,8 @@ type Config struct {
 	// Attempt tries to run a job. It calls started once the job runs.
 	Attempt func(s Start, started func(token int64)) Result
 
-	// OnFailure is told of a tick that has finally failed or could not start, if possible on only one
-	// replica. It must not block, and may be nil.
+	// OnFailure is told of a tick that has finally failed, could not start or is overdue, if possible on
+	// only one replica. It must not block, and may be nil.
 	OnFailure func(name string, run holdfast.RunInfo)
 }
 
@@ -80,12 +91,15 @@ type Daemon struct {
 	writes   semaphore
 	warned   sync.Map // see warnAboutState
 	spread   spread
+	member   *member
+	outage   outageReport
 }
 
 // An entry is a job's place in its schedule.
 type entry struct {
 	job   atomic.Pointer[crontab.Job]
-	state atomic.Pointer[holdfast.JobState] // as last read
+	state atomic.Pointer[holdfast.JobState] // as last read; only its pauses are certain to be set
+	first time.Time                         // its first tick after it was added
 	next  time.Time
 	end   context.CancelCauseFunc // ends the work on its latest tick
 }
@@ -100,7 +114,8 @@ var (
 // New returns a Daemon.
 func New(c Config) *Daemon {
 	d := &Daemon{Config: c, reader: newReader(c.Client, c.Log), starting: make(semaphore, maxStarting), writes: make(semaphore, maxWrites)}
-	d.room = newRoom(d.connections, c.Log)
+	d.room = newRoom(d.connections, d.takeTurn, c.Log)
+	d.member = newMember(d)
 	if c.MaxJobs > 0 {
 		d.jobs = make(semaphore, c.MaxJobs)
 	}
@@ -113,6 +128,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	defer d.tasks.Wait()
 	d.latest = d.Now().Round(0)
 	d.load(ctx, jobs)
+	d.tasks.Go(func() { d.member.run(ctx) })
 	for {
 		select {
 		case <-time.After(d.advance(ctx)):
@@ -129,6 +145,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	old := d.entries
 	d.entries = make(map[string]*entry, len(jobs))
+	t := &table{digest: crontab.Digest(jobs), jobs: len(jobs), loadedAt: d.latest, names: map[string]bool{}, caughtUp: make(chan struct{})}
 	var added []*follower
 	for _, job := range jobs {
 		e := old[job.Name]
@@ -139,27 +156,28 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 			e = new(entry)
 			e.job.Store(job)
 			added = append(added, d.newFollower(ctx, e))
+			e.first = e.next
 		}
 		d.entries[job.Name] = e
+		if !job.Each {
+			t.entries, t.names[job.Name] = append(t.entries, e), true
+		}
 	}
 	for _, e := range old {
 		e.end(errReloaded)
 	}
-	now := d.latest
+	before := d.member.table.Load()
+	if before != nil {
+		t.previous = before.names
+	}
 	d.tasks.Go(func() {
-		var unknown []*follower
-		for _, f := range added { // one at a time, which needs only one connection
-			if f.catchUp(now) {
-				unknown = append(unknown, f)
-			}
+		defer close(t.caughtUp)
+		d.catchUpAll(added, t.loadedAt)
+		if before != nil {
+			<-before.caughtUp
 		}
-		for _, f := range unknown {
-			if s := f.job().Schedule; !errors.Is(context.Cause(f.ctx), errReloaded) && !f.register(s.Tick(s.Next(now))) {
-				break // The others are registered at their next tick.
-			}
-		}
-		d.reportRemoved(ctx, jobs)
 	})
+	d.member.load(t)
 }
 
 // advance follows the ticks that have come, and returns the time until it must be called again.
@@ -215,6 +233,15 @@ func (s semaphore) acquire(ctx context.Context) bool {
 		return true
 	case <-ctx.Done():
 		return false
+	}
+}
+
+func (s semaphore) tryAcquire() bool {
+	select {
+	case s <- struct{}{}:
+		return true
+	default:
+		return s == nil
 	}
 }
 

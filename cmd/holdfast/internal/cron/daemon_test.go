@@ -102,7 +102,7 @@ func TestReplicaThatStartsLateFinishesDeadOnesTick(t *testing.T) {
 		f.after(10*time.Minute, "12:01Z")
 		second := f.start(text)
 		first.net.Partition(driver.ErrUnavailable)
-		if f.after(40*time.Second, "12:01Z"); f.hosts[1] != second {
+		if f.after(40*time.Second, "12:01Z", "store_down", "waiting 12:01"); f.hosts[1] != second {
 			f.Error("the second attempt ran on the first replica")
 		}
 	})
@@ -112,7 +112,7 @@ func TestOutageDelaysOrReportsTicks(t *testing.T) {
 	inFleet(t, noon, func(f *fleet) {
 		r := f.start("* * * * * ./ok")
 		r.net.Partition(driver.ErrUnavailable)
-		f.after(2*time.Minute, "", "store_down", "missed 12:01 missed: the store was unreachable")
+		f.after(2*time.Minute, "", "store_down", "waiting 12:01", "missed 12:01 missed: the store was unreachable", "waiting 12:02")
 		r.net.Heal()
 		f.after(time.Minute, "12:02Z 12:03Z", "store_up")
 	})
@@ -121,7 +121,7 @@ func TestOutageDelaysOrReportsTicks(t *testing.T) {
 func TestSlowJobMissesTicksAloud(t *testing.T) {
 	inFleet(t, noon, func(f *fleet) {
 		f.start("* * * * * ./ok 130s")
-		f.after(3*time.Minute, "12:01Z 12:03Z", "missed 12:02 missed: an earlier run was still going")
+		f.after(3*time.Minute, "12:01Z 12:03Z", "waiting 12:02", "missed 12:02 missed: an earlier run was still going", "waiting 12:03")
 	})
 }
 
@@ -129,17 +129,20 @@ func TestMaxJobsQueuesTheRest(t *testing.T) {
 	inFleet(t, noon, func(f *fleet) {
 		f.maxJobs = 2
 		f.start("1 * * * * ./ok 60s\n1 * * * * ./ok 61s\n1 * * * * ./ok 62s")
-		f.after(time.Minute, "12:01Z 12:01Z")
+		f.after(time.Minute, "12:01Z 12:01Z", "waiting 12:01 is waiting: this replica had no room within --max-jobs")
 		f.after(time.Minute, "12:01Z")
 	})
 }
 
-func TestReloadKeepsRunningJobsAndNamesRemovedOnes(t *testing.T) {
+func TestReloadKeepsRunningJobsAndRestartNamesMissingOnes(t *testing.T) {
 	inFleet(t, noon, func(f *fleet) {
 		r := f.start("* * * * * ./ok 40s\n* * * * * ./ok")
 		f.after(time.Minute, "12:01Z 12:01Z")
 		r.reloads <- f.parse("* * * * * ./ok 40s\n1,3 * * * * ./ok")
-		f.after(2*time.Minute, "12:02Z 12:03Z 12:03Z", "warning 00:00 this job is not in the crontab")
+		f.after(2*time.Minute, "12:02Z 12:03Z 12:03Z")
+		r.stop()
+		f.start("1,3 * * * * ./ok")
+		f.after(time.Minute, "", "warning 00:00 this job is not in the crontab")
 	})
 }
 

@@ -3,7 +3,6 @@ package cron
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -13,46 +12,21 @@ import (
 // startPatience is how long the other replicas get to start a tick that this one cannot start.
 const startPatience = 15 * time.Second
 
-// Outcomes of a tick that had no attempt.
-const (
-	Unstarted holdfast.Outcome = "unstarted"
-	Missed    holdfast.Outcome = "missed"
-)
-
-// alert calls OnFailure in the background, unless another replica has done so for the run's tick.
-// In doubt it calls it, because two reports are better than none.
-func (f *follower) alert(run holdfast.RunInfo) {
-	key := fmt.Sprint(run.Tick.Unix(), run.Attempt > 0)
-	if f.OnFailure == nil || f.alerted == key {
-		return
-	}
-	f.alerted = key
-	own := f.isOwn(run)
-	f.tasks.Go(func() {
-		if !own && run.Attempt > 0 { // The replica of the run knows its output, so it goes first.
-			backoff.Sleep(f.daemonCtx, 2*maxPoll)
-		}
-		first := true
-		if !f.job().Each {
-			_ = f.write(f.daemonCtx, f.name, statePatience, func(ctx context.Context, j *holdfast.Job) error {
-				claimed, err := j.ClaimAlert(ctx, key)
-				first = claimed || err != nil
-				return err
-			})
-		}
-		if first {
-			f.OnFailure(f.name, run)
-		}
-	})
-}
-
 func (f *follower) isOwn(run holdfast.RunInfo) bool {
 	return run.Tick.Equal(f.ownRun.Tick) && run.Attempt == f.ownRun.Attempt
 }
 
-// alertMissed is alert for a tick without an attempt.
-func (f *follower) alertMissed(tick time.Time, outcome holdfast.Outcome, cause string) {
-	f.alert(holdfast.RunInfo{Tick: tick, Outcome: outcome, Details: cause, Host: f.Host})
+// reportUnrecorded is called when an attempt on this replica has ended. Recording that can take as
+// long as an outage, and the report of a final failure does not wait for it.
+func (f *follower) reportUnrecorded(recorded context.Context, run holdfast.RunInfo) {
+	if run.Outcome == holdfast.RunSucceeded || run.Attempt < f.job().Attempts() {
+		return
+	}
+	f.tasks.Go(func() {
+		if backoff.Sleep(recorded, waitNotice); recorded.Err() == nil {
+			f.alert(run, true)
+		}
+	})
 }
 
 // ownFailure is called when an attempt on this replica has failed.
@@ -62,7 +36,7 @@ func (f *follower) ownFailure(run holdfast.RunInfo) {
 		f.recordInBackground(run)
 	}
 	if !f.attemptsLeft() {
-		f.alert(run)
+		f.alert(run, true)
 	}
 }
 
@@ -75,7 +49,7 @@ func (f *follower) finalFailure(run holdfast.RunInfo) {
 		f.recordInBackground(run)
 	}
 	if run.Attempt > 0 {
-		f.alert(run)
+		f.alert(run, f.isOwn(run))
 	}
 }
 
@@ -84,7 +58,8 @@ func (f *follower) recordInBackground(run holdfast.RunInfo) {
 }
 
 func (f *follower) markBroken(fault string) {
-	if f.fault = fault; f.broken.IsZero() {
+	f.fault = fault
+	if f.broken.IsZero() {
 		f.broken = time.Now()
 	}
 }
@@ -96,11 +71,11 @@ func (f *follower) reportUnstarted() {
 		return
 	}
 	f.unstarted = true
-	f.logf("unstarted", "has not started: %s", f.fault)
+	f.logf("unstarted", "has not started: %s"+stillTried, f.fault)
 	if !f.job().Each {
 		f.recordInBackground(holdfast.RunInfo{Tick: f.tick.Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: f.fault, Host: f.Host})
 	}
-	f.alertMissed(f.tick.Time, Unstarted, f.fault)
+	f.alertMissed(f.tick.Time, Unstarted, f.fault+stillTried)
 }
 
 // reportSilentRuns reports the overlapping runs whose replicas have died. No follower waits for those.

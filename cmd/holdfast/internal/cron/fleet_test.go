@@ -2,7 +2,6 @@ package cron
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,18 +14,23 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// A fleet is replicas in virtual time. A job's command is "./ok" or "./fail", and how long it takes.
+// A fleet is replicas in virtual time. A job's command is "./ok", "./fail" or "./flaky", and how long it takes.
 type fleet struct {
 	*testing.T
 	server  *memstore.Server
 	ahead   atomic.Int64 // the wall clock, of the clock of timers and of the store
 	maxJobs int
+	others  atomic.Int64 // the connections of the server's other users; 0 if it has no limit
+	running atomic.Int64 // the connections of jobs
+	history history
+
+	startsCutOff bool
 
 	mu     sync.Mutex
 	runs   []string // ticks
@@ -40,6 +44,8 @@ type fleet struct {
 type replica struct {
 	*Daemon
 	broken  atomic.Bool // it cannot start any job
+	dead    atomic.Bool // what it still does has no effect
+	cancel  func()      // stops it without waiting
 	net     *drivertest.Faulty
 	reloads chan []*crontab.Job
 	stop    func()
@@ -71,15 +77,28 @@ func (f *fleet) parse(text string) []*crontab.Job {
 	return file.Jobs
 }
 
-func (f *fleet) start(text string) *replica {
+// newReplica returns one that does not run yet.
+func (f *fleet) newReplica() *replica {
 	r := &replica{net: drivertest.NewFaulty(f.server.Store()), reloads: make(chan []*crontab.Job)}
-	c, err := holdfast.New(r.net, nil)
+	c, err := holdfast.New(limitedStore{r.net, f}, nil)
 	if err != nil {
 		f.Fatal(err)
 	}
-	d := New(Config{
+	if f.startsCutOff {
+		r.net.Partition(driver.ErrUnavailable)
+	}
+	f.Cleanup(func() {
+		closing, cancel := context.WithCancel(context.Background())
+		cancel()
+		c.Close(closing)
+	})
+	r.Daemon = New(Config{
 		Group: "g", MaxJobs: f.maxJobs, Client: func() (*holdfast.Client, error) { return c, nil }, Now: f.Now,
 		Log: func(e output.Event) {
+			if r.dead.Load() {
+				return
+			}
+			f.history.addEvent(r, e)
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			if e.Event == "new" {
@@ -89,63 +108,33 @@ func (f *fleet) start(text string) *replica {
 			f.log = append(f.log, fmt.Sprint(e.Event, " ", e.Tick.Format("15:04"), " ", e.Message))
 		},
 		Attempt: func(s Start, started func(int64)) Result { return f.attempt(r, c, s, started) },
-		OnFailure: func(_ string, run holdfast.RunInfo) {
+		OnFailure: func(name string, run holdfast.RunInfo) {
+			if r.dead.Load() {
+				return
+			}
+			f.history.addAlert(name, run)
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.alerts = append(f.alerts, strings.TrimSpace(fmt.Sprint(run.Tick.Format("15:04"), " ", run.Outcome, " ", run.Output)))
 		},
 	})
-	r.Daemon = d
+	return r
+}
+
+func (f *fleet) start(text string) *replica {
+	r := f.newReplica()
 	ctx, cancel := context.WithCancel(context.Background())
+	r.cancel = cancel
 	var running sync.WaitGroup
 	jobs := f.parse(text)
-	running.Go(func() { d.Run(ctx, jobs, r.reloads) })
+	running.Go(func() { r.Run(ctx, jobs, r.reloads) })
 	r.stop = func() {
 		cancel()
 		running.Wait()
-		c.Close(ctx)
 	}
 	f.Cleanup(r.stop)
 	synctest.Wait()
 	return r
-}
-
-// attempt stands in for "holdfast run".
-func (f *fleet) attempt(r *replica, c *holdfast.Client, s Start, started func(int64)) Result {
-	if r.broken.Load() {
-		return Result{Reason: "no such program", Broken: true}
-	}
-	result := Result{Attempt: 1, Outcome: holdfast.RunSucceeded}
-	work := func(ctx context.Context, token int64) error {
-		started(token)
-		f.mu.Lock()
-		f.runs, f.starts, f.hosts = append(f.runs, s.Tick.Time.Format("15:04Z07")), append(f.starts, f.Now()), append(f.hosts, r)
-		f.mu.Unlock()
-		program, takes, _ := strings.Cut(s.Job.Command, " ")
-		result.Took, _ = time.ParseDuration(takes)
-		if time.Sleep(result.Took); program == "./fail" || ctx.Err() != nil {
-			result.Outcome, result.Details, result.Output = holdfast.RunFailed, "broken", "its output"
-			return errors.New(result.Details)
-		}
-		return nil
-	}
-	locked := func(ctx context.Context, l *holdfast.Lease) error { return work(ctx, l.Token()) }
-	switch ctx := context.Background(); {
-	case s.Job.Unlocked():
-		_ = work(ctx, s.Token)
-	case s.Manual:
-		_ = c.Mutex(s.Job.Name, nil).Do(ctx, locked)
-	default:
-		run, err := c.OnceAt(s.Job.Name, s.Tick, &holdfast.OnceOptions{
-			Attempts: s.Job.Attempts(), TTL: s.Job.TTL(s.Tick), Clock: f, Program: locker.ProgramName(s.Job.Argv()),
-		}).TryStart(ctx)
-		if err != nil {
-			return Result{Reason: err.Error()}
-		}
-		result.Attempt = run.Attempt()
-		_, _ = run.Do(ctx, locked)
-	}
-	return result
 }
 
 // wantAlerts checks the calls of OnFailure on all replicas since its last call.
@@ -180,5 +169,13 @@ func (f *fleet) after(d time.Duration, runs string, log ...string) {
 	if got := strings.Join(f.runs, " "); got != runs || !slices.EqualFunc(slices.Compact(slices.Clone(f.log)), log, strings.HasPrefix) {
 		f.Errorf("by %v, the ticks %q ran with the log %q; want %q and %q", f.Now().UTC(), got, f.log, runs, log)
 	}
+	f.runs, f.log = nil, nil
+}
+
+// forget drops the runs and the log so far.
+func (f *fleet) forget() {
+	synctest.Wait()
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	f.runs, f.log = nil, nil
 }

@@ -33,32 +33,13 @@ type follower struct {
 	ctx       context.Context // ends with the next tick
 	daemonCtx context.Context // for reads, whose cancellation can cost a connection
 
-	used      int // the attempts that are known to have begun
-	delayed   int // the latest of them that notBefore allows for
-	own       int // the latest of them on this replica
-	refusals  int // attempts on this replica that did not start the job
-	notBefore time.Time
-	obstacle  string           // why the tick has not run
-	last      holdfast.RunInfo // at the latest look
-
-	stateFailed time.Time        // when the job's state was first unavailable
-	broken      time.Time        // when this replica first found that it cannot start the job
-	fault       string           // why it cannot
-	unstarted   bool             // that has been reported
-	ownRun      holdfast.RunInfo // the latest attempt on this replica, if it has failed
-	alerted     string           // the key of the latest alert
+	progress
+	alerted sync.Map // the keys of its alerts
 }
 
-// A verdict says what a record means for a tick.
-type verdict int
-
-const (
-	pending verdict = iota
-	due
-	settled
-)
-
 func (f *follower) follow() {
+	f.blockedBy("")
+	defer f.watch()()
 	for pause := f.firstPause(); ; pause = f.nextPause() {
 		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil || f.tooLate() {
 			f.giveUp()
@@ -112,7 +93,7 @@ func (f *follower) look(ctx context.Context) verdict {
 	case ctx.Err() != nil:
 		return pending
 	case errors.Is(err, holdfast.ErrUnavailable):
-		f.obstacle = unreachable
+		f.storeFailed()
 		return pending
 	case err != nil:
 		f.warnAbout(err.Error())
@@ -128,12 +109,21 @@ func (f *follower) look(ctx context.Context) verdict {
 	case last.Tick.Equal(f.tick.Time):
 		return f.judgeAttempt(last)
 	case last.Outcome == holdfast.RunInProgress:
-		f.obstacle = fmt.Sprintf("an earlier run was still going on host %q", last.Host)
+		f.blockedBy(fmt.Sprintf("an earlier run was still going on host %q", last.Host))
 		return pending
 	case f.used > 0 && !f.attemptsLeft(): // The record was reset or lost.
 		return settled
 	}
 	return f.dueAfter(f.job().TTL(f.tick)) // An attempt whose record has vanished may still run.
+}
+
+// storeFailed is called when the record is unavailable. A tick that was last seen running does not wait.
+func (f *follower) storeFailed() {
+	f.blockedBy(unreachable)
+	running := f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && !f.last.Starting
+	if running || !f.attemptsLeft() {
+		f.wait.end(f.used)
+	}
 }
 
 // judgeAttempt judges the latest attempt of the follower's own tick.
@@ -146,15 +136,19 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 		f.reportOtherJob(run)
 		return settled
 	case run.Outcome == holdfast.RunInProgress:
+		if !run.Starting {
+			f.wait.end(f.used)
+		}
 		return pending
 	case run.Outcome == holdfast.RunInterrupted && time.Since(changed) < record.ReportGrace:
-		f.obstacle = describeAttempt(run)
 		return pending
 	case !f.attemptsLeft():
 		f.reportExhausted(run, "has no attempt left: "+describeAttempt(run))
 		return settled
 	}
-	f.obstacle = describeAttempt(run)
+	if f.delayed < f.used {
+		f.pausesAfter(run)
+	}
 	pause := f.backoff(f.used)
 	if f.own == f.used { // The fault may be this machine's, so let another replica go first.
 		pause += min(2*maxPoll, f.gap()/5)
@@ -176,91 +170,4 @@ func (f *follower) dueAfter(pause time.Duration) verdict {
 // backoff returns the pause after n failures, which leaves room for more before the next tick.
 func (f *follower) backoff(n int) time.Duration {
 	return min(time.Second<<min(n-1, 10), maxBackoff, f.gap()/10)
-}
-
-// attempt makes an attempt once the replica has room for it.
-func (f *follower) attempt() verdict {
-	if !f.job().Overlap {
-		if _, busy := f.running.LoadOrStore(f.name, true); busy {
-			f.obstacle = "an earlier run was still going on this replica"
-			return pending
-		}
-		defer f.running.Delete(f.name)
-	}
-	looked := time.Now()
-	if f.ctx.Err() != nil { // The earlier obstacle stays.
-		return pending
-	}
-	if !f.jobs.acquire(f.ctx) {
-		f.obstacle = "this replica had no room within --max-jobs"
-		return pending
-	}
-	defer f.jobs.release()
-	var seat *seat
-	if !f.job().Unlocked() { // Such a job has no connection of its own.
-		if seat = f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2); seat == nil {
-			f.obstacle = "the store had no connections to spare"
-			return pending
-		}
-		defer seat.leave()
-	}
-	if !f.starting.acquire(f.ctx) {
-		f.obstacle = "this replica was busy starting other jobs"
-		return pending
-	}
-	started := sync.OnceFunc(f.starting.release)
-	defer started()
-	if time.Since(looked) > minPoll/10 {
-		if v := f.look(f.daemonCtx); v != due {
-			return v
-		}
-	}
-	if !f.job().Each {
-		if v := f.checkState(); v != due {
-			return v
-		}
-	}
-	if f.ctx.Err() != nil || f.tooLate() {
-		return pending
-	}
-	return f.start(func() { started(); seat.start() })
-}
-
-// start makes an attempt now.
-func (f *follower) start(started func()) verdict {
-	s := Start{Job: f.job(), Tick: f.tick}
-	var r Result
-	var run holdfast.RunInfo
-	switch {
-	case s.Job.Overlap && !s.Job.Each:
-		f.reportSilentRuns(f.entry.state.Load())
-		r, run = f.overlap(s, started)
-	default:
-		r = f.Attempt(s, func(token int64) {
-			started()
-			run = f.newRun(s, token)
-			f.reportCrash()
-		})
-		if !s.Job.Each {
-			f.spread.record(r.Attempt > 0)
-		}
-	}
-	switch {
-	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.
-		return settled
-	case r.Attempt > 0:
-		f.used = max(f.used+1, r.Attempt)
-		f.own = f.used
-		if f.ownFailure(r.complete(run)); s.Job.Unlocked() {
-			f.reportExhausted(f.ownRun, "has no attempt left: "+describeAttempt(f.ownRun))
-			return settled
-		}
-	default:
-		f.refusals++
-		f.obstacle, f.notBefore = r.Reason, time.Now().Add(f.backoff(f.refusals))
-		if r.Broken {
-			f.markBroken(r.Reason)
-		}
-	}
-	return pending
 }

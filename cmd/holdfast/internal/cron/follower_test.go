@@ -1,6 +1,8 @@
 package cron
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,12 +15,15 @@ func TestReplicaRarelyLooksAtALastAttemptThatRunsElsewhere(t *testing.T) {
 		f.start(crontab)
 		time.Sleep(2 * time.Minute)
 		other := f.start(crontab)
+		looks := func() int {
+			return len(slices.DeleteFunc(other.net.Calls(drivertest.Get), func(c drivertest.Call) bool { return !strings.HasPrefix(c.Name, "g/") }))
+		}
 		time.Sleep(8 * time.Minute)
-		if reads := len(other.net.Calls(drivertest.Get)); reads > 50 {
+		if reads := looks(); reads > 50 {
 			t.Errorf("the other replica read %d records in eight minutes", reads)
 		}
 		f.after(time.Minute+35*time.Second, "03:00Z", "exhausted")
-		if reads := len(other.net.Calls(drivertest.Get)); reads < 10 {
+		if reads := looks(); reads < 10 {
 			t.Errorf("the other replica read only %d records", reads)
 		}
 	})

@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -26,8 +24,8 @@ func (f *follower) logf(event, format string, args ...any) {
 
 // warnAbout logs an obstacle, unless it is the same as before.
 func (f *follower) warnAbout(obstacle string) {
-	if f.obstacle != obstacle {
-		f.obstacle = obstacle
+	if f.obstacle() != obstacle {
+		f.blockedBy(obstacle)
 		f.logf("warning", "%s", obstacle)
 	}
 }
@@ -57,23 +55,27 @@ func (f *follower) giveUp() {
 		if state, err := f.readState(ctx); err == nil && f.reportSkipped(state) {
 			return
 		} else if state.Paused() {
-			f.obstacle = unreachable + "; the job may still be paused"
+			f.blockedBy(unreachable + maybePaused)
 		}
 	}
-	f.obstacle = cmp.Or(f.obstacle, "no attempt had started")
+	wait := f.wait.get()
+	obstacle := cmp.Or(wait.obstacle, "no attempt had started")
 	switch {
 	case cause == nil && f.used == 0:
-		f.reportMissed("it is too late for a job with --overlap; " + f.obstacle)
+		f.reportMissed("it is too late for a job with --overlap; " + obstacle)
 	case cause != nil && !errors.Is(cause, errNextTick):
-		f.logf("warning", "left to other replicas, because %v; %s", cause, f.obstacle)
+		f.logf("warning", "left to other replicas, because %v; %s", cause, obstacle)
+		if f.daemonCtx.Err() != nil && wait.obstacle != "" && !wait.planned && !wait.since.IsZero() && !f.job().Each {
+			_ = f.recordWait(ctx, wait) // Without that, a successor has only --catch-up.
+		}
 	case f.used > 0:
 		run := f.last
 		if !run.Tick.Equal(f.tick.Time) {
 			run = holdfast.RunInfo{Tick: f.tick.Time}
 		}
-		f.reportExhausted(run, noSuccess+f.obstacle)
+		f.reportExhausted(run, noSuccess+obstacle)
 	default:
-		f.reportMissed(f.obstacle)
+		f.reportMissed(obstacle)
 	}
 }
 
@@ -105,12 +107,15 @@ func (f *follower) reportOvertaken(r holdfast.Record) {
 		f.reportMissed(fmt.Sprintf("host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
 			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name)))
 	default:
-		f.reportMissed(cmp.Or(f.obstacle, "a later tick started first"))
+		f.reportMissed(cmp.Or(f.obstacle(), "a later tick started first"))
 		f.reportOtherJob(last)
 	}
 }
 
 func (f *follower) reportOtherJob(run holdfast.RunInfo) {
+	if run.Details == record.ManualText { // Its operator may have repaired the line.
+		return
+	}
 	job := f.job()
 	if text := cmp.Or(job.Schedule.Disagreement(run), locker.OtherProgram(run, locker.ProgramName(job.Argv()))); text != "" {
 		f.logf("warning", "did not run here, but on host %q: %s", run.Host, text)
@@ -140,28 +145,6 @@ func (f *follower) reportGap(first, last time.Time, cause string) {
 	if !first.After(last) {
 		f.Log(e)
 		f.alertMissed(e.Tick, Missed, cause)
-	}
-}
-
-// reportRemoved names the group's records without a job. It does not reset them, because other
-// replicas may still have the old file.
-func (d *Daemon) reportRemoved(ctx context.Context, jobs []*crontab.Job) {
-	known := make(map[string]bool, len(jobs))
-	for _, job := range jobs {
-		known[job.Name] = !job.Each
-	}
-	c, err := d.Client()
-	if err != nil {
-		return
-	}
-	records, _ := c.Records(ctx) // The jobs do not need the right to list.
-	for _, r := range records {
-		if strings.HasPrefix(r.Name, d.Group+"/") && !r.Due.IsZero() && !known[r.Name] {
-			d.Log(output.Event{
-				Event: "warning", Name: r.Name,
-				Message: "this job is not in the crontab, or has --each, and so becomes overdue; once no replica has it, use " + resetCommand(r.Name),
-			})
-		}
 	}
 }
 

@@ -19,12 +19,23 @@ type limitedServer struct {
 	n    driver.Connections
 	err  error
 	peak int
+	turn time.Time
 }
 
 func (s *limitedServer) Connections(context.Context) (driver.Connections, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.n, s.err
+}
+
+func (s *limitedServer) takeTurn(context.Context) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.turn) <= turnTime {
+		return false
+	}
+	s.turn = time.Now()
+	return true
 }
 
 func (s *limitedServer) connect(n int) {
@@ -39,6 +50,8 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 	for _, n := range []driver.Connections{
 		{Used: 3, Limit: 97, PerHolder: 1},
 		{Used: 80, Limit: 97, PerHolder: 1},
+		{Used: 89, Limit: 97, PerHolder: 1},
+		{Used: 23, Limit: 30, PerHolder: 2},
 		{Used: 3, Limit: 10, PerHolder: 1},
 		{Used: 3, Limit: 30, PerHolder: 2},
 		{Used: 3, Limit: 200, PerHolder: 2},
@@ -47,10 +60,10 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 			s, begin := &limitedServer{n: n}, time.Now()
 			var attempts sync.WaitGroup
 			for range replicas {
-				r := newRoom(s.Connections, func(output.Event) {})
+				r := newRoom(s.Connections, s.takeTurn, func(output.Event) {})
 				for range jobs {
 					attempts.Go(func() {
-						seat := r.enter(t.Context(), 12*time.Hour)
+						seat := r.enter(t.Context(), 12*time.Hour, func() {})
 						defer seat.leave()
 						time.Sleep(50 * time.Millisecond)
 						s.connect(1)
@@ -78,23 +91,30 @@ func TestWaitForRoom(t *testing.T) {
 		want   time.Duration // for the second job
 	}{
 		"plenty":    {&limitedServer{n: driver.Connections{Used: 1, Limit: 100, PerHolder: 1}}, 0},
-		"scarce":    {&limitedServer{n: driver.Connections{Used: 95, Limit: 100, PerHolder: 1}}, limit},
+		"scarce":    {&limitedServer{n: driver.Connections{Used: 97, Limit: 100, PerHolder: 1}}, limit},
+		"busy":      {&limitedServer{n: driver.Connections{Used: 96, Limit: 100, PerHolder: 1}}, 0},
 		"refused":   {&limitedServer{err: lockerr.ErrNoConnection}, limit},
 		"unknown":   {&limitedServer{}, 0},
 		"no answer": {&limitedServer{err: errors.New("broken")}, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			logged, begin := 0, time.Now()
-			r := newRoom(c.server.Connections, func(output.Event) { logged++ })
-			if r.enter(t.Context(), limit) == nil || time.Since(begin) > 0 {
+			r := newRoom(c.server.Connections, c.server.takeTurn, func(output.Event) { logged++ })
+			enter := func(ctx context.Context) *seat {
+				s := r.enter(ctx, limit, func() {})
+				s.start()
+				return s
+			}
+			if enter(t.Context()) == nil || time.Since(begin) > 0 {
 				t.Errorf("%s: the only job had to wait", name)
 			}
-			if r.enter(t.Context(), limit) == nil || time.Since(begin) != c.want || logged != int(c.want/limit) {
+			if enter(t.Context()) == nil || time.Since(begin) != c.want || logged != int(c.want/limit) {
 				t.Errorf("%s: the second job waited %v with %d warnings, want %v", name, time.Since(begin), logged, c.want)
 			}
+			time.Sleep(2 * turnTime)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			if seated := r.enter(ctx, limit) != nil; seated != (c.want == 0) {
+			if seated := enter(ctx) != nil; seated != (c.want == 0) {
 				t.Errorf("%s: a job that stops waiting got a seat: %v", name, seated)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // The state of a job is for operators. No failure to read or write it stops the job for long.
@@ -22,8 +23,7 @@ const (
 	// stopGrace is what remains of that once the daemon is stopping.
 	stopGrace = 3 * time.Second
 
-	// registrationAge is when a registration is repeated, well before it expires.
-	registrationAge = 30 * 24 * time.Hour
+	notRecorded = "registrations, manual runs and failures are not recorded"
 )
 
 // readState returns the job's state. During an outage, it returns the last one that this replica has read.
@@ -31,14 +31,23 @@ func (f *follower) readState(ctx context.Context) (*holdfast.JobState, error) {
 	state, err := f.reader.jobState(ctx, f.name)
 	switch {
 	case err == nil:
-		if before := f.entry.state.Swap(&state); before.Paused() && len(state.Pauses) == 0 {
-			f.logf("warning", "the pause has ended without --resume, because the job was reset or the store lost its data")
-		}
+		f.notePauses(f.entry, &state)
+		return &state, nil
 	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
 		f.entry.state.Store(nil)
 		f.warnAboutState(f.name, "pauses are ignored", err)
 	}
 	return f.entry.state.Load(), err
+}
+
+// notePauses keeps a state for an outage.
+func (d *Daemon) notePauses(e *entry, state *holdfast.JobState) {
+	if before := e.state.Swap(state); before.Paused() && len(state.Pauses) == 0 {
+		d.Log(output.Event{
+			Event: "warning", Name: e.job.Load().Name,
+			Message: "the pause has ended without --resume, because the job was reset or the store lost its data",
+		})
+	}
 }
 
 // checkState returns due if an attempt may start.
@@ -50,15 +59,18 @@ func (f *follower) checkState() verdict {
 		}
 		// A pause that may have ended must neither start the job nor hide a missed tick.
 		if state.Paused() || time.Since(f.stateFailed) < min(statePatience, f.gap()/3) {
-			f.obstacle = unreachable
+			f.blockedBy(unreachable)
 			return pending
 		}
 	}
 	if f.reportSkipped(state) {
 		return settled
 	}
-	if err == nil && (state.Schedule == "" || time.Since(state.Registered) > registrationAge) {
-		f.tasks.Go(func() { f.register(f.tick) })
+	if err == nil && state.Group == "" {
+		f.member.unregistered.Store(true)
+	}
+	if f.job().Overlap {
+		f.reportSilentRuns(state)
 	}
 	return due
 }
@@ -72,11 +84,25 @@ func (f *follower) reportSkipped(state *holdfast.JobState) bool {
 	return true
 }
 
-// register reports whether the daemon may go on to register other jobs. It does not after an outage,
-// or once it has been stopping for a while.
-func (f *follower) register(first holdfast.Tick) bool {
-	err := f.write(f.daemonCtx, f.name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Register(ctx, first) })
-	return err == nil || isRefusal(err)
+// records gives access to what only the command needs. The name is that of the record.
+func (d *Daemon) records(name string) (*record.Store, error) {
+	c, err := d.Client()
+	if err != nil {
+		return nil, err
+	}
+	return record.StoreOf(c, name)
+}
+
+// updateState changes a job's state, and does not retry in an outage.
+func (d *Daemon) updateState(ctx context.Context, name string, change func(s *record.JobState, now time.Time)) error {
+	records, err := d.records(record.JobPrefix + name)
+	if err == nil {
+		err = asOutage(records.UpdateJob(ctx, name, 0, change))
+	}
+	if err != nil && ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable) {
+		d.warnAboutState(name, notRecorded, err)
+	}
+	return err
 }
 
 // record stores a run in the job's state. It outlasts an outage for as long as the run's last report does.
@@ -87,12 +113,10 @@ func (d *Daemon) record(ctx context.Context, name string, run holdfast.RunInfo) 
 // write repeats a change of a job's state while the store is unavailable, until the limit or shortly
 // after the end of running.
 func (d *Daemon) write(running context.Context, name string, limit time.Duration, change func(context.Context, *holdfast.Job) error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(running), limit)
+	ctx, release := outlast(running)
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer context.AfterFunc(running, func() {
-		backoff.Sleep(ctx, stopGrace)
-		cancel()
-	})()
 	if !d.writes.acquire(ctx) {
 		return ctx.Err()
 	}
@@ -106,7 +130,7 @@ func (d *Daemon) write(running context.Context, name string, limit time.Duration
 		case err == nil || ctx.Err() != nil:
 			return err
 		case !errors.Is(err, holdfast.ErrUnavailable):
-			d.warnAboutState(name, "registrations, manual runs and failures are not recorded", err)
+			d.warnAboutState(name, notRecorded, err)
 			return err
 		}
 		backoff.Sleep(ctx, maxPoll)

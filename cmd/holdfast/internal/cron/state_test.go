@@ -110,10 +110,10 @@ func TestOneReplicaReportsTheFinalFailureWithItsOutput(t *testing.T) {
 		f.start(text)
 		f.after(2*time.Minute, "12:01Z 12:01Z", "exhausted 12:01")
 		r.stop()
-		r = f.start(text)
+		f.start(text)
 		f.after(time.Minute, "", "exhausted 12:01")
 		f.wantAlerts("12:01 failed its output")
-		r.RunNow(f.Context(), f.parse(jobA + "1 12 * * * ./ok 1s")[0])
+		f.newReplica().RunNow(f.Context(), f.parse(jobA + "1 12 * * * ./ok 1s")[0])
 		if got := f.wantFailed(false); got.LastFailure.Output != "its output" || got.LastRun.Attempt != 2 {
 			f.Errorf("the record is %+v", got)
 		}
@@ -123,8 +123,9 @@ func TestOneReplicaReportsTheFinalFailureWithItsOutput(t *testing.T) {
 func TestManualRunDelaysATickAndDoesNotUseItUp(t *testing.T) {
 	const text = jobA + "1 12 * * * ./ok 1m"
 	inStep(t, func(f *fleet) {
-		f.start(text).RunNow(f.Context(), f.parse(text)[0])
-		f.after(3*time.Minute, "12:01Z 12:01Z")
+		f.start(text)
+		f.newReplica().RunNow(f.Context(), f.parse(text)[0])
+		f.after(3*time.Minute, "12:01Z 12:01Z", "waiting 12:01")
 		if gap := f.starts[1].Sub(f.starts[0]); gap < time.Minute {
 			f.Errorf("the tick started %v after the manual run", gap)
 		}
@@ -137,7 +138,7 @@ func TestJobThatNoReplicaCanStartIsReportedAndStillRuns(t *testing.T) {
 		first, second := f.start(text), f.start(text)
 		first.broken.Store(true)
 		second.broken.Store(true)
-		f.after(time.Minute, "", "unstarted 12:01 has not started: no such program")
+		f.after(time.Minute, "", "waiting 12:01", "unstarted 12:01 has not started: no such program")
 		f.wantAlerts("12:01 unstarted")
 		f.wantFailed(true)
 		second.broken.Store(false)
@@ -176,7 +177,7 @@ func TestOldNewsOfAPauseHidesNoMissedTick(t *testing.T) {
 		f.after(time.Minute, "", "paused 12:01")
 		f.must(job.Resume(f.Context(), holdfast.Tick{}))
 		r.net.Partition(driver.ErrUnavailable)
-		f.after(110*time.Second, "", "store_down", "missed 12:02")
+		f.after(110*time.Second, "", "store_down", "waiting 12:02", "missed 12:02", "waiting 12:03")
 		f.wantAlerts("12:02 missed")
 	})
 }
@@ -189,6 +190,6 @@ func TestPauseThatVanishesIsReported(t *testing.T) {
 		f.after(time.Minute, "", "paused 12:01")
 		c, _ := r.Client()
 		f.must(c.Once("g/a", time.Hour, nil).Reset(f.Context()))
-		f.after(time.Minute, "12:02Z", "warning 12:02 the pause has ended without --resume")
+		f.after(time.Minute, "12:02Z", "warning 00:00 the pause has ended without --resume")
 	})
 }

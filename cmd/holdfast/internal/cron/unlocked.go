@@ -2,12 +2,10 @@ package cron
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -21,7 +19,15 @@ func (c clockFunc) Now() time.Time { return c() }
 // tooLate reports whether a tick with --overlap is nearer to the next one than to its own time. A
 // dispatcher that looks at the clock might then do the next tick's work.
 func (f *follower) tooLate() bool {
-	return f.job().Overlap && f.Now().Sub(f.tick.Time) > max(f.gap()/2, 2*maxSpread)
+	return f.job().Overlap && f.Now().After(f.deadline())
+}
+
+// deadline returns when the replicas give the tick up, unless the next one comes first.
+func (f *follower) deadline() time.Time {
+	if f.job().Overlap {
+		return f.tick.Time.Add(max(f.gap()/2, 2*maxSpread))
+	}
+	return f.tick.Next
 }
 
 // overlap claims the tick in its record, as any other attempt would, but unlocks once the job runs.
@@ -45,22 +51,6 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 		_ = claim.Unlock()
 	}
 	return r, run
-}
-
-// RunNow makes a manual run, which uses up no tick, and returns once that is on record.
-func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
-	defer d.tasks.Wait()
-	s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true}
-	if job.Each {
-		return d.Attempt(s, func(int64) {})
-	}
-	if c, err := d.Client(); err == nil { // The attempt reports a store that fails.
-		if r, err := c.Record(ctx, job.Name); errors.Is(err, holdfast.ErrNotHeld) || err == nil && r.Schedule == "" {
-			d.Log(output.Event{Event: "warning", Name: job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
-		}
-	}
-	r, _ := d.track(ctx, s, func() {})
-	return r
 }
 
 // track makes an attempt, and reports its progress and its end to the job's state.

@@ -31,7 +31,7 @@ func TestOverlapDoesNotStartJustBeforeTheNextTick(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		r := f.start("# holdfast: --overlap\n* * * * * ./ok")
 		r.net.Partition(driver.ErrUnavailable)
-		f.after(85*time.Second, "", "store_down", "missed 12:01 missed: it is too late")
+		f.after(85*time.Second, "", "store_down", "waiting 12:01", "missed 12:01 missed: it is too late")
 		r.net.Heal()
 		f.after(10*time.Second, "12:02Z", "store_up")
 	})

@@ -22,6 +22,9 @@ func (cmd *command) childArgs(s cron.Start) []string {
 	} else {
 		args = slices.Concat(args, []string{"--schedule", job.Schedule.String()}, job.Args("finishes-on-stop"))
 	}
+	if s.Settles {
+		args = slices.Concat(args, []string{"--" + cronchild.SettleFlag, job.Schedule.String()}, job.Args("finishes-on-stop"))
+	}
 	switch ttl := job.TTL(s.Tick); {
 	case job.Unlocked(): // A private lock excludes nothing, and outlasts a suspend.
 		args = append(args, "--store=memory:", "--"+cronchild.TTLFlag+"=720h")

@@ -52,6 +52,12 @@ func (a *attempt) handle(e output.Event) {
 		e.Attempt, e.Held = a.number, lockjson.Seconds(a.Took)
 		e.Message = fmt.Sprintf("%s %s after %s (%s)", a.subject(), e.Outcome, duration.Brief(a.Took), e.Message)
 		a.log(e)
+		if a.start.Ended != nil {
+			a.start.Ended(a.Result)
+		}
+	case "settled":
+		e.Tick, e.Message = a.start.Tick.Time, "the manual run counts for this tick, which was still being tried"
+		a.log(e)
 	case "held":
 		a.Reason = "another process held the job's lock"
 		if !e.StaysOutUntil.IsZero() {

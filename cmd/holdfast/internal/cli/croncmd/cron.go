@@ -31,6 +31,7 @@ type command struct {
 	storeFlags connect.Flags
 	config     crontab.Config
 	path       string
+	version    string
 	check      bool
 	listen     string
 	maxJobs    int
@@ -64,7 +65,7 @@ func NewCron(out *output.Printer) *cobra.Command {
 	f.BoolVar(&cmd.check, "check", false, "print each job's name, next ticks and flags, and exit")
 	f.Var(cmdline.String(&cmd.manual, "NAME"), "run", "run this job here and now, and exit with its code")
 	f.BoolVar(&cmd.watch, "watch", false, "reload FILE when it changes")
-	f.Var(cmdline.String(&cmd.onFailure, "COMMAND"), "on-failure", "run COMMAND when a tick has finally failed or could not start")
+	f.Var(cmdline.String(&cmd.onFailure, "COMMAND"), "on-failure", "run COMMAND when a tick has finally failed, is overdue or was missed")
 	f.Var(cmdline.Count(&cmd.maxJobs, 10000, "N"), "max-jobs", "run at most N jobs at once on this replica (default unlimited)")
 	f.Var(cmdline.String(&cmd.listen, "HOST:PORT"), "listen", "serve /healthz, /readyz and /metrics at this address")
 	f.Bool("quiet", false, "log only problems")
@@ -77,6 +78,7 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 		return exit.Usagef("expected a name for the group of replicas and a crontab; use holdfast cron GROUP FILE")
 	}
 	cmd.config.Group, cmd.path = args[0], args[1]
+	cmd.version = c.Root().Version
 	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check(), cmd.storeFlags.Resolve(c)); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}

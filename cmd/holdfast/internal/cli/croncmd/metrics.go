@@ -44,7 +44,7 @@ func newMetrics() *metrics {
 
 var (
 	outcomes      = []holdfast.Outcome{holdfast.RunSucceeded, holdfast.RunFailed, holdfast.RunInterrupted}
-	problemEvents = []string{"missed", "exhausted", "unstarted"}
+	problemEvents = []string{"missed", "exhausted", "unstarted", "overdue"}
 )
 
 // load gives each job its counters, so that a query sees their first increase, and drops those of removed jobs.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -95,8 +96,12 @@ func (cmd *command) serve() error {
 
 // daemonConfig lacks only the store and the hook.
 func (cmd *command) daemonConfig(children *children) cron.Config {
-	host, _ := os.Hostname() // It only describes runs.
-	return cron.Config{Group: cmd.config.Group, Host: host, MaxJobs: cmd.maxJobs, Now: time.Now, Log: cmd.log, Attempt: children.attempt}
+	host, _ := os.Hostname()          // It only describes runs.
+	file, _ := filepath.Abs(cmd.path) // likewise
+	return cron.Config{
+		Group: cmd.config.Group, Host: host, Version: cmd.version, File: file, MaxJobs: cmd.maxJobs,
+		Now: time.Now, Log: cmd.log, Attempt: children.attempt,
+	}
 }
 
 // daemonSignals are commands to the daemon, so it catches them even under nohup.

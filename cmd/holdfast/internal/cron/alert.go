@@ -1,0 +1,111 @@
+package cron
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+// Outcomes of a tick that had no attempt.
+const (
+	Unstarted holdfast.Outcome = "unstarted"
+	Overdue   holdfast.Outcome = "overdue"
+	Missed    holdfast.Outcome = "missed"
+)
+
+const (
+	// gatherTime is how long the report of an outage waits for further jobs that become overdue.
+	gatherTime = 20 * time.Second
+
+	// lateClaim is how long a replica tries to tell the others of a failure that it has reported in an outage.
+	lateClaim = 10 * time.Minute
+)
+
+// alertKey identifies a report among the replicas. It is part of the stored format.
+func alertKey(run holdfast.RunInfo) string {
+	if run.Outcome == Overdue {
+		return fmt.Sprint(run.Tick.Unix(), " ", Overdue)
+	}
+	return fmt.Sprint(run.Tick.Unix(), run.Attempt > 0)
+}
+
+// alert calls OnFailure in the background, unless another replica has made that report. In doubt it
+// calls it, because two reports are better than none. It is safe for concurrent use.
+func (f *follower) alert(run holdfast.RunInfo, own bool) {
+	if f.OnFailure == nil {
+		return
+	}
+	if _, repeated := f.alerted.LoadOrStore(alertKey(run), true); repeated {
+		return
+	}
+	f.tasks.Go(func() {
+		if !own && run.Attempt > 0 { // The replica of the run knows its output, so it goes first.
+			backoff.Sleep(f.daemonCtx, 2*maxPoll)
+		}
+		switch first, err := f.claim(run, statePatience); {
+		case err == nil && !first:
+		case err == nil || isRefusal(err):
+			f.OnFailure(f.name, run)
+		case run.Outcome == Overdue:
+			f.alertOutage(run)
+		default:
+			f.OnFailure(f.name, run)
+			if own && f.daemonCtx.Err() == nil {
+				_, _ = f.claim(run, lateClaim)
+			}
+		}
+	})
+}
+
+// alertMissed is alert for a tick without an attempt.
+func (f *follower) alertMissed(tick time.Time, outcome holdfast.Outcome, cause string) {
+	f.alert(holdfast.RunInfo{Tick: tick, Outcome: outcome, Details: cause, Host: f.Host}, false)
+}
+
+func (f *follower) claim(run holdfast.RunInfo, limit time.Duration) (first bool, err error) {
+	if f.job().Each {
+		return true, nil
+	}
+	err = f.write(f.daemonCtx, f.name, limit, func(ctx context.Context, j *holdfast.Job) (err error) {
+		first, err = j.ClaimAlert(ctx, alertKey(run))
+		return err
+	})
+	return first, err
+}
+
+// An outageReport counts the jobs that become overdue together while the store is unavailable.
+type outageReport struct {
+	mu   sync.Mutex
+	jobs int
+}
+
+// alertOutage makes one report for all of those jobs, which names the first.
+func (f *follower) alertOutage(run holdfast.RunInfo) {
+	if f.outage.add() > 1 {
+		return
+	}
+	backoff.Sleep(f.daemonCtx, gatherTime)
+	if others := f.outage.take() - 1; others > 0 {
+		run.Details += "; the same holds for " + output.Count(others, "other job")
+	}
+	f.OnFailure(f.name, run)
+}
+
+func (o *outageReport) add() int {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.jobs++
+	return o.jobs
+}
+
+func (o *outageReport) take() (jobs int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	jobs, o.jobs = o.jobs, 0
+	return jobs
+}

@@ -1,0 +1,110 @@
+package cron
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+)
+
+// attempt makes an attempt once the replica has room for it.
+func (f *follower) attempt() verdict {
+	if !f.job().Overlap {
+		if _, busy := f.running.LoadOrStore(f.name, true); busy {
+			f.blockedBy("an earlier run was still going on this replica")
+			return pending
+		}
+		defer f.running.Delete(f.name)
+	}
+	looked := time.Now()
+	if f.ctx.Err() != nil { // The earlier obstacle stays.
+		return pending
+	}
+	if !f.acquire(f.jobs, "this replica had no room within --max-jobs") {
+		return pending
+	}
+	defer f.jobs.release()
+	var seat *seat
+	if !f.job().Unlocked() { // Such a job has no connection of its own.
+		seat = f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2, func() { f.blockedBy("the store had no connections to spare") })
+		if seat == nil {
+			return pending
+		}
+		defer seat.leave()
+	}
+	if !f.acquire(f.starting, "this replica was busy starting other jobs") {
+		return pending
+	}
+	started := sync.OnceFunc(f.starting.release)
+	defer started()
+	if time.Since(looked) > minPoll/10 {
+		if v := f.look(f.daemonCtx); v != due {
+			return v
+		}
+	}
+	if !f.job().Each {
+		if v := f.checkState(); v != due {
+			return v
+		}
+	}
+	if f.ctx.Err() != nil || f.tooLate() {
+		return pending
+	}
+	return f.start(func() {
+		f.wait.end(f.used)
+		started()
+		seat.start()
+	})
+}
+
+// acquire takes s, which is the given obstacle meanwhile.
+func (f *follower) acquire(s semaphore, obstacle string) bool {
+	if s.tryAcquire() {
+		return true
+	}
+	f.blockedBy(obstacle)
+	return s.acquire(f.ctx)
+}
+
+// start makes an attempt now.
+func (f *follower) start(started func()) verdict {
+	s := Start{Job: f.job(), Tick: f.tick}
+	var r Result
+	var run holdfast.RunInfo
+	switch {
+	case s.Job.Overlap && !s.Job.Each:
+		r, run = f.overlap(s, started)
+	default:
+		recorded, cancel := context.WithCancel(context.Background())
+		s.Ended = func(r Result) { f.reportUnrecorded(recorded, r.complete(run)) }
+		r = f.Attempt(s, func(token int64) {
+			started()
+			run = f.newRun(s, token)
+			f.reportCrash()
+		})
+		cancel()
+		if !s.Job.Each {
+			f.spread.record(r.Attempt > 0)
+		}
+	}
+	switch {
+	case r.Outcome == holdfast.RunSucceeded: // Even if that is not on record, this replica knows.
+		return settled
+	case r.Attempt > 0:
+		f.used = max(f.used+1, r.Attempt)
+		f.own = f.used
+		if f.ownFailure(r.complete(run)); s.Job.Unlocked() {
+			f.reportExhausted(f.ownRun, "has no attempt left: "+describeAttempt(f.ownRun))
+			return settled
+		}
+	default:
+		f.refusals++
+		f.notBefore = time.Now().Add(f.backoff(f.refusals))
+		f.blockedBy(r.Reason)
+		if r.Broken {
+			f.markBroken(r.Reason)
+		}
+	}
+	return pending
+}

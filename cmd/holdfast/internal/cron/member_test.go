@@ -1,0 +1,221 @@
+package cron
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const daily = jobA + "1 12 * * * ./ok\n"
+
+func (f *fleet) kill(r *replica) {
+	r.dead.Store(true)
+	r.net.Partition(driver.ErrUnavailable)
+	r.cancel()
+}
+
+func (f *fleet) reload(r *replica, text string) {
+	r.reloads <- f.parse(text)
+	synctest.Wait()
+}
+
+func TestJobIsRemovedOnlyOnEvidence(t *testing.T) {
+	for name, c := range map[string]struct {
+		removed bool
+		leave   func(f *fleet, first, second *replica)
+	}{
+		"both reload": {true, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			f.reload(second, "")
+		}},
+		"both reload and are replaced": {true, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			f.reload(second, "")
+			first.stop()
+			second.stop()
+			f.start("")
+		}},
+		"sixty other reloads follow": {true, func(f *fleet, first, second *replica) {
+			f.reload(second, "")
+			for i := range 60 {
+				f.reload(first, fmt.Sprintf("%d 23 1 1 * ./ok", i))
+			}
+		}},
+		"the other is killed": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			f.kill(second)
+		}},
+		"the other stops": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			second.stop()
+		}},
+		"a deployment drops it": {false, func(f *fleet, first, second *replica) {
+			f.start("")
+			first.stop()
+			second.stop()
+		}},
+		"no replica is left": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			f.reload(second, "")
+			first.stop()
+			second.stop()
+		}},
+		"it runs again": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, "")
+			f.reload(second, "")
+			time.Sleep(time.Minute)
+			f.newReplica().RunNow(f.Context(), f.parse(jobA + "1 * * * * ./ok")[0])
+		}},
+	} {
+		inStep(t, func(f *fleet) {
+			const hourly = jobA + "1 * * * * ./ok"
+			first, second := f.start(hourly), f.start(hourly)
+			time.Sleep(5 * time.Minute)
+			c.leave(f, first, second)
+			time.Sleep(2 * time.Hour)
+			if _, r := f.job(); r.Removed != c.removed || r.Overdue == c.removed {
+				f.Errorf("%s: Removed is %v, and Overdue is %v", name, r.Removed, r.Overdue)
+			}
+		})
+	}
+}
+
+func TestWithdrawnDeploymentLeavesNothingOverdue(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.start("# a comment\n" + jobA + "@yearly ./ok")
+		f.start(jobA + "30 12 * * * ./ok\n# holdfast: --name new\n30 12 * * * ./ok").stop()
+		time.Sleep(time.Hour)
+		c, _ := f.newReplica().Client()
+		records, err := c.Records(f.Context())
+		f.must(err)
+		if len(records) != 2 {
+			f.Fatalf("the records are %+v", records)
+		}
+		if a := records[0]; a.Overdue || a.Due.Year() != 2028 || a.State.Line != 4 || len(a.Replicas()) != 1 {
+			f.Errorf("the old job is %+v with %+v", a, a.State)
+		}
+		if added := records[1]; added.Overdue || !added.Removed {
+			f.Errorf("the new job is %+v", added)
+		}
+	})
+}
+
+func TestTwoSchedulesDoNotOverwriteEachOther(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		first, second := f.start(jobA+"@yearly ./ok"), f.start(jobA+"@monthly ./ok")
+		time.Sleep(time.Minute)
+		first.net.Forget()
+		second.net.Forget()
+		time.Sleep(time.Hour)
+		for _, call := range append(first.net.Calls(drivertest.Put), second.net.Calls(drivertest.Put)...) {
+			if strings.HasPrefix(call.Name, record.JobPrefix) {
+				f.Fatalf("%s was written at %v", call.Name, call.At)
+			}
+		}
+		if _, r := f.job(); r.Replicas()[0].Crontab == r.Replicas()[1].Crontab {
+			f.Errorf("the replicas are %+v", r.Replicas())
+		}
+	})
+}
+
+func yearlyJobs(n int) (text string) {
+	for i := range n {
+		text += fmt.Sprintf("@yearly ./ok %ds\n", i)
+	}
+	return text
+}
+
+func TestJobsAreListedAgainAfterALoss(t *testing.T) {
+	for name, lose := range map[string]func(*fleet, *replica){
+		"all data": func(f *fleet, _ *replica) { f.server.Forget() },
+		"a reset": func(f *fleet, r *replica) {
+			c, _ := r.Client()
+			f.must(c.Once("g/a", time.Hour, nil).Reset(f.Context()))
+		},
+		"all data, without the right to the group": func(f *fleet, r *replica) {
+			r.net.Plan(func(call drivertest.Call) drivertest.Fault {
+				return drivertest.Fault{LoseRequest: strings.HasPrefix(call.Name, record.GroupPrefix), Err: driver.ErrRefused}
+			})
+			f.server.Forget()
+		},
+	} {
+		inStep(t, func(f *fleet) {
+			r := f.start(yearlyJobs(50) + jobA + "@yearly ./ok")
+			time.Sleep(time.Minute + time.Second)
+			lose(f, r)
+			time.Sleep(record.BeatInterval)
+			c, _ := f.newReplica().Client()
+			if records, _ := c.Records(f.Context()); len(records) != 51 {
+				f.Errorf("after the loss of %s, %d jobs are listed", name, len(records))
+			}
+		})
+	}
+}
+
+func TestIdleReplicasRequestsDoNotGrowWithItsJobs(t *testing.T) {
+	requests := func(jobs int) (n int) {
+		inStep(t, func(f *fleet) {
+			r := f.start(yearlyJobs(jobs))
+			time.Sleep(time.Minute + time.Second)
+			r.net.Forget()
+			time.Sleep(10 * time.Minute)
+			n = len(r.net.Calls())
+		})
+		return n
+	}
+	if few, many := requests(2), requests(200); few == 0 || few > 60 || many != few {
+		t.Errorf("in ten minutes, a replica made %d requests with 2 jobs and %d with 200", few, many)
+	}
+}
+
+func TestJobRunsWithoutAccessToItsGroup(t *testing.T) {
+	for fault, log := range map[error][]string{driver.ErrRefused: {"warning 00:00 jobs still run, but this replica is not listed"}, nil: {}} {
+		inStep(t, func(f *fleet) {
+			r := f.start(jobA + "* * * * * ./ok")
+			r.net.Plan(func(call drivertest.Call) drivertest.Fault {
+				return drivertest.Fault{LoseRequest: strings.HasPrefix(call.Name, record.GroupPrefix), Err: fault}
+			})
+			f.after(3*time.Minute, "12:01Z 12:02Z 12:03Z", log...)
+		})
+	}
+}
+
+func TestPausedJobThatLeavesTheFileIsNamed(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily)
+		job, _ := f.job()
+		f.must(job.Pause(f.Context()))
+		f.reload(r, "@yearly ./ok")
+		f.after(time.Minute, "", "warning 00:00 this job is paused, but is not in the crontab")
+	})
+}
+
+func TestReplicaIsLostAfterTwoMinutesOfSilence(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		states := func() (text string) {
+			_, r := f.job()
+			for _, replica := range r.Replicas() {
+				text += fmt.Sprint(replica.Live, replica.Stopped, ";")
+			}
+			return text
+		}
+		first, second := f.start(daily), f.start(daily)
+		f.kill(first)
+		time.Sleep(record.MaxSilence + time.Second)
+		second.stop()
+		if got := states(); got != "false false;false true;" {
+			f.Errorf("the replicas are live and stopped as follows: %s", got)
+		}
+		f.start(daily)
+		time.Sleep(time.Hour)
+		if got := states(); got != "true false;" {
+			f.Errorf("an hour later: %s", got)
+		}
+	})
+}

@@ -1,0 +1,147 @@
+package cron
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const (
+	// waitNotice is how long a tick may wait before that is logged and recorded.
+	waitNotice = 5 * time.Second
+
+	// handoverTime is how long another replica needs to record that it has a waiting tick.
+	handoverTime = 2 * waitNotice
+
+	stillTried  = "; the tick is still being tried"
+	maybePaused = "; the job may still be paused"
+)
+
+// A watcher reports a tick that waits: to the log, to the job's state, and to the hook once it is overdue.
+type watcher struct {
+	*follower
+	logged   int  // the attempts before the latest wait in the log, or -1
+	recorded int  // the same for the job's state
+	overdue  bool // that has been reported
+}
+
+// watch reports the tick's waits until stop is called, which returns once that has ended.
+func (f *follower) watch() (stop func()) {
+	w := &watcher{follower: f, logged: -1, recorded: -1}
+	ctx, cancel := context.WithCancel(f.ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for pause := waitNotice; ; pause = w.check() {
+			if backoff.Sleep(ctx, pause); ctx.Err() != nil {
+				return
+			}
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}
+
+// check reports what is new, and returns the time until it should be called again.
+func (w *watcher) check() time.Duration {
+	s := w.wait.get()
+	if s.since.IsZero() {
+		return waitNotice
+	}
+	if left := waitNotice - time.Since(s.since); left > 0 {
+		return left
+	}
+	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
+	_, outage := w.reader.state()
+	unlogged := !s.planned && w.logged < s.attempts
+	unrecorded := w.recorded < s.attempts && outage == nil && !w.job().Each
+	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
+	if !unlogged && !unrecorded && !overdue {
+		return waitNotice
+	}
+	waits, paused := w.confirm(s)
+	if !waits {
+		w.wait.end(s.attempts)
+		return waitNotice
+	}
+	if paused {
+		s.obstacle, overdue, unrecorded = s.obstacle+maybePaused, false, false
+	}
+	if unlogged {
+		w.logged = s.attempts
+		w.logf("waiting", "is waiting: %s"+stillTried, s.obstacle)
+	}
+	if overdue {
+		w.overdue = true
+		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
+		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
+	}
+	if unrecorded && !errors.Is(w.recordWait(w.daemonCtx, s), holdfast.ErrUnavailable) {
+		w.recorded = s.attempts
+	}
+	return waitNotice
+}
+
+// isOverdue is false for a short gap, after which the tick is reported as missed anyway.
+func (w *watcher) isOverdue() bool {
+	limit := min(w.tick.Time.Sub(w.tick.Previous), record.MaxLateness)
+	return w.gap() > record.MaxLateness && w.Now().Sub(w.tick.Time) > limit
+}
+
+// confirm asks the store, because a follower that is blocked does not. Without an answer the tick
+// waits, and paused is the last that this replica has heard.
+func (w *watcher) confirm(s waitState) (waits, paused bool) {
+	if w.job().Each {
+		return true, false
+	}
+	if r, err := w.reader.record(w.daemonCtx, w.name); err == nil {
+		last := r.LastRun
+		movedOn := last.Tick.Equal(w.tick.Time) && !last.Starting && (last.Attempt > s.attempts || last.Outcome == holdfast.RunInProgress || isDone(last))
+		if movedOn || last.Tick.After(w.tick.Time) {
+			return false, false
+		}
+	}
+	state, err := w.readState(w.daemonCtx)
+	if err != nil && state.Paused() {
+		return true, true
+	}
+	return !state.Skips(w.tick.Time), false
+}
+
+// recordWait tells operators, and the replicas that start later, that the tick is still being tried.
+func (f *follower) recordWait(ctx context.Context, s waitState) error {
+	wait := record.Wait{Tick: f.tick.Time, Attempts: s.attempts, Since: s.since, Until: f.deadline(), Host: f.Host, Reason: s.obstacle}
+	if !f.writes.acquire(ctx) {
+		return ctx.Err()
+	}
+	defer f.writes.release()
+	return f.updateState(ctx, f.name, func(s *record.JobState, now time.Time) { s.NoteWait(wait, now) })
+}
+
+// waitsElsewhere reports whether another replica has or had the tick, which follows the given run.
+func (f *follower) waitsElsewhere(last holdfast.RunInfo) bool {
+	attempts := 0
+	if last.Tick.Equal(f.tick.Time) {
+		attempts = last.Attempt
+	}
+	return f.isWaiting(f.daemonCtx, f.name, f.tick.Time, attempts)
+}
+
+// isWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
+// because the next one would take the tick over.
+func (d *Daemon) isWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {
+	records, err := d.records(record.JobPrefix + name)
+	if err != nil || !d.reader.reads.acquire(ctx) {
+		return false
+	}
+	defer d.reader.reads.release()
+	state, err := records.GetJob(ctx, name, 0)
+	return err == nil && state.Wait.IsFor(tick, attempts)
+}
