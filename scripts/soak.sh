@@ -27,8 +27,8 @@ areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:50)
-[ -n "$STORE" ] || areas+=(core:80 docs:55)
-computing='kvstore quorum'
+[ -n "$STORE" ] || areas+=(core:80 docs:55 ticks:900)
+computing='kvstore quorum ticks'
 
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
@@ -63,6 +63,7 @@ run_area() {
       ;;
     kvstore) soak gotest ./store/kvstore/... ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
+    ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
     promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
@@ -104,8 +105,8 @@ test_feature() {
   selected sqlite redis || only_fixtures=true
   try_install_stores || return
   case $1 in
-    cli) tools cron && soak gotest -skip='^TestDaemon|^TestPrinted' ./cmd/... ;; # These are in cron and settings.
-    cron) gotest "${flags[@]}" -run '^TestDaemon' ./cmd/holdfast ;;
+    cli) tools cron && soak gotest -skip='^TestDaemon|^TestPrinted' ./cmd/... ;; # These are in cron, ticks and settings.
+    cron) gotest "${flags[@]}" -parallel=6 -run '^TestDaemon' ./cmd/holdfast ;;
     clients) try_install git python3 node npm && soak gotest -parallel=6 ./test/clients ;;
     console)
       tools chromium nginx promtool && soak gotest ./console/... &&
