@@ -3,6 +3,7 @@
 package main
 
 import (
+	"database/sql"
 	"fmt"
 	"maps"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
@@ -54,6 +56,41 @@ func shareServer(t *testing.T, url string, jobs int, length time.Duration) {
 func TestDaemonsLeaveRoomOnADefaultPostgres(t *testing.T) {
 	stores.SkipUnlessSelected(t, "postgres")
 	shareServer(t, pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=100"}}).DatabaseURL(t), 100, time.Minute)
+}
+
+// busyPostgres returns a default server of whose 100 connections an application keeps 86.
+func busyPostgres(t *testing.T) (url string) {
+	stores.SkipUnlessSelected(t, "postgres")
+	url = pgtest.Start(t, pgtest.Options{Settings: []string{"max_connections=100"}}).DatabaseURL(t)
+	db, err := sql.Open("pgx", url)
+	servertest.Check(t, err)
+	t.Cleanup(func() { db.Close() })
+	for range 86 {
+		conn, err := db.Conn(t.Context())
+		servertest.Check(t, err)
+		t.Cleanup(func() { conn.Close() })
+	}
+	return url
+}
+
+func TestDaemonStartsAJobBesideALongOneOnABusyPostgres(t *testing.T) {
+	url, e := busyPostgres(t), newTestEnv(t)
+	tick := time.Now().Add(10 * time.Second).Truncate(time.Second)
+	e.write("crontab", soon()+"hold up stop\n"+tick.Format("5 4 15 * * * * ")+"echo ran >>runs\n")
+	r := e.replica(url)
+	e.awaitFile("up")
+	e.awaitFile("runs")
+	late := time.Since(tick)
+	t.Logf("the second job ran %v after its tick", late)
+	if late > 5*time.Second {
+		t.Errorf("that is too late:\n%s", r.err)
+	}
+	e.write("stop", "now")
+	stopAll(r)
+}
+
+func TestDaemonsLeaveRoomOnABusyPostgres(t *testing.T) {
+	shareServer(t, busyPostgres(t), 40, 3*time.Second)
 }
 
 func TestDaemonsLeaveRoomWithinASmallLimit(t *testing.T) {

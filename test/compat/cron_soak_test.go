@@ -10,10 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
 )
 
-// TestMixedCron replaces the replicas of a release one by one, with a manual run before each step.
+// TestMixedCron replaces the replicas of a release one by one, with a manual run before each step, and
+// then goes back to that release.
 func TestMixedCron(t *testing.T) {
 	for _, v := range releasesSince(v040) {
 		for _, kind := range sample.Pick(t.Name(), 3, sampleKinds(t, v, storeKinds, records, 3)) {
@@ -57,9 +60,15 @@ func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 		stop(replicas[i])
 		start(upgraded)
 	}
+	for i := range 3 {
+		awaitTicks()
+		start(old)
+		stop(replicas[3+i])
+	}
 	awaitTicks()
+	checkNoAlarm(t, upgraded.url)
 	reported := map[string]bool{}
-	for _, p := range replicas[3:] {
+	for _, p := range replicas[6:] {
 		stop(p)
 	}
 	for _, p := range replicas {
@@ -84,4 +93,40 @@ func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 	t.Logf("%d ticks were reported as missed", len(reported))
 	old.run(t, 0, "jobs", name)
 	old.run(t, 0, "ls --all")
+}
+
+// checkNoAlarm checks a group whose known replicas have all given way to older ones.
+func checkNoAlarm(t *testing.T, url string) {
+	c, err := holdfast.Open(t.Context(), url, nil)
+	must(t, err)
+	defer c.Close(t.Context())
+	records, err := c.Records(t.Context())
+	must(t, err)
+	groups := timeline.Groups(records)
+	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != 0 || groups[0].Abandoned {
+		t.Errorf("after the rollback, the jobs are %+v and the groups %+v", records, groups)
+	}
+}
+
+// An older daemon must not repeat a tick for which a manual run has counted.
+func TestOlderCronSeesARepair(t *testing.T) {
+	dir := t.TempDir()
+	url := sqliteKind.url(t)
+	old, upgraded := cli{v050.command(t), url}, cli{current.command(t), url}
+	script, runs, crontab := filepath.Join(dir, "job"), filepath.Join(dir, "runs"), filepath.Join(dir, "crontab")
+	must(t, os.WriteFile(script, []byte("#!/bin/sh\necho ran >>"+runs), 0o644))
+	must(t, os.WriteFile(crontab, []byte("# holdfast: --name job\n"+time.Now().Add(5*time.Second).Format("5 4 15 * * * * ")+script+"\n"), 0o644))
+	daemon := old.start(t, "cron --json g", crontab)
+	daemon.event(t, "unstarted")
+	pollCommand(t, "that is on record", func() bool { return upgraded.show(t, "g/job")["failed"] == true })
+
+	must(t, daemon.cmd.Process.Signal(syscall.SIGSTOP)) // It would race the operator to the repaired script.
+	must(t, os.Chmod(script, 0o755))
+	upgraded.run(t, 0, "cron --run job g", crontab)
+	must(t, daemon.cmd.Process.Signal(syscall.SIGCONT))
+	time.Sleep(20 * time.Second) // Its pause between two tries is shorter.
+	must(t, daemon.cmd.Process.Signal(syscall.SIGTERM))
+	daemon.wait(t, 0)
+	checkSame(t, "the runs", strings.Fields(readFile(t, runs)), []string{"ran"})
+	checkFields(t, old.run(t, 0, "jobs --json g/job").withField(t, "state"), "state=succeeded")
 }
