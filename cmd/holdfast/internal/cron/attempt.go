@@ -17,7 +17,7 @@ func (f *follower) attempt() verdict {
 		}
 		defer f.running.Delete(f.name)
 	}
-	looked := time.Now()
+	looked, before := time.Now(), f.wait.get()
 	if f.ctx.Err() != nil { // The earlier obstacle stays.
 		return pending
 	}
@@ -51,6 +51,7 @@ func (f *follower) attempt() verdict {
 	if f.ctx.Err() != nil || f.tooLate() {
 		return pending
 	}
+	f.wait.set(before) // The queues are no obstacle any more.
 	return f.start(func() {
 		f.wait.end(f.used)
 		started()

@@ -30,7 +30,7 @@ func (f *follower) catchUpAfterOutage(loaded time.Time) {
 	// Such a tick may be about to become overdue, and the replica that would report it may be gone.
 	if loaded.Sub(f.tick.Time) < record.MaxLateness+time.Minute {
 		f.blockedBy(unreachable)
-		defer f.watch()()
+		defer f.watch(false)()
 	}
 	for {
 		if backoff.Sleep(f.ctx, maxPoll); f.ctx.Err() != nil || f.catchUp(loaded) {
@@ -64,7 +64,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 			last.Due = job.Schedule.Next(last.Tick)
 		}
 		f.resume(last, loaded)
-	case f.waitsElsewhere(last): // Another schedule may have been registered meanwhile.
+	case state != nil && state.Schedule != "" && f.waitsElsewhere(last): // Another schedule may have been registered meanwhile.
 		f.tasks.Go(f.follow)
 	case f.tick.Time.After(loaded.Add(-job.CatchUp)):
 		f.Log(output.Event{

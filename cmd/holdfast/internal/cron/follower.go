@@ -39,7 +39,7 @@ type follower struct {
 
 func (f *follower) follow() {
 	f.blockedBy("")
-	defer f.watch()()
+	defer f.watch(true)()
 	for pause := f.firstPause(); ; pause = f.nextPause() {
 		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil || f.tooLate() {
 			f.giveUp()

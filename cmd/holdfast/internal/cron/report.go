@@ -63,10 +63,12 @@ func (f *follower) giveUp() {
 	switch {
 	case cause == nil && f.used == 0:
 		f.reportMissed("it is too late for a job with --overlap; " + obstacle)
+	case f.own > 0 && f.own == f.used && !f.attemptsLeft(): // The store cannot confirm it.
+		f.reportExhausted(f.ownRun, "has no attempt left: "+describeAttempt(f.ownRun))
 	case cause != nil && !errors.Is(cause, errNextTick):
 		f.logf("warning", "left to other replicas, because %v; %s", cause, obstacle)
 		if f.daemonCtx.Err() != nil && wait.obstacle != "" && !wait.planned && !wait.since.IsZero() && !f.job().Each {
-			_ = f.recordWait(ctx, wait) // Without that, a successor has only --catch-up.
+			f.recordWait(ctx, wait) // Without that, a successor has only --catch-up.
 		}
 	case f.used > 0:
 		run := f.last

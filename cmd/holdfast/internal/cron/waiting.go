@@ -25,14 +25,16 @@ const (
 // A watcher reports a tick that waits: to the log, to the job's state, and to the hook once it is overdue.
 type watcher struct {
 	*follower
+	stored   bool // waits go into the job's state
 	logged   int  // the attempts before the latest wait in the log, or -1
 	recorded int  // the same for the job's state
 	overdue  bool // that has been reported
 }
 
-// watch reports the tick's waits until stop is called, which returns once that has ended.
-func (f *follower) watch() (stop func()) {
-	w := &watcher{follower: f, logged: -1, recorded: -1}
+// watch reports the tick's waits until stop is called, which returns once that has ended. It records
+// them only if the tick is known to need a run, because other replicas would take it over.
+func (f *follower) watch(known bool) (stop func()) {
+	w := &watcher{follower: f, stored: known && !f.job().Each, logged: -1, recorded: -1}
 	ctx, cancel := context.WithCancel(f.ctx)
 	done := make(chan struct{})
 	go func() {
@@ -61,7 +63,7 @@ func (w *watcher) check() time.Duration {
 	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
 	_, outage := w.reader.state()
 	unlogged := !s.planned && w.logged < s.attempts
-	unrecorded := w.recorded < s.attempts && outage == nil && !w.job().Each
+	unrecorded := w.stored && w.recorded < s.attempts && outage == nil
 	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
 	if !unlogged && !unrecorded && !overdue {
 		return waitNotice
@@ -83,7 +85,7 @@ func (w *watcher) check() time.Duration {
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
 		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
 	}
-	if unrecorded && !errors.Is(w.recordWait(w.daemonCtx, s), holdfast.ErrUnavailable) {
+	if unrecorded && w.recordWait(w.daemonCtx, s) {
 		w.recorded = s.attempts
 	}
 	return waitNotice
@@ -116,13 +118,17 @@ func (w *watcher) confirm(s waitState) (waits, paused bool) {
 }
 
 // recordWait tells operators, and the replicas that start later, that the tick is still being tried.
-func (f *follower) recordWait(ctx context.Context, s waitState) error {
+// It reports false if that is worth repeating.
+func (f *follower) recordWait(ctx context.Context, s waitState) bool {
+	ctx, cancel := context.WithTimeout(ctx, statePatience)
+	defer cancel()
 	wait := record.Wait{Tick: f.tick.Time, Attempts: s.attempts, Since: s.since, Until: f.deadline(), Host: f.Host, Reason: s.obstacle}
 	if !f.writes.acquire(ctx) {
-		return ctx.Err()
+		return false
 	}
 	defer f.writes.release()
-	return f.updateState(ctx, f.name, func(s *record.JobState, now time.Time) { s.NoteWait(wait, now) })
+	err := f.updateState(ctx, f.name, func(s *record.JobState, now time.Time) { s.NoteWait(wait, now) })
+	return ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable)
 }
 
 // waitsElsewhere reports whether another replica has or had the tick, which follows the given run.

@@ -146,3 +146,28 @@ func TestFailedManualRunLeavesTheTickToTheDaemon(t *testing.T) {
 		f.after(2*time.Minute, "12:01Z 12:01Z")
 	})
 }
+
+func TestFirstStartInAnOutageRunsNoEarlierTick(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.startsCutOff = true
+		text := ""
+		for i := range 30 {
+			text += fmt.Sprintf("0 12 * * * ./ok %ds\n", i)
+		}
+		r := f.start(text)
+		time.Sleep(14500 * time.Millisecond)
+		r.net.Heal()
+		f.forget()
+		f.after(time.Minute, "", "store_up")
+	})
+}
+
+func TestLastAttemptThatFailsInAnOutageIsNotLeftToOthers(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(jobA + "1 12 * * * ./fail 1m")
+		f.after(time.Minute, "12:01Z")
+		r.net.Partition(driver.ErrUnavailable)
+		r.cancel()
+		f.after(10*time.Minute, "", "store_down", "exhausted 12:01 has no attempt left")
+	})
+}
