@@ -26,9 +26,9 @@ func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Sch
 var defaultName = lazyregexp.New(`/.+-[0-9a-f]{10}$`)
 
 // HasDefaultName reports whether "holdfast cron" seems to have named the job after its program and a
-// hash of its line.
+// hash of its line, which still exists.
 func HasDefaultName(r holdfast.Record) bool {
-	return IsRegistered(r) && defaultName().MatchString(r.Name)
+	return IsRegistered(r) && !r.Removed && defaultName().MatchString(r.Name)
 }
 
 // IsPaused reports whether a pause keeps the job from running. A removed job keeps its pause in case
