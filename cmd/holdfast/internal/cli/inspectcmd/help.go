@@ -84,8 +84,9 @@ silence. Those with the same DIGEST have the same names, schedules and flags.
 A pause stops no run, and its ticks are never made up. A paused job is not
 overdue. Only holdfast cron newer than v0.4.0 obeys a pause.
 
-A change by PATTERN or --state, and --forget, lists the jobs and asks first.
-Without a terminal, use --yes. A PATTERN that is a job's name changes only it.
+Except to pause or resume one NAME, jobs lists what it would change and asks
+first. Without a terminal, use --yes. If a job has PATTERN as its name, only
+that job is changed.
 
 Jobs exits with 0 whatever the outcomes of the runs are, or with:
    64  invalid flag or pattern, or no terminal for confirmation
