@@ -17,10 +17,37 @@ var cronMutants = []mutant{
 		{cron + "state.go", "min(statePatience, f.gap()/3)", "time.Hour"},
 	}},
 	{"every replica reports a failure", test{cron, "TestOneReplicaReportsTheFinalFailureWithItsOutput"}, []edit{
-		{cron + "failure.go", "claimed || err != nil", "claimed || err == nil"},
+		{cron + "alert.go", "case err == nil && !first:", "case false && !first:"},
 	}},
 	{"a job that cannot start is not reported", test{cron, "TestJobThatNoReplicaCanStartIsReportedAndStillRuns"}, []edit{
 		{cron + "follower.go", "f.reportUnstarted()", ""},
+	}},
+	{"a shortage of others holds a job back", test{cron, "TestWaitForRoom"}, []edit{
+		{cron + "room.go", "reserve = minFree", ""},
+	}},
+	{"a successor drops a waiting tick", test{cron, "TestSuccessorTakesOverAWaitingTick"}, []edit{
+		{cron + "waiting.go", "state.Wait.IsFor(tick, attempts)", "state == nil"},
+	}},
+	{"a newcomer calls a waiting tick missed", test{cron, "TestSuccessorReportsAWaitingTickAsMissedOnlyAtTheNextOne"}, []edit{
+		{cron + "catchup.go", "f.ctx, handoverTime)", "f.ctx, 0)"},
+	}},
+	{"a hung job is not reported", test{cron, "TestHookIsToldOnceOfEachTickBehindAHungRun"}, []edit{
+		{cron + "waiting.go", "w.gap() > record.MaxLateness", "w.gap() < record.MaxLateness"},
+	}},
+	{"an outage has a report for each job", test{cron, "TestOutageHasOneReportForAllOverdueJobs"}, []edit{
+		{cron + "alert.go", "f.daemonCtx, gatherTime)", "f.daemonCtx, 0)"},
+	}},
+	{"a repaired job runs again", test{cron, "TestManualRunCountsForATickThatWasStillBeingTried"}, []edit{
+		{cron + "manual.go", "!job.Overlap && ", "job.Overlap && "},
+	}},
+	{"every manual run uses up its tick", test{cron, "TestManualRunLeavesATickThatWasNotReported"}, []edit{
+		{cron + "manual.go", "return unstarted || ", "return !unstarted || "},
+	}},
+	{"the job of a killed replica is removed", test{cron, "TestJobIsRemovedOnlyOnEvidence"}, []edit{
+		{"internal/record/group.go", " || !all.Lost.Before(replaced)", ""},
+	}},
+	{"a withdrawn schedule stays", test{cron, "TestWithdrawnDeploymentLeavesNothingOverdue"}, []edit{
+		{"internal/record/registration.go", "return g != nil && s.Origin", "return g == nil && s.Origin"},
 	}},
 	{"an overlapping run keeps the lock", test{cron, "TestOverlapStartsEachTickOnceAndOnTime"}, []edit{
 		{"run.go", "_ = r.Unlock() // a failed", "// a failed"},

@@ -171,3 +171,13 @@ func TestLastAttemptThatFailsInAnOutageIsNotLeftToOthers(t *testing.T) {
 		f.after(10*time.Minute, "", "store_down", "exhausted 12:01 has no attempt left")
 	})
 }
+
+func TestManualRunLeavesATickThatWasNotReported(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.start(daily).stop()
+		time.Sleep(time.Minute)
+		f.newReplica().RunNow(f.Context(), f.parse(daily)[0])
+		f.start(daily)
+		f.after(time.Minute, "12:01Z 12:01Z")
+	})
+}
