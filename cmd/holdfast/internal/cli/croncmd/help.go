@@ -29,10 +29,14 @@ failed write. A signal loads both.
 
 The COMMAND of --on-failure runs in /bin/sh for at most a minute. It gets
 HOLDFAST_JOB, HOLDFAST_TICK, HOLDFAST_OUTCOME, HOLDFAST_ATTEMPT, HOLDFAST_HOST,
-HOLDFAST_DETAILS and HOLDFAST_OUTPUT.
+HOLDFAST_DETAILS and HOLDFAST_OUTPUT. The outcome is failed, interrupted or
+missed or, for a tick that is still being tried, unstarted or overdue.
 
 --run ignores a pause and the flags of the daemon itself, such as --on-failure,
-and exits as holdfast run does. The daemon exits with 0 after a signal, or with:
+and exits as holdfast run does. Its success counts for the latest tick only if
+that has failed or was reported, and is still being tried.
+
+The daemon exits with 0 after a signal, or with:
    64  invalid flag, store URL or crontab
    69  the address of --listen cannot be used
    77  the store refused the first connection`
