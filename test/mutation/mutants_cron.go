@@ -8,7 +8,7 @@ var cronMutants = []mutant{
 		{"cmd/holdfast/internal/crontab/options.go", "maxDefaultTTL = 5 * time.Minute", "maxDefaultTTL = 30 * time.Second"},
 	}},
 	{"a registered job is not caught up", test{cron, "TestRestartAcrossTheFirstTickCatchesUpOrReports"}, []edit{
-		{cron + "catchup.go", "case registered && ", "case false && "},
+		{cron + "catchup.go", "case registered && ", "case false && registered && "},
 	}},
 	{"the ticks of a pause are made up", test{cron, "TestPauseHoldsOnAllReplicasAndIsNeverMadeUp"}, []edit{
 		{"job_state.go", "tick.Before(s.Pauses[0].Until)", "false"},
