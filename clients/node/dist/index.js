@@ -1034,7 +1034,7 @@ var systemPackage = `holdfast-${system}`;
 var fileName = `holdfast${extension}`;
 function findCommand() {
   const given = process.env.HOLDFAST_COMMAND?.trim();
-  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || inNextBuild() || onPath();
+  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || attempt(besideTheInstalledClient) || inNextBuild() || onPath();
   if (found) return found;
   throw new UnavailableError(
     `the holdfast command was not found in HOLDFAST_COMMAND, in the package ${systemPackage}, or on PATH; install that package, and keep node_modules/${systemPackage} beside a bundle, or set HOLDFAST_COMMAND to the command's path`,
@@ -1054,6 +1054,9 @@ function besideThisFile() {
 function besideTheProgram() {
   return installedFor((0, import_node_fs3.realpathSync)(process.argv[1]));
 }
+function besideTheInstalledClient() {
+  return installedFor((0, import_node_module.createRequire)((0, import_node_fs3.realpathSync)(process.argv[1])).resolve("holdfast"));
+}
 function installedFor(importer) {
   return runnable((0, import_node_module.createRequire)(importer).resolve(`${systemPackage}/bin/${fileName}`));
 }
@@ -1067,7 +1070,8 @@ function runnable(path) {
 }
 function onPath() {
   const folders = (process.env.PATH ?? process.env.Path ?? "").split(import_node_path2.delimiter).filter((folder) => (0, import_node_path2.isAbsolute)(folder));
-  return folders.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
+  const others = folders.filter((folder) => !folder.endsWith((0, import_node_path2.join)("node_modules", ".bin")));
+  return others.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 function executable(path) {
   (0, import_node_fs3.accessSync)(path, import_node_fs3.constants.X_OK);

@@ -14,7 +14,7 @@ const fileName = `holdfast${extension}`;
 
 export function findCommand(): string {
   const given = process.env.HOLDFAST_COMMAND?.trim();
-  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || inNextBuild() || onPath();
+  const found = given || attempt(besideThisFile) || attempt(besideTheProgram) || attempt(besideTheInstalledClient) || inNextBuild() || onPath();
   if (found) return found;
   throw new UnavailableError(
     `the holdfast command was not found in HOLDFAST_COMMAND, in the package ${systemPackage}, or on PATH; install that package, ` +
@@ -40,6 +40,11 @@ function besideTheProgram(): string {
   return installedFor(realpathSync(process.argv[1]));
 }
 
+// pnpm shows a package's dependencies only to that package.
+function besideTheInstalledClient(): string {
+  return installedFor(createRequire(realpathSync(process.argv[1])).resolve("holdfast"));
+}
+
 function installedFor(importer: string): string {
   return runnable(createRequire(importer).resolve(`${systemPackage}/bin/${fileName}`));
 }
@@ -58,7 +63,9 @@ function runnable(path: string): string {
 function onPath(): string | undefined {
   // In a worker thread on Windows, the case of a variable's name matters.
   const folders = (process.env.PATH ?? process.env.Path ?? "").split(delimiter).filter((folder) => isAbsolute(folder));
-  return folders.map((folder) => join(folder, fileName)).find((path) => attempt(() => executable(path)));
+  // In an npm script, this folder has the client's own launcher, which needs the package that was not found.
+  const others = folders.filter((folder) => !folder.endsWith(join("node_modules", ".bin")));
+  return others.map((folder) => join(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 
 function executable(path: string): string {
