@@ -3,7 +3,7 @@
     add_command.py OS/ARCH CLIENTS FILES OUT
 
 CLIENTS has the packages of "make clients", and FILES has the files of that system's archive.
-VERSION and SOURCE_DATE_EPOCH come from the environment.
+VERSION, SOURCE_DATE_EPOCH and SYSTEMS, which lists all systems of the build, come from the environment.
 """
 
 import base64
@@ -65,6 +65,15 @@ def node_version(version: str) -> str:
     )
 
 
+def is_public(version: str) -> bool:
+    """Report whether the registries may get this version. PyPI refuses one with a local part."""
+    return "+" not in python_version(version)
+
+
+def node_system(system: str) -> list[str]:
+    return [NODE_NAMES.get(name, name) for name in system.split("/")]
+
+
 def replace_field(text: bytes, name: str, values: list[str]) -> bytes:
     """Replace a field in the headers of a wheel's metadata."""
     head, _, body = text.decode().partition("\n\n")
@@ -79,6 +88,7 @@ def record_line(name: str, data: bytes) -> str:
 
 
 def write_wheel(pure: Path, system: str, version: str, command: Path, out: Path, epoch: int) -> None:
+    for_pypi = is_public(version) and not system.startswith("freebsd/")  # PyPI has no tag for FreeBSD.
     distribution, version, platforms = (
         pure.name.split("-")[0],
         python_version(version),
@@ -95,6 +105,8 @@ def write_wheel(pure: Path, system: str, version: str, command: Path, out: Path,
     info |= {f"licenses/{name}": command.with_name(name).read_bytes() for name in LICENSES}
     info["METADATA"] = replace_field(info["METADATA"], "License-File", list(LICENSES))
     info["METADATA"] = replace_field(info["METADATA"], "Version", [version])
+    if for_pypi:
+        info["METADATA"] = info["METADATA"].replace(b"Classifier: Private :: Do Not Upload\n", b"")
     info["WHEEL"] = replace_field(info["WHEEL"], "Tag", [f"py3-none-{p}" for p in platforms.split(".")])
     info["WHEEL"] = replace_field(info["WHEEL"], "Root-Is-Purelib", ["false"])
     files |= {f"{distribution}-{version}.dist-info/{name}": data for name, data in info.items()}
@@ -119,15 +131,22 @@ def write_tarballs(pure: Path, system: str, version: str, command: Path, out: Pa
     client = json.loads(files["package/package.json"]) | {"version": node_version(version)}
     for name in ("scripts", "devDependencies"):
         client.pop(name, None)
+    client["bin"] = {"holdfast": "bin/holdfast.cjs"}
+    files["package/bin/holdfast.cjs"] = Path(__file__).with_name("npm_launcher.cjs").read_bytes()
+    # A private build names no package, because a registry would have only a stranger's.
+    if is_public(version):
+        del client["private"]
+        names = ["-".join([client["name"], *node_system(each)]) for each in os.environ["SYSTEMS"].split()]
+        client["optionalDependencies"] = dict.fromkeys(sorted(names), client["version"])
     write_tarball(client, files, out, epoch)
 
-    platform, cpu = (NODE_NAMES.get(name, name) for name in system.split("/"))
-    package = {key: client[key] for key in ("version", "license", "private") if key in client} | {
+    platform, cpu = node_system(system)
+    shared = ("version", "license", "homepage", "repository", "private")
+    package = {key: client[key] for key in shared if key in client} | {
         "name": f"{client['name']}-{platform}-{cpu}",
         "description": f"The holdfast command for {platform} on {cpu}, which the Node client starts",
         "os": [platform],
         "cpu": [cpu],
-        "bin": {"holdfast": f"bin/{command.name}"},
         "preferUnplugged": True,  # Yarn must not keep a program in a zip file.
     }
     files = {f"package/{name}": command.with_name(name).read_bytes() for name in LICENSES}

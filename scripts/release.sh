@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds an archive of the command, a wheel and an npm tarball for each system, the Node client,
+# Builds an archive of the command, its SBOM, a wheel and an npm tarball for each system, the Node client,
 # deb and rpm packages for Linux, and their checksums. CONTRIBUTING.md describes the variables.
 #
 #   SYSTEMS=linux/amd64 scripts/release.sh
@@ -7,6 +7,7 @@ set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
 NFPM=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
+CYCLONEDX=github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 supported=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64)
 
 # documents writes the files that are the same for all systems. The manual keeps its paths, so
@@ -49,6 +50,7 @@ build() (
   cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
     go build -trimpath -buildvcs=false -o "$work/$name/" \
       -ldflags "-s -w -X $(go list .)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+    "$cyclonedx" bin -json -std -noserial -notimestamp -version "$VERSION" -output "$work/out/$name.cdx.json" "$work/$name"/holdfast* &&
     python3 scripts/add_command.py "$1/$2" "$work/clients" "$work/$name" "$work/out" &&
     cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit
   if [ "$1" = windows ]; then
@@ -77,14 +79,16 @@ fi
 [[ ${systems[*]} != *windows* ]] || scripts/install.sh zip
 scripts/install.sh python3 node npm
 
-export VERSION SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)} MAINTAINER=${MAINTAINER:-Holdfast maintainers} LC_ALL=C
+export VERSION SYSTEMS=${systems[*]} SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)} MAINTAINER=${MAINTAINER:-Holdfast maintainers} LC_ALL=C
 out=${RELEASE_DIR:-build/release} config=$PWD/scripts/nfpm.yaml nfpm=$PWD/build/${NFPM##*/}/nfpm
+cyclonedx=$PWD/build/${CYCLONEDX##*/}/cyclonedx-gomod
 work=$(mktemp -d "${TMPDIR:-/tmp}/holdfast-release.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/out" "$out"
 
 unset GOOS GOARCH
 [[ ${systems[*]} != *linux* || -x $nfpm ]] || GOBIN=${nfpm%/*} stage "install nfpm" go install "$NFPM"
+[ -x "$cyclonedx" ] || GOBIN=${cyclonedx%/*} stage "install cyclonedx-gomod" go install "$CYCLONEDX"
 export CGO_ENABLED=0
 stage "man pages and completions" documents
 stage "Python and Node clients" scripts/clients.sh pack "$work/clients"
@@ -93,6 +97,6 @@ for system in "${systems[@]}"; do
 done
 
 # The last release is replaced only by a complete one.
-rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm,whl,tgz}
+rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm,whl,tgz,cdx.json}
 (cd "$work/out" && sha256sum holdfast*) | tee "$out/SHA256SUMS"
 mv "$work"/out/* "$out"
