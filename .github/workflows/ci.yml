@@ -21,12 +21,16 @@ jobs:
       image: golang:1.26-bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The compatibility checks build the releases' commits.
           persist-credentials: false
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache@v4
+      # Another user owns the checkout, and some tests run git with a home directory of their own.
+      - run: git config --system --add safe.directory '*'
+      - uses: actions/setup-node@v7 # Debian 12's Node is too old.
+        with:
+          node-version: 24
+      - uses: actions/cache@v6
         with:
           path: |
             /go/pkg/mod
@@ -39,23 +43,26 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
       - run: go run ./cmd/holdfast run demo -- echo hello
       - run: make test
 
+  packages:
+    uses: ./.github/workflows/packages.yml
+
   govulncheck:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           check-latest: true # Older patch releases have advisories of their own.
@@ -65,7 +72,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: docker build -t holdfast .
@@ -84,12 +91,15 @@ jobs:
       image: golang:1.26-bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - run: git config --system --add safe.directory '*'
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: make ${{ matrix.target }} SHARD=${{ matrix.shard }}/3

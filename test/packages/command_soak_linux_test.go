@@ -19,7 +19,7 @@ import (
 )
 
 // run runs a program in dir with more environment variables, and returns its standard output.
-func run(t *testing.T, dir string, env []string, args ...string) string {
+func run(t testing.TB, dir string, env []string, args ...string) string {
 	t.Helper()
 	var stderr strings.Builder
 	c := exec.Command(args[0], args[1:]...)

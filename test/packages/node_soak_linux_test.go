@@ -24,8 +24,18 @@ func npmInstall(t *testing.T, installer string) string {
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "npm install", installer)
 }
 
-// addCommand writes the clients' packages for a system into dir. program is its command.
-func addCommand(t *testing.T, dir, system, program string) {
+// privateVersion is that of a build between releases.
+const privateVersion = "v1.2.3+1"
+
+// allSystems returns the systems of a whole release.
+func allSystems(t *testing.T) []string {
+	return strings.Fields(regexp.MustCompile(`supported=\((.*)\)`).FindStringSubmatch(readFile(t, checkout+"/scripts/release.sh"))[1])
+}
+
+// addCommand writes the clients' packages for some systems of a whole release into dir. program
+// is their command.
+func addCommand(t *testing.T, dir, version, program string, systems ...string) {
+	servertest.Check(t, os.MkdirAll(dir, 0o755))
 	work := t.TempDir()
 	run(t, checkout, nil, "scripts/clients.sh", "pack", work)
 	for _, name := range []string{"LICENSE", "THIRD_PARTY_LICENSES"} {
@@ -34,22 +44,23 @@ func addCommand(t *testing.T, dir, system, program string) {
 	for _, name := range []string{"holdfast", "holdfast.exe"} {
 		servertest.Check(t, os.Symlink(program, filepath.Join(work, name)))
 	}
-	run(t, checkout, []string{"VERSION=v1.2.3", "SOURCE_DATE_EPOCH=0"}, "python3", "scripts/add_command.py", system, work, work, dir)
+	env := []string{"VERSION=" + version, "SOURCE_DATE_EPOCH=0", "SYSTEMS=" + strings.Join(allSystems(t), " ")}
+	for _, system := range systems {
+		run(t, checkout, env, "python3", "scripts/add_command.py", system, work, work, dir)
+	}
 }
 
 // vendorNodePackages copies a release's tarballs into a project, and adds one for a Mac with an empty command.
 func vendorNodePackages(t *testing.T, release, project string) {
 	others := t.TempDir()
-	addCommand(t, others, "darwin/arm64", os.DevNull)
+	addCommand(t, others, privateVersion, os.DevNull, "darwin/arm64")
 	run(t, project, nil, "sh", "-ec", `mkdir vendor; cp "$1"/*.tgz "$2"/holdfast-darwin-*.tgz vendor`, "sh", release, others)
 }
 
 func TestOneNodeProjectInstallsOnEverySystem(t *testing.T) {
 	testutil.NeedCommand(t, "npm")
 	release, dir := t.TempDir(), t.TempDir()
-	for _, system := range []string{"linux/amd64", "windows/amd64"} {
-		addCommand(t, release, system, os.DevNull)
-	}
+	addCommand(t, release, privateVersion, os.DevNull, "linux/amd64", "windows/amd64")
 	vendorNodePackages(t, release, dir)
 	servertest.WriteFile(t, dir, "package.json", "{}")
 	run(t, dir, nil, "sh", "-ec", npmInstall(t, "npm install --offline"))
@@ -62,31 +73,34 @@ func TestOneNodeProjectInstallsOnEverySystem(t *testing.T) {
 			t.Errorf("installed %q, want the client and %s", got, want)
 		}
 		find(t, clone, "node_modules/"+want+"/bin/holdfast*")
-		// A dependency by name would be fetched from a registry, where a stranger may own that name.
-		for _, name := range []string{"holdfast", want} {
-			if text := readFile(t, filepath.Join(clone, "node_modules", name, "package.json")); strings.Contains(text, "ependencies") {
-				t.Errorf("%s has dependencies:\n%s", name, text)
-			}
-		}
 	}
 }
 
 func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
 	testutil.NeedCommand(t, "npm")
-	t.Run("npm", func(t *testing.T) { checkNext(t, "npm install", "turbopack", "webpack") })
-	t.Run("pnpm", func(t *testing.T) { checkNext(t, "npx --yes pnpm@10.34.9 add --store-dir "+t.TempDir(), "turbopack") })
+	const version = "v1.2.3"
+	private, workspace, npmrc := t.TempDir(), t.TempDir(), startNPM(t)
+	addCommand(t, private, privateVersion, servertest.Command(t), "linux/"+runtime.GOARCH)
+	addCommand(t, workspace+"/release", version, servertest.Command(t), "linux/"+runtime.GOARCH)
+	runStep(t, workspace, npmEnv(t, npmrc, version), "Publish to npm")
+	registry, _, _ := strings.Cut(readFile(t, npmrc), "\n")
+
+	vendor := "cp -R " + private + " vendor\n"
+	npm, pnpm := "npm install", "npx --yes pnpm@10.34.9 add --store-dir "+t.TempDir()
+	t.Run("npm", func(t *testing.T) { checkNext(t, npm, vendor+npmInstall(t, npm), "turbopack", "webpack") })
+	t.Run("pnpm", func(t *testing.T) { checkNext(t, pnpm, vendor+npmInstall(t, pnpm), "turbopack") })
+	t.Run("pnpm by name", func(t *testing.T) { checkNext(t, pnpm, pnpm+" --"+registry+" holdfast", "turbopack") })
 }
 
-func checkNext(t *testing.T, installer string, bundlers ...string) {
+// checkNext builds a program, whose client the script installClient adds.
+func checkNext(t *testing.T, installer, installClient string, bundlers ...string) {
 	dir, env := t.TempDir(), []string{"NEXT_TELEMETRY_DISABLED=1"}
-	servertest.Check(t, os.MkdirAll(dir+"/vendor", 0o755))
 	servertest.Check(t, os.MkdirAll(dir+"/app/lock", 0o755))
-	addCommand(t, dir+"/vendor", "linux/"+runtime.GOARCH, servertest.Command(t))
 	servertest.WriteFile(t, dir, "package.json", "{}")
 	servertest.WriteFile(t, dir, "next.config.js", `module.exports = { output: "standalone" };`)
 	servertest.WriteFile(t, dir, "app/lock/route.js", `import { withLock } from "holdfast";`, `export const dynamic = "force-dynamic";`,
 		`export const GET = async () => new Response(await withLock("job", () => "locked").catch(String));`)
-	run(t, dir, nil, "sh", "-ec", npmInstall(t, installer)+"\n"+installer+" --ignore-scripts next@16.5.3 react@19.3.1 react-dom@19.3.1")
+	run(t, dir, nil, "sh", "-ec", installer+" --ignore-scripts next@16.5.3 react@19.3.1 react-dom@19.3.1\n"+installClient)
 
 	for _, bundler := range bundlers {
 		t.Run(bundler, func(t *testing.T) {

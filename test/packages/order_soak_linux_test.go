@@ -3,7 +3,6 @@
 package packages
 
 import (
-	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -68,7 +67,7 @@ func TestLaterBuildsSortHigher(t *testing.T) {
 	run(t, root, []string{"GOBIN=" + work}, "go", "install", regexp.MustCompile(`NFPM=(\S+)`).FindStringSubmatch(readFile(t, root+"/scripts/release.sh"))[1])
 	var builds []string
 	for _, version := range versions {
-		dir, env := t.TempDir(), []string{"VERSION=" + version, "SOURCE_DATE_EPOCH=0", "ARCH=amd64", "MAINTAINER=a"}
+		dir, env := t.TempDir(), []string{"VERSION=" + version, "SOURCE_DATE_EPOCH=0", "ARCH=amd64", "MAINTAINER=a", "SYSTEMS=linux/" + runtime.GOARCH}
 		run(t, root, env, "python3", "scripts/add_command.py", "linux/"+runtime.GOARCH, source, work, dir)
 		for _, format := range []string{"deb", "rpm"} {
 			run(t, work, env, "./nfpm", "package", "--packager", format, "--target", dir)
@@ -93,9 +92,7 @@ func TestLaterBuildsSortHigher(t *testing.T) {
 		servertest.Check(t, err)
 		const less = `const [, npm, a, b] = process.argv; console.log(module.constructor.createRequire(fs.realpathSync(npm))("semver").compare(a, b))`
 		checkOrder(t, withSource, func(dir string) string {
-			var manifest struct{ Version string }
-			servertest.Check(t, json.Unmarshal([]byte(run(t, dir, nil, "tar", "-xzOf", find(t, dir, "holdfast-[0-9]*.tgz"), "package/package.json")), &manifest))
-			return manifest.Version
+			return readManifest(t, find(t, dir, "holdfast-[0-9]*.tgz")).Version
 		}, func(a, b string) bool { return run(t, work, nil, "node", "-e", less, npm, a, b) == "-1" })
 	})
 	t.Run("deb", func(t *testing.T) {

@@ -23,8 +23,8 @@ func TestRelease(t *testing.T) {
 	}
 	dir, commit := t.TempDir(), lastCommit(t)
 	run(t, checkout, []string{"RELEASE_DIR=" + dir, "VERSION="}, "make", "release", "SYSTEMS=linux/"+runtime.GOARCH)
-	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 6 {
-		t.Errorf("checksums:\n%s\nwant those of an archive and five packages", got)
+	if got := run(t, dir, []string{"LC_ALL=C"}, "sha256sum", "--check", "SHA256SUMS"); strings.Count(got, ": OK") != 7 {
+		t.Errorf("checksums:\n%s\nwant those of an archive, its SBOM and five packages", got)
 	}
 	archive, deb, rpm := find(t, dir, "*.tar.gz"), find(t, dir, "*.deb"), find(t, dir, "*.rpm")
 
@@ -37,9 +37,14 @@ func TestRelease(t *testing.T) {
 		licenses, err := os.ReadFile(find(t, dir, "*/THIRD_PARTY_LICENSES"))
 		servertest.Check(t, err)
 		program := find(t, dir, "*/holdfast")
+		sbom := readFile(t, strings.TrimSuffix(archive, "tar.gz")+"cdx.json")
 		for line := range strings.Lines(run(t, dir, nil, "go", "version", "-m", program)) {
-			if f := strings.Fields(line); f[0] == "dep" && !strings.Contains(string(licenses), f[1]+"@"+f[2]) {
+			f := strings.Fields(line)
+			if f[0] == "dep" && !strings.Contains(string(licenses), f[1]+"@"+f[2]) {
 				t.Errorf("the license of %s is missing", f[1])
+			}
+			if f[0] == "dep" && !strings.Contains(sbom, "pkg:golang/"+f[1]+"@"+f[2]) {
+				t.Errorf("the SBOM lacks %s", f[1])
 			}
 			if strings.Contains(line, "md2man") {
 				t.Error("the command links the generator of the man pages")
