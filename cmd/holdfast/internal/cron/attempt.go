@@ -21,19 +21,21 @@ func (f *follower) attempt() verdict {
 	if f.ctx.Err() != nil { // The earlier obstacle stays.
 		return pending
 	}
-	if !f.acquire(f.jobs, "this replica had no room within --max-jobs") {
+	queued := f.wait.enterQueue(f.ctx)
+	defer f.wait.leaveQueue()
+	if !f.acquire(queued, f.jobs, "this replica had no room within --max-jobs") {
 		return pending
 	}
 	defer f.jobs.release()
 	var seat *seat
 	if !f.job().Unlocked() { // Such a job has no connection of its own.
-		seat = f.room.enter(f.ctx, f.tick.Next.Sub(f.Now())/2, func() { f.blockedBy("the store had no connections to spare") })
+		seat = f.room.enter(queued, f.tick.Next.Sub(f.Now())/2, func() { f.blockedBy("the store had no connections to spare") })
 		if seat == nil {
 			return pending
 		}
 		defer seat.leave()
 	}
-	if !f.acquire(f.starting, "this replica was busy starting other jobs") {
+	if !f.acquire(queued, f.starting, "this replica was busy starting other jobs") {
 		return pending
 	}
 	started := sync.OnceFunc(f.starting.release)
@@ -60,12 +62,12 @@ func (f *follower) attempt() verdict {
 }
 
 // acquire takes s, which is the given obstacle meanwhile.
-func (f *follower) acquire(s semaphore, obstacle string) bool {
+func (f *follower) acquire(ctx context.Context, s semaphore, obstacle string) bool {
 	if s.tryAcquire() {
 		return true
 	}
 	f.blockedBy(obstacle)
-	return s.acquire(f.ctx)
+	return s.acquire(ctx)
 }
 
 // start makes an attempt now.

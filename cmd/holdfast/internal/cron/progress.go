@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -50,6 +51,7 @@ const (
 type wait struct {
 	mu    sync.Mutex
 	state waitState
+	leave context.CancelFunc // ends the latest wait in the replica's queues; may be nil
 }
 
 type waitState struct {
@@ -82,6 +84,23 @@ func (w *wait) end(attempts int) {
 	defer w.mu.Unlock()
 	if w.state.attempts <= attempts {
 		w.state.since = time.Time{}
+	}
+}
+
+// enterQueue returns a context that leaveQueue ends.
+func (w *wait) enterQueue(ctx context.Context) context.Context {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ctx, w.leave = context.WithCancel(ctx)
+	return ctx
+}
+
+// leaveQueue makes a follower that is blocked look at the record again.
+func (w *wait) leaveQueue() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.leave != nil {
+		w.leave()
 	}
 }
 

@@ -18,6 +18,9 @@ const (
 	// handoverTime is how long another replica needs to record that it has a waiting tick.
 	handoverTime = 2 * waitNotice
 
+	// confirmInterval is how often the store is asked about a tick that keeps waiting.
+	confirmInterval = 30 * time.Second
+
 	stillTried  = "; the tick is still being tried"
 	maybePaused = "; the job may still be paused"
 )
@@ -25,16 +28,16 @@ const (
 // A watcher reports a tick that waits: to the log, to the job's state, and to the hook once it is overdue.
 type watcher struct {
 	*follower
-	stored   bool // waits go into the job's state
-	logged   int  // the attempts before the latest wait in the log, or -1
-	recorded int  // the same for the job's state
-	overdue  bool // that has been reported
+	stored    bool      // waits go into the job's state
+	logged    int       // the attempts before the latest wait in the log, or -1
+	confirmed time.Time // when the store last showed the wait
+	overdue   bool      // that has been reported
 }
 
 // watch reports the tick's waits until stop is called, which returns once that has ended. It records
 // them only if the tick is known to need a run, because other replicas would take it over.
 func (f *follower) watch(known bool) (stop func()) {
-	w := &watcher{follower: f, stored: known && !f.job().Each, logged: -1, recorded: -1}
+	w := &watcher{follower: f, stored: known && !f.job().Each, logged: -1}
 	ctx, cancel := context.WithCancel(f.ctx)
 	done := make(chan struct{})
 	go func() {
@@ -63,18 +66,20 @@ func (w *watcher) check() time.Duration {
 	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
 	_, outage := w.reader.state()
 	unlogged := !s.planned && w.logged < s.attempts
-	unrecorded := w.stored && w.recorded < s.attempts && outage == nil
 	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
-	if !unlogged && !unrecorded && !overdue {
+	// The tick may have run elsewhere since, and an older client or a loss of data erases the wait.
+	stale := w.confirmed.Before(s.since) || time.Since(w.confirmed) >= confirmInterval
+	if !unlogged && !overdue && (!stale || outage != nil) {
 		return waitNotice
 	}
 	waits, paused := w.confirm(s)
 	if !waits {
 		w.wait.end(s.attempts)
+		w.wait.leaveQueue()
 		return waitNotice
 	}
 	if paused {
-		s.obstacle, overdue, unrecorded = s.obstacle+maybePaused, false, false
+		s.obstacle, overdue = s.obstacle+maybePaused, false
 	}
 	if unlogged {
 		w.logged = s.attempts
@@ -85,8 +90,8 @@ func (w *watcher) check() time.Duration {
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
 		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
 	}
-	if unrecorded && w.recordWait(w.daemonCtx, s) {
-		w.recorded = s.attempts
+	if _, outage := w.reader.state(); outage == nil && (!w.stored || w.recordWait(w.daemonCtx, s)) {
+		w.confirmed = time.Now()
 	}
 	return waitNotice
 }

@@ -181,3 +181,30 @@ func TestManualRunLeavesATickThatWasNotReported(t *testing.T) {
 		f.after(time.Minute, "12:01Z 12:01Z")
 	})
 }
+
+const behindALongJob = "1 12 * * * ./ok 1h\n" + jobA + "2 12 * * * ./ok"
+
+func TestQueuedReplicaLearnsThatTheTickHasRunElsewhere(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.maxJobs = 1
+		f.start(behindALongJob)
+		time.Sleep(3 * time.Minute)
+		f.start(behindALongJob)
+		f.after(time.Minute, "12:01Z 12:02Z", "waiting 12:02")
+		f.server.ForgetValue("g/a")
+		f.after(time.Hour, "")
+	})
+}
+
+func TestErasedWaitIsRecordedAgain(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.maxJobs = 1
+		f.start(behindALongJob)
+		time.Sleep(3 * time.Minute)
+		f.server.ForgetValue(record.JobPrefix + "g/a")
+		time.Sleep(time.Minute + time.Second)
+		if _, r := f.job(); r.Waiting.Tick.IsZero() {
+			f.Errorf("the record is %+v", r)
+		}
+	})
+}
