@@ -23,19 +23,23 @@ func (f *follower) attempt() verdict {
 	}
 	queued := f.wait.enterQueue(f.ctx)
 	defer f.wait.leaveQueue()
-	if !f.acquire(queued, f.jobs, "this replica had no room within --max-jobs") {
-		return pending
+	if !f.jobs.tryAcquire() {
+		f.blockedBy("this replica had no room within --max-jobs")
+		if !f.jobs.acquire(queued) {
+			return pending
+		}
 	}
 	defer f.jobs.release()
+	f.blockedBy(busyStarting)
 	var seat *seat
 	if !f.job().Unlocked() { // Such a job has no connection of its own.
-		seat = f.room.enter(queued, f.tick.Next.Sub(f.Now())/2, func() { f.blockedBy("the store had no connections to spare") })
+		seat = f.room.enter(queued, f.tick.Next.Sub(f.Now())/2)
 		if seat == nil {
 			return pending
 		}
 		defer seat.leave()
 	}
-	if !f.acquire(queued, f.starting, "this replica was busy starting other jobs") {
+	if !f.starting.acquire(queued) {
 		return pending
 	}
 	started := sync.OnceFunc(f.starting.release)
@@ -59,15 +63,6 @@ func (f *follower) attempt() verdict {
 		started()
 		seat.start()
 	})
-}
-
-// acquire takes s, which is the given obstacle meanwhile.
-func (f *follower) acquire(ctx context.Context, s semaphore, obstacle string) bool {
-	if s.tryAcquire() {
-		return true
-	}
-	f.blockedBy(obstacle)
-	return s.acquire(ctx)
 }
 
 // start makes an attempt now.

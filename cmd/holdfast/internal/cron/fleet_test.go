@@ -31,6 +31,7 @@ type fleet struct {
 	history history
 
 	startsCutOff bool
+	startTime    time.Duration // of the process of an attempt
 
 	mu     sync.Mutex
 	runs   []string // ticks

@@ -58,7 +58,7 @@ func (f *follower) giveUp() {
 			f.blockedBy(unreachable + maybePaused)
 		}
 	}
-	wait := f.wait.get()
+	wait := f.currentWait()
 	obstacle := cmp.Or(wait.obstacle, "no attempt had started")
 	switch {
 	case cause == nil && f.used == 0:

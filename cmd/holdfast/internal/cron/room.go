@@ -46,10 +46,10 @@ type room struct {
 
 	front       semaphore // held by the first attempt that waits; guards the fields below
 	pausedUntil time.Time
-	lastFull    time.Time
 
-	mu    sync.Mutex // guards seats and their fields
-	seats map[*seat]bool
+	mu       sync.Mutex // guards the fields below, and those of the seats
+	lastFull time.Time
+	seats    map[*seat]bool
 }
 
 // A seat is an attempt that has been let in.
@@ -85,21 +85,14 @@ func (d *Daemon) takeTurn(ctx context.Context) bool {
 	return taken || err != nil
 }
 
-// enter returns a seat once there is room, or else after limit. It returns nil if ctx is done. It
-// calls blocked before it waits.
-func (r *room) enter(ctx context.Context, limit time.Duration, blocked func()) *seat {
+// enter returns a seat once there is room, or else after limit. It returns nil if ctx is done.
+func (r *room) enter(ctx context.Context, limit time.Duration) *seat {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	s := &seat{room: r, asked: time.Now()}
-	atFront := r.front.tryAcquire()
-	if !atFront {
-		blocked()
-		atFront = r.front.acquire(waiting)
-	}
-	if atFront {
+	if r.front.acquire(waiting) {
 		defer r.front.release()
 		for waiting.Err() == nil && !r.hasSpace(waiting, s) {
-			blocked()
 			select {
 			case <-r.freed:
 			case <-time.After(countPoll/2 + rand.N(countPoll/2)):
@@ -158,10 +151,16 @@ func (r *room) fits(ctx context.Context, seats occupancy) (fits, scarce bool) {
 
 // reportFull logs the beginning of a shortage.
 func (r *room) reportFull(usage string) {
-	if time.Since(r.lastFull) > time.Minute {
+	if !r.wasFullWithin(time.Minute) {
 		r.log(output.Event{Event: "warning", Message: "jobs are waiting for connections to the store, because " + usage})
 	}
-	r.lastFull = time.Now()
+	r.change(func() { r.lastFull = time.Now() })
+}
+
+func (r *room) wasFullWithin(d time.Duration) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Since(r.lastFull) <= d
 }
 
 // An occupancy counts seats.

@@ -63,7 +63,7 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 				r := newRoom(s.Connections, s.takeTurn, func(output.Event) {})
 				for range jobs {
 					attempts.Go(func() {
-						seat := r.enter(t.Context(), 12*time.Hour, func() {})
+						seat := r.enter(t.Context(), 12*time.Hour)
 						defer seat.leave()
 						time.Sleep(50 * time.Millisecond)
 						s.connect(1)
@@ -101,7 +101,7 @@ func TestWaitForRoom(t *testing.T) {
 			logged, begin := 0, time.Now()
 			r := newRoom(c.server.Connections, c.server.takeTurn, func(output.Event) { logged++ })
 			enter := func(ctx context.Context) *seat {
-				s := r.enter(ctx, limit, func() {})
+				s := r.enter(ctx, limit)
 				s.start()
 				return s
 			}

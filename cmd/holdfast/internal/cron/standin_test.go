@@ -40,6 +40,7 @@ func (f *fleet) attempt(r *replica, c *holdfast.Client, s Start, started func(in
 		f.running.Add(1)
 		defer f.running.Add(-1)
 	}
+	time.Sleep(f.startTime)
 	result := Result{Attempt: 1}
 	work := func(ctx context.Context, token int64) error {
 		started(token)

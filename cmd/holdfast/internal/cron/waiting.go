@@ -15,14 +15,18 @@ const (
 	// waitNotice is how long a tick may wait before that is logged and recorded.
 	waitNotice = 5 * time.Second
 
+	// burstNotice replaces that while the replica is only busy, as with many jobs for one tick.
+	burstNotice = 45 * time.Second
+
 	// handoverTime is how long another replica needs to record that it has a waiting tick.
 	handoverTime = 2 * waitNotice
 
 	// confirmInterval is how often the store is asked about a tick that keeps waiting.
 	confirmInterval = 30 * time.Second
 
-	stillTried  = "; the tick is still being tried"
-	maybePaused = "; the job may still be paused"
+	busyStarting = "this replica was busy starting other jobs"
+	stillTried   = "; the tick is still being tried"
+	maybePaused  = "; the job may still be paused"
 )
 
 // A watcher reports a tick that waits: to the log, to the job's state, and to the hook once it is overdue.
@@ -56,12 +60,15 @@ func (f *follower) watch(known bool) (stop func()) {
 
 // check reports what is new, and returns the time until it should be called again.
 func (w *watcher) check() time.Duration {
-	s := w.wait.get()
+	s := w.currentWait()
 	if s.since.IsZero() {
 		return waitNotice
 	}
 	if left := waitNotice - time.Since(s.since); left > 0 {
 		return left
+	}
+	if inBurst := s.obstacle == "" || s.obstacle == busyStarting; inBurst && time.Since(s.since) < burstNotice {
+		return waitNotice
 	}
 	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
 	_, outage := w.reader.state()
@@ -94,6 +101,15 @@ func (w *watcher) check() time.Duration {
 		w.confirmed = time.Now()
 	}
 	return waitNotice
+}
+
+// currentWait also says why the queue of starts does not move, which the follower in it cannot see.
+func (f *follower) currentWait() waitState {
+	s := f.wait.get()
+	if s.obstacle == busyStarting && f.room.wasFullWithin(waitNotice) {
+		s.obstacle = "the store had no connections to spare"
+	}
+	return s
 }
 
 // isOverdue is false for a short gap, after which the tick is reported as missed anyway.

@@ -208,3 +208,11 @@ func TestErasedWaitIsRecordedAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestBurstOfJobsIsNotLoggedAsWaiting(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.startTime = time.Second
+		f.start(strings.ReplaceAll(yearlyJobs(200), "@yearly", "1 12 * * *"))
+		f.after(5*time.Minute, strings.TrimSpace(strings.Repeat("12:01Z ", 200)))
+	})
+}
