@@ -29,7 +29,7 @@ func (d *Daemon) catchUpAll(added []*follower, loaded time.Time) {
 func (f *follower) catchUpAfterOutage(loaded time.Time) {
 	// Such a tick may be about to become overdue, and the replica that would report it may be gone.
 	if loaded.Sub(f.tick.Time) < record.MaxLateness+time.Minute {
-		f.blockedBy(unreachable)
+		f.blockedBy(unreachable + ", which has just started and cannot tell whether the tick needs a run")
 		defer f.watch(false)()
 	}
 	for {

@@ -71,7 +71,7 @@ func (f *follower) reportUnstarted() {
 		return
 	}
 	f.unstarted = true
-	f.logf("unstarted", "has not started: %s"+stillTried, f.fault)
+	f.logf("unstarted", "no replica has started it: %s"+stillTried, f.fault)
 	if !f.job().Each {
 		f.recordInBackground(holdfast.RunInfo{Tick: f.tick.Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: f.fault, Host: f.Host})
 	}

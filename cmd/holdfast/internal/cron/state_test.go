@@ -138,7 +138,7 @@ func TestJobThatNoReplicaCanStartIsReportedAndStillRuns(t *testing.T) {
 		first, second := f.start(text), f.start(text)
 		first.broken.Store(true)
 		second.broken.Store(true)
-		f.after(time.Minute, "", "waiting 12:01", "unstarted 12:01 has not started: no such program")
+		f.after(time.Minute, "", "waiting 12:01", "unstarted 12:01 no replica has started it: no such program")
 		f.wantAlerts("12:01 unstarted")
 		f.wantFailed(true)
 		second.broken.Store(false)
