@@ -161,6 +161,15 @@ func (g *GroupState) LiveCrontabs(now time.Time) (digests []string) {
 	return slices.Compact(digests)
 }
 
+// IsChanging reports whether a live replica is loading, or has another crontab than the others.
+func (g *GroupState) IsChanging(now time.Time) bool {
+	return g.isLoading(now) || g != nil && len(g.LiveCrontabs(now)) > 1
+}
+
+func (g *GroupState) isLoading(now time.Time) bool {
+	return g.anyLive(now, func(r Replica) bool { return r.Loading })
+}
+
 // Has reports whether a live replica has the job.
 func (g *GroupState) Has(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return slices.Contains(job.Crontabs, r.Crontab) })
@@ -176,7 +185,7 @@ func (g *GroupState) HasRemoved(job *JobState, lastRun, now time.Time) bool {
 		return false
 	case !job.Removed.IsZero():
 		return job.Removed.After(lastRun)
-	case g.anyLive(now, func(r Replica) bool { return r.Loading }): // It may have the job.
+	case g.isLoading(now): // It may have the job.
 		return false
 	}
 	all, known := g.history(job)

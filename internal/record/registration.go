@@ -25,7 +25,7 @@ type Registration struct {
 	Group     string
 	Schedule  string
 	Due, Next time.Time // its next two ticks
-	Loaded    bool      // the replica has just loaded it, so it is the latest word
+	First     bool      // since the replica has loaded its file; it replaces the schedule of any other
 }
 
 // SetSchedule registers a schedule with its next two ticks.
@@ -59,7 +59,7 @@ func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
 // overwrite each other without end.
 func (s *JobState) yieldsTo(r Registration, g *GroupState, now time.Time) bool {
 	switch {
-	case r.Loaded || s.Schedule == "":
+	case r.First || s.Schedule == "":
 		return true
 	case s.Origin.Crontab == "": // An older daemon has written last, and may still be live.
 		return s.Schedule == r.Schedule

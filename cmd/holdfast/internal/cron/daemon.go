@@ -145,7 +145,8 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	old := d.entries
 	d.entries = make(map[string]*entry, len(jobs))
-	t := &table{digest: crontab.Digest(jobs), jobs: len(jobs), loadedAt: d.latest, names: map[string]bool{}, caughtUp: make(chan struct{})}
+	t := &table{digest: crontab.Digest(jobs), jobs: len(jobs), loadedAt: d.latest, caughtUp: make(chan struct{})}
+	t.names, t.warned = map[string]bool{}, map[string]bool{}
 	var added []*follower
 	for _, job := range jobs {
 		e := old[job.Name]

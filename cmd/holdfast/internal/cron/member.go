@@ -31,7 +31,7 @@ type member struct {
 	reloaded signal
 	beaten   signal
 
-	unregistered atomic.Bool // a tick has found its job so
+	passNeeded atomic.Bool // some job may not be registered
 
 	mu      sync.Mutex // is held during a beat, and guards the fields below
 	view    view
@@ -69,6 +69,11 @@ func (m *member) load(t *table) {
 func (m *member) run(ctx context.Context) {
 	requests, cancel := outlast(ctx)
 	defer cancel()
+	context.AfterFunc(ctx, func() {
+		if m.table.Load().registered.Load() { // Nothing else is worth delaying the stop.
+			cancel()
+		}
+	})
 	var beats sync.WaitGroup
 	beats.Go(func() { m.keepBeating(ctx, requests) })
 	r := &registrar{member: m, running: ctx}
@@ -81,10 +86,12 @@ func (m *member) run(ctx context.Context) {
 		r.round(requests)
 	}
 	beats.Wait()
-	// This comes last, because it makes the others correct what this replica has registered.
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastBeatLimit)
-	defer cancel()
-	_ = m.beat(last, true)
+	// This comes after the registrations, because it makes the other replicas correct them.
+	last, cancelLast := context.WithTimeout(context.WithoutCancel(ctx), lastBeatLimit)
+	defer cancelLast()
+	if m.beat(last, true) == nil {
+		r.restoreBeforeStop(last)
+	}
 }
 
 func (m *member) keepBeating(running, requests context.Context) {

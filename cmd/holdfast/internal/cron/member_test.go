@@ -219,3 +219,35 @@ func TestReplicaIsLostAfterTwoMinutesOfSilence(t *testing.T) {
 		}
 	})
 }
+
+func TestSilentStoreDelaysAStopOnlyBriefly(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily)
+		r.net.Partition(nil)
+		begin := time.Now()
+		if r.stop(); time.Since(begin) > lastBeatLimit {
+			f.Errorf("the stop took %v", time.Since(begin))
+		}
+	})
+}
+
+func TestStoppingReplicaRestoresWhatWasJustLost(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily)
+		f.server.Forget()
+		r.stop()
+		time.Sleep(time.Minute)
+		f.start(daily)
+		f.after(time.Minute, "12:01Z")
+	})
+}
+
+func TestDroppedJobThatIsNotRemovedIsNamed(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		first, second := f.start(daily), f.start(daily)
+		f.kill(first)
+		f.reload(second, "")
+		f.after(time.Minute, "")
+		f.after(10*time.Minute, "", "warning 00:00 this job is not in the crontab")
+	})
+}

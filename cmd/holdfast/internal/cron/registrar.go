@@ -3,7 +3,6 @@ package cron
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -21,40 +20,51 @@ type table struct {
 	entries    []*entry        // those without --each
 	names      map[string]bool // their names
 	previous   map[string]bool // the names of the preceding table
-	caughtUp   chan struct{}   // closed once its jobs' states are no longer needed as they were
-	registered atomic.Bool     // they all have its digest
+	caughtUp   chan struct{}   // closed after the catch-up, which must see the old registrations
+	registered atomic.Bool     // the states of all entries have the digest
+
+	// Only the registrar uses these.
+	announced int             // how many entries have been registered once
+	passed    bool            // a pass over all entries has been completed
+	news      string          // the group's, at the latest of those passes
+	warned    map[string]bool // the jobs outside the table that the log has named
 }
 
-// A registrar keeps the states of a replica's jobs true. It looks at all of them when the group has
-// news, and otherwise at one after each beat.
+// A registrar keeps the states of a replica's jobs true. It passes over all of them after a load and
+// when the group has news, and otherwise checks one after each beat.
 type registrar struct {
 	*member
 	running context.Context // the daemon's
-	news    string          // that of the last complete pass
-	checked *table          // likewise
-	loaded  int             // how many entries of loading have been registered as the latest word
-	loading *table
-	turn    int // counts the single checks
+	checks  int             // of single jobs
 }
 
 func (r *registrar) round(ctx context.Context) {
 	v := r.latestView()
-	<-v.table.caughtUp
-	stale := r.unregistered.Swap(false) || v.table != r.checked || v.news != r.news
-	if !stale && !r.findsLoss(ctx, v) {
+	t := v.table
+	<-t.caughtUp
+	needed := r.passNeeded.Swap(false) || !t.passed || v.news != t.news
+	if !needed && !r.findsLoss(ctx, v) {
 		return
 	}
-	fresh := v.table != r.checked
-	r.news = "incomplete"
 	done, refused := r.registerAll(ctx, v)
 	if !done {
+		r.passNeeded.Store(true)
 		return
 	}
-	r.checked, r.news = v.table, v.news
-	if !refused && !v.table.registered.Swap(true) && v.group != nil {
+	first := !t.passed
+	t.passed, t.news = true, v.news
+	if !refused && !t.registered.Swap(true) && v.group != nil {
 		_ = r.beat(ctx, false)
 	}
-	r.review(ctx, v, fresh)
+	r.review(ctx, t, first)
+}
+
+// restoreBeforeStop notices a loss of data since the last round. A successor catches up only on a
+// registered job.
+func (r *registrar) restoreBeforeStop(ctx context.Context) {
+	if v := (view{table: r.table.Load()}); v.table.passed && r.findsLoss(ctx, v) {
+		r.registerAll(ctx, v)
+	}
 }
 
 // findsLoss checks the next job in turn. That finds what the group does not announce, such as the
@@ -63,39 +73,37 @@ func (r *registrar) findsLoss(ctx context.Context, v view) bool {
 	if len(v.table.entries) == 0 {
 		return false
 	}
-	r.turn++
-	missing, _ := r.register(ctx, v, v.table.entries[r.turn%len(v.table.entries)], false)
+	r.checks++
+	missing, _ := r.register(ctx, v, v.table.entries[r.checks%len(v.table.entries)], false)
 	return missing
 }
 
 // registerAll is not done after an outage, a reload or the end of ctx.
 func (r *registrar) registerAll(ctx context.Context, v view) (done, refused bool) {
-	if r.loading != v.table {
-		r.loading, r.loaded = v.table, 0
-	}
 	for i, e := range v.table.entries {
 		if r.table.Load() != v.table {
 			return false, refused
 		}
-		_, err := r.register(ctx, v, e, i >= r.loaded)
+		_, err := r.register(ctx, v, e, i >= v.table.announced)
 		if ctx.Err() != nil || errors.Is(err, holdfast.ErrUnavailable) {
 			return false, refused
 		}
-		r.loaded, refused = max(r.loaded, i+1), refused || err != nil
+		v.table.announced = max(v.table.announced, i+1)
+		refused = refused || err != nil
 	}
 	return true, refused
 }
 
 // register also reports whether the job was not registered at all.
-func (r *registrar) register(ctx context.Context, v view, e *entry, loaded bool) (missing bool, err error) {
+func (r *registrar) register(ctx context.Context, v view, e *entry, first bool) (missing bool, err error) {
 	job := e.job.Load()
 	due := job.Schedule.Next(r.Now())
-	if loaded && e.first.After(v.table.loadedAt) { // It is new, and its first tick may have come meanwhile.
+	if first && e.first.After(v.table.loadedAt) { // It is new, and its first tick may have come meanwhile.
 		due = e.first
 	}
 	registration := record.Registration{
 		Origin: record.Origin{Crontab: v.table.digest, File: r.File, Line: job.Line},
-		Group:  r.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), Loaded: loaded,
+		Group:  r.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
 	}
 	state := new(holdfast.JobState)
 	err = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
@@ -113,33 +121,34 @@ func (r *registrar) register(ctx context.Context, v view, e *entry, loaded bool)
 }
 
 // review looks at the group's other jobs. It resets none, because older replicas may still have them.
-func (r *registrar) review(ctx context.Context, v view, warn bool) {
+func (r *registrar) review(ctx context.Context, t *table, first bool) {
 	c, err := r.Client()
 	if err != nil || r.running.Err() != nil {
 		return
 	}
+	group := r.latestView().group
 	records, _ := c.Records(ctx) // The jobs do not need the right to list.
-	records = slices.DeleteFunc(records, func(job holdfast.Record) bool {
-		foreign := job.State != nil && job.State.Group != "" && job.State.Group != r.Group
-		return foreign || !strings.HasPrefix(job.Name, r.Group+"/") || v.table.names[job.Name]
-	})
 	for _, job := range records {
-		if job.Removed && v.group != nil {
-			_ = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(v.group, now) })
+		foreign := job.State != nil && job.State.Group != "" && job.State.Group != r.Group
+		if foreign || !strings.HasPrefix(job.Name, r.Group+"/") || t.names[job.Name] {
+			continue
 		}
-		if text := describeLeftover(job, v.table.previous[job.Name]); warn && text != "" {
+		if job.Removed && group != nil {
+			_ = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
+		}
+		dropped, text := t.previous[job.Name], ""
+		switch {
+		case t.warned[job.Name] || !first && !dropped:
+		case job.State.Paused() && (dropped || !job.Removed):
+			text = "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
+		case job.Due.IsZero():
+		case dropped && group.IsChanging(time.Now()): // It may be removed once the others have reloaded too.
+		default:
+			text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + resetCommand(job.Name)
+		}
+		if text != "" {
+			t.warned[job.Name] = true
 			r.Log(output.Event{Event: "warning", Name: job.Name, Message: text})
 		}
 	}
-}
-
-// describeLeftover returns the warning for a job that is not in the crontab, or "".
-func describeLeftover(job holdfast.Record, dropped bool) string {
-	switch {
-	case job.State.Paused() && (dropped || !job.Removed):
-		return "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
-	case job.Due.IsZero() || dropped: // It is removed once the other replicas have reloaded too.
-		return ""
-	}
-	return "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + resetCommand(job.Name)
 }

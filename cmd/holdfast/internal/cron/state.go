@@ -67,7 +67,7 @@ func (f *follower) checkState() verdict {
 		return settled
 	}
 	if err == nil && state.Group == "" {
-		f.member.unregistered.Store(true)
+		f.member.passNeeded.Store(true)
 	}
 	if f.job().Overlap {
 		f.reportSilentRuns(state)
