@@ -189,15 +189,16 @@ func (g *GroupState) HasRemoved(job *JobState, lastRun, now time.Time) bool {
 		return false
 	}
 	all, known := g.history(job)
-	// A replica that ended before this time has been replaced, so it does not matter how it ended.
-	replaced := clock.Later(lastRun, all.Loaded)
+	// A lost replica may still have the job, unless another has loaded or run it since.
+	doubt := !all.Lost.Before(clock.Later(lastRun, all.Loaded))
 	switch {
-	case !known || !all.Lost.Before(replaced):
+	case !known || doubt:
 		return false
 	case lastRun.IsZero():
 		return !all.Dropped.IsZero() || !all.Stopped.IsZero()
 	}
-	return all.Stopped.Before(replaced) && all.Dropped.After(lastRun)
+	// A replica that stopped before the last reload had left the job to the others.
+	return all.Dropped.After(lastRun) && all.Dropped.After(all.Stopped)
 }
 
 // history returns the latest times of all crontabs that have the job, which no live replica has.

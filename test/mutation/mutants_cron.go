@@ -44,7 +44,7 @@ var cronMutants = []mutant{
 		{cron + "manual.go", "return unstarted || ", "return !unstarted || "},
 	}},
 	{"the job of a killed replica is removed", test{cron, "TestJobIsRemovedOnlyOnEvidence"}, []edit{
-		{"internal/record/group.go", " || !all.Lost.Before(replaced)", ""},
+		{"internal/record/group.go", "!known || doubt", "!known || doubt && false"},
 	}},
 	{"a withdrawn schedule stays", test{cron, "TestWithdrawnDeploymentLeavesNothingOverdue"}, []edit{
 		{"internal/record/registration.go", "return g != nil && s.Origin", "return g == nil && s.Origin"},

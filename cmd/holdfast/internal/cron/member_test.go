@@ -41,6 +41,14 @@ func TestJobIsRemovedOnlyOnEvidence(t *testing.T) {
 			second.stop()
 			f.start("")
 		}},
+		"a rolling deployment comes first": {true, func(f *fleet, first, second *replica) {
+			third := f.start(jobA + "1 * * * * ./ok")
+			time.Sleep(time.Second)
+			first.stop()
+			second.stop()
+			time.Sleep(time.Second)
+			f.reload(third, "")
+		}},
 		"sixty other reloads follow": {true, func(f *fleet, first, second *replica) {
 			f.reload(second, "")
 			for i := range 60 {

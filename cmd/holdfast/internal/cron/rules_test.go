@@ -123,7 +123,7 @@ func (s *simulation) checkRemoved(r holdfast.Record, gone bool) {
 	now := time.Now()
 	doubt := s.hadSince("outage canary", now) || len(s.live()) == 0
 	if r.Name != "g/new" { // How its other replicas have ended matters too.
-		doubt = doubt || s.hadSince("kill restart outage loss step pause", time.Time{}) || s.ranByHand(r.Name)
+		doubt = doubt || s.hadSince("kill outage loss step pause", time.Time{}) || s.ranByHand(r.Name)
 	}
 	if s.lasts("the removal of "+r.Name, gone && !doubt && (!r.Removed || r.Overdue || r.Failed), time.Minute) {
 		s.Errorf("%s is not removed: %+v", r.Name, r)
