@@ -62,6 +62,8 @@ func (a *attempt) handle(e output.Event) {
 		a.Reason = "another process held the job's lock"
 		if !e.StaysOutUntil.IsZero() {
 			a.Reason = "the store lost its data, and the last holder may still have been working"
+		} else if e.Holder != nil {
+			a.Reason = fmt.Sprint("the job's lock was ", output.Blockers{Holder: e.Holder, Kind: e.Kind, Reserved: e.Reserved})
 		}
 		if a.start.Manual {
 			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.describeHeld(e)})
