@@ -74,7 +74,8 @@ func (s *simulation) checkStart(job *crontab.Job, r holdfast.Record) {
 	s.history.mu.Unlock()
 	handedOver := waited && !s.had("outage", tick, waitedAt) && s.served(job, now, now)
 	owed := r.LastRun.Tick.Before(tick) && !job.Overlap && (s.served(job, tick.Add(-time.Minute), now) || handedOver)
-	free := owed && s.freeConnections() > 3 && !s.hadSince("outage breakage", now) && !s.hadSince("pause loss step", tick.Add(-time.Minute))
+	fits := s.freeConnections() > 3 && (s.maxJobs == 0 || !s.isBusy())
+	free := owed && fits && !s.hadSince("outage breakage", now) && !s.hadSince("pause loss step", tick.Add(-time.Minute))
 	if free {
 		holders, err := s.operator.HoldersOf(s.Context(), job.Name)
 		s.must(err)
@@ -128,6 +129,13 @@ func (s *simulation) checkRemoved(r holdfast.Record, gone bool) {
 	if s.lasts("the removal of "+r.Name, gone && !doubt && (!r.Removed || r.Overdue || r.Failed), time.Minute) {
 		s.Errorf("%s is not removed: %+v", r.Name, r)
 	}
+}
+
+func (s *simulation) isBusy() bool {
+	s.history.mu.Lock()
+	defer s.history.mu.Unlock()
+	// A run also keeps its place until its outcome is recorded.
+	return s.running.Load() > 0 || slices.ContainsFunc(s.history.runs, func(r *pastRun) bool { return r.end.IsZero() })
 }
 
 func (s *simulation) ranByHand(name string) bool {

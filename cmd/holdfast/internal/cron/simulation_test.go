@@ -61,6 +61,7 @@ func simulate(f *fleet, seed uint64) {
 	defer s.operator.Close(context.Background())
 	s.drawJobs()
 	s.others.Store(pick[int64](s, 5, 88))
+	s.maxJobs = pick(s, 0, 0, 0, 1)
 	for range 1 + s.rand.IntN(2) {
 		s.join()
 	}
