@@ -27,7 +27,7 @@ func ReplicaList(groups []timeline.Group, width int) string {
 func GroupProblem(g timeline.Group) string {
 	switch {
 	case g.Abandoned:
-		return fmt.Sprintf("group %q has no live replica, and the last was seen %s ago; start one, or use holdfast jobs --forget %q",
+		return fmt.Sprintf("group %q has no live replica, and the last was seen %s ago; start one or, if the group is retired, use holdfast jobs --forget %q",
 			g.Name, duration.Brief(time.Since(g.LastSeen())), g.Name+"/*")
 	case g.Differ:
 		return fmt.Sprintf("the replicas of group %q have different jobs; give them the same crontab, unless a rollout is under way", g.Name)

@@ -54,7 +54,7 @@ func TestReplicasAndTheirLossAreShownBesideTheJobs(t *testing.T) {
 		for _, args := range [][]string{nil, {"shop/report"}} {
 			stderr.Reset()
 			runJobs(t, in, args...)
-			wantText(t, stderr.String(), `group "shop" has no live replica, and the last was seen 3m ago; start one, or use holdfast jobs --forget "shop/*"`)
+			wantText(t, stderr.String(), `group "shop" has no live replica, and the last was seen 3m ago; start one or, if the group is retired, use holdfast jobs --forget "shop/*"`)
 		}
 		wantNames(t, runCommand(t, jobsCommand{inspector: *in, state: "problem"}), "shop/report shop/sync")
 		in.JSON = true
