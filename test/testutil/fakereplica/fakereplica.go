@@ -43,7 +43,7 @@ func (r *Replica) Load(jobs ...string) *Replica {
 		r.update(name, func(s *record.JobState, now time.Time) {
 			s.Register(record.Registration{
 				Origin: record.Origin{Crontab: r.self.Crontab, File: "/etc/crontab", Line: i + 1},
-				Group:  r.group, Schedule: due.Schedule, Due: due.Time, Next: due.Next, Loaded: true,
+				Group:  r.group, Schedule: due.Schedule, Due: due.Time, Next: due.Next, First: true,
 			}, nil, now)
 		})
 	}
