@@ -16,7 +16,7 @@ documents() {
   local dir=$work/documents
   mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING,SECURITY}.md monitor/prommonitor/alerts.yml "$dir" &&
     find docs -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents -t "$dir" {} + &&
-    find bench clients cmd console driver internal store test -name node_modules -prune -o \( -name README.md -o -name FORMATS.md -o -name openapi.yaml \) -exec cp --parents -t "$dir" {} + &&
+    find bench clients cmd console driver examples internal scheduler store test -name node_modules -prune -o \( -name README.md -o -name FORMATS.md -o -name openapi.yaml \) -exec cp --parents -t "$dir" {} + &&
     go run -trimpath ./cmd/holdfast/internal/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
     go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&
     "$work/holdfast" completion bash >"$dir/completions/holdfast.bash" &&
