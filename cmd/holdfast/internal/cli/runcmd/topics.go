@@ -5,7 +5,7 @@ import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 // Topics are the help topics that this package explains.
 var Topics = []help.Topic{
 	{Name: "kinds", Short: "Readers, semaphores, several locks at once, and fair order", Text: kindsTopic},
-	{Name: "schedule", Short: "Running a cron job on one of several machines", Text: scheduleTopic},
+	{Name: "schedule", Short: "Running a job once per tick under another scheduler", Text: scheduleTopic},
 	{Name: "attempts", Short: "Repeating a scheduled job that failed or crashed", Text: attemptsTopic},
 	{Name: "every", Short: "Keeping a minimum gap between the starts of a job", Text: everyTopic},
 	{Name: "signals", Short: "How the command is started, signaled and stopped", Text: signalsTopic},
