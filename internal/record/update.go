@@ -49,15 +49,15 @@ func (s *Store) UpdateGroup(ctx context.Context, name string, change func(g *Gro
 const ManualText = "by a manual run"
 
 // SettleTick records run, which has succeeded under the job's lock, as the last attempt of its tick.
-// It changes nothing, and reports false, if that tick has succeeded or another run has started since.
+// It changes nothing, and reports false, if that tick has succeeded or a later one has started.
 func (s *Store) SettleTick(ctx context.Context, run Record, patience time.Duration) (settled bool, err error) {
 	err = s.update(ctx, run.Name, Once, patience, func(r *Record, now time.Time) (time.Duration, bool) {
-		if r.Token == run.Token {
-			settled = true
+		same := r.Tick.Equal(run.Tick)
+		if r.Tick.After(run.Tick) || same && r.Outcome == Succeeded {
+			settled = same && r.Token == run.Token // An earlier request may have written it.
 			return 0, false
 		}
-		same := r.Tick.Equal(run.Tick)
-		settled = r.Token < run.Token && !r.Tick.After(run.Tick) && !(same && r.Outcome == Succeeded)
+		settled = true
 		next, successor := run, r.Successor(now)
 		next.Success, next.Earlier = successor.Success, successor.Earlier
 		next.Outcome, next.Text = Succeeded, ManualText
@@ -66,7 +66,7 @@ func (s *Store) SettleTick(ctx context.Context, run Record, patience time.Durati
 			next.Retries, next.Delay = r.Retries+1, max(r.SinceFirstAttempt()-next.Took, 0)
 		}
 		*r = next
-		return r.RunTTL(), settled
+		return r.RunTTL(), true
 	})
 	return settled && err == nil, err
 }
