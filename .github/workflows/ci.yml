@@ -37,7 +37,7 @@ jobs:
             ~/.cache/go-build
             ~/.cache/staticcheck
           key: gate-${{ hashFiles('**/go.sum') }}
-      - run: .ci/run
+      - run: RERUN=1 .ci/run
 
   macos:
     runs-on: macos-latest
