@@ -23,11 +23,11 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli:720 cron:500 clients:700 console:160 schedulers:120 examples:40)
+areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli:720 cron:720 clients:700 console:160 schedulers:120 examples:40)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:50)
-[ -n "$STORE" ] || areas+=(core:80 docs:55 ticks:900)
+[ -n "$STORE" ] || areas+=(core:80 docs:55 ticks:550)
 computing='kvstore quorum ticks'
 
 flags=(-tags soak -p 1 -timeout 30m)
