@@ -118,7 +118,9 @@ func TestOlderCronSeesARepair(t *testing.T) {
 	must(t, os.WriteFile(crontab, []byte("# holdfast: --name job\n"+time.Now().Add(5*time.Second).Format("5 4 15 * * * * ")+script+"\n"), 0o644))
 	daemon := old.start(t, "cron --json g", crontab)
 	daemon.event(t, "unstarted")
-	pollCommand(t, "that is on record", func() bool { return upgraded.show(t, "g/job")["failed"] == true })
+	pollCommand(t, "that is on record", func() bool {
+		return upgraded.run(t, 0, "jobs --json g/job").withField(t, "state")["failed"] == true
+	})
 
 	must(t, daemon.cmd.Process.Signal(syscall.SIGSTOP)) // It would race the operator to the repaired script.
 	must(t, os.Chmod(script, 0o755))
