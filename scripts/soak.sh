@@ -23,7 +23,7 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli:720 cron:720 clients:700 console:160 schedulers:120 examples:40)
+areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli:720 cron:720 clients:700 console:400 schedulers:120 examples:40)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:50)
