@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -84,7 +85,33 @@ func newSite(t *testing.T, store string) *site {
 func siteAt(t *testing.T, url, tree, bin string) *site {
 	env := append(os.Environ(), "ROOT="+tree, "PATH="+bin+":"+os.Getenv("PATH"), "HOLDFAST_STORE="+url,
 		"PYTHONPATH="+tree+"/clients/python/src", "PYTHONDONTWRITEBYTECODE=1")
-	return &site{T: t, dir: t.TempDir(), url: url, env: env}
+	s := &site{T: t, dir: t.TempDir(), url: url}
+	mark := "TEST_SITE=" + s.dir
+	s.env = append(env, mark)
+	if strings.HasPrefix(url, "sqlite:") {
+		t.Cleanup(func() { awaitPrivateAgents(mark) })
+	}
+	return s
+}
+
+// awaitPrivateAgents waits for those that have a variable. Each ends just after its program, and
+// writes to the embedded store's folder until then, which would make the removal of that folder fail.
+func awaitPrivateAgents(variable string) {
+	isAgent := func(process string) bool {
+		command, _ := os.ReadFile(process + "/cmdline")
+		if !strings.Contains(string(command), "\x00agent\x00--private") {
+			return false
+		}
+		env, _ := os.ReadFile(process + "/environ")
+		return slices.Contains(strings.Split(string(env), "\x00"), variable)
+	}
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	// A test may have left one frozen.
+	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if processes = slices.DeleteFunc(processes, func(p string) bool { return !isAgent(p) }); len(processes) == 0 {
+			return
+		}
+	}
 }
 
 // command returns a shell command, which is killed when the test ends.
