@@ -21,6 +21,7 @@ func TestMixedCron(t *testing.T) {
 	for _, v := range releasesSince(v040) {
 		for _, kind := range sample.Pick(t.Name(), 3, sampleKinds(t, v, storeKinds, records, 3)) {
 			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
+				t.Parallel()
 				url := kind.url(t)
 				testRollingUpgrade(t, cli{v.command(t), url}, cli{current.command(t), url})
 			})
