@@ -13,6 +13,7 @@ source scripts/areas.sh
 areas=(compat:450 interop:340 versions:580 proxies:80 packages:200 systemd:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
+! full || flags+=(-timeout 3h)
 
 # The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one
 # whose scripts ignore min-replicas-to-write.
