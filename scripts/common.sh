@@ -10,7 +10,7 @@ STATICCHECK=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
 # Without paths in the results, all clones and the trees of releases share Go's build cache.
 GOFLAGS=$(go env GOFLAGS 2>/dev/null || true)
-[[ $GOFLAGS == *-trimpath* ]] || GOFLAGS+=' -trimpath'
+[[ $GOFLAGS == *-trimpath* ]] || GOFLAGS="${GOFLAGS:+$GOFLAGS }-trimpath"
 export GOFLAGS
 
 # No test may ask a cloud machine for its credentials.
