@@ -108,7 +108,9 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 			continue
 		}
 		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
-		if !hidesOutput && !run.End().Before(failedAt) || run.Token != 0 && run.Token == found.LastFailure.Token {
+		isLatest := !run.End().Before(failedAt)
+		isSameRun := run.Token != 0 && run.Token == found.LastFailure.Token
+		if isSameRun || isLatest && !hidesOutput {
 			found.LastFailure, failedAt = info, run.End()
 		}
 		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)

@@ -111,7 +111,8 @@ func (t tree) inputs(listings map[string]listing, path string) map[string]string
 	inputs := maps.Clone(t.files)
 	maps.DeleteFunc(inputs, func(file, _ string) bool {
 		isModule := filepath.Base(file) == "go.mod" || filepath.Base(file) == "go.sum"
-		return !files[file] && !isModule && !slices.ContainsFunc(folders, func(folder string) bool { return isWithin(file, folder) })
+		mayBeRead := slices.ContainsFunc(folders, func(folder string) bool { return isWithin(file, folder) })
+		return !files[file] && !isModule && !mayBeRead
 	})
 	return inputs
 }

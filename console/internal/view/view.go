@@ -40,7 +40,8 @@ type Page struct {
 // AboutJobs reports whether p is the list of jobs or the page of one.
 func (p Page) AboutJobs() bool {
 	l, isLock := p.Content.(Lock)
-	return slices.Contains([]string{"jobs", "reset", "pause", "resume", "batch"}, p.Template) || isLock && l.Job != nil
+	isJob := isLock && l.Job != nil
+	return isJob || slices.Contains([]string{"jobs", "reset", "pause", "resume", "batch"}, p.Template)
 }
 
 // Render returns the HTML of p.

@@ -88,7 +88,8 @@ func (t Timeline) latestGaps() (events []Event) {
 	switch {
 	case r.Removed:
 	case t.Schedule == nil:
-		if r.Overdue && r.Due.Before(end) && r.Due.After(r.LastRun.Tick) && !t.failedToStart(r.Due) {
+		dueSinceLastRun := r.Due.After(r.LastRun.Tick) && r.Due.Before(end)
+		if r.Overdue && dueSinceLastRun && !t.failedToStart(r.Due) {
 			events = []Event{{Gap: &Gap{First: r.Due, Ticks: 1, More: true}}}
 		}
 	case !awaitsFirstRun(r):

@@ -48,6 +48,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 		return false
 	}
 	state, _ := f.readState(f.daemonCtx)
+	hasSchedule := state != nil && state.Schedule != ""
 	registered := state != nil && state.Schedule == job.Schedule.String()
 	switch last := r.LastRun; {
 	case f.ctx.Err() != nil:
@@ -64,7 +65,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 			last.Due = job.Schedule.Next(last.Tick)
 		}
 		f.resume(last, loaded)
-	case state != nil && state.Schedule != "" && f.waitsElsewhere(last): // Another schedule may have been registered meanwhile.
+	case hasSchedule && f.waitsElsewhere(last): // Another schedule may have been registered meanwhile.
 		f.tasks.Go(f.follow)
 	case f.tick.Time.After(loaded.Add(-job.CatchUp)):
 		f.Log(output.Event{

@@ -37,8 +37,12 @@ func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bo
 	case r.State.Skips(tick) || last.Tick.After(tick):
 		return false
 	case last.Tick.Equal(tick):
+		if !timeline.IsFailure(last) {
+			return false
+		}
+		attemptsLeft := last.Attempt < s.Job.Attempts()
 		// The daemons may have --attempts on their command line, which this one lacks.
-		return timeline.IsFailure(last) && (last.Attempt < s.Job.Attempts() || d.isWaiting(ctx, s.Job.Name, tick, last.Attempt))
+		return attemptsLeft || d.isWaiting(ctx, s.Job.Name, tick, last.Attempt)
 	case r.State == nil:
 		return false
 	}

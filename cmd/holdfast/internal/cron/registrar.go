@@ -137,8 +137,9 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 			_ = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
 		}
 		dropped, text := t.previous[job.Name], ""
+		needsReview := (first || dropped) && !t.warned[job.Name]
 		switch {
-		case t.warned[job.Name] || !first && !dropped:
+		case !needsReview:
 		case job.State.Paused() && (dropped || !job.Removed):
 			text = "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
 		case job.Due.IsZero():

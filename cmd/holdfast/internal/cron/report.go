@@ -67,7 +67,9 @@ func (f *follower) giveUp() {
 		f.reportExhausted(f.ownRun, "has no attempt left: "+describeAttempt(f.ownRun))
 	case cause != nil && !errors.Is(cause, errNextTick):
 		f.logf("warning", "left to other replicas, because %v; %s", cause, obstacle)
-		if f.daemonCtx.Err() != nil && wait.obstacle != "" && !wait.planned && !wait.since.IsZero() && !f.job().Each {
+		stopping := f.daemonCtx.Err() != nil
+		blocked := !wait.since.IsZero() && !wait.planned && wait.obstacle != ""
+		if stopping && blocked && !f.job().Each {
 			f.recordWait(ctx, wait) // Without that, a successor has only --catch-up.
 		}
 	case f.used > 0:

@@ -67,7 +67,8 @@ func (w *watcher) check() time.Duration {
 	if left := waitNotice - time.Since(s.since); left > 0 {
 		return left
 	}
-	if inBurst := s.obstacle == "" || s.obstacle == busyStarting; inBurst && time.Since(s.since) < burstNotice {
+	inBurst := s.obstacle == "" || s.obstacle == busyStarting
+	if inBurst && time.Since(s.since) < burstNotice {
 		return waitNotice
 	}
 	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
@@ -76,7 +77,8 @@ func (w *watcher) check() time.Duration {
 	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
 	// The tick may have run elsewhere since, and an older client or a loss of data erases the wait.
 	stale := w.confirmed.Before(s.since) || time.Since(w.confirmed) >= confirmInterval
-	if !unlogged && !overdue && (!stale || outage != nil) {
+	refresh := stale && outage == nil
+	if !unlogged && !overdue && !refresh {
 		return waitNotice
 	}
 	waits, paused := w.confirm(s)
@@ -97,7 +99,10 @@ func (w *watcher) check() time.Duration {
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
 		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
 	}
-	if _, outage := w.reader.state(); outage == nil && (!w.stored || w.recordWait(w.daemonCtx, s)) {
+	if _, outage := w.reader.state(); outage != nil {
+		return waitNotice
+	}
+	if !w.stored || w.recordWait(w.daemonCtx, s) {
 		w.confirmed = time.Now()
 	}
 	return waitNotice
@@ -126,7 +131,9 @@ func (w *watcher) confirm(s waitState) (waits, paused bool) {
 	}
 	if r, err := w.reader.record(w.daemonCtx, w.name); err == nil {
 		last := r.LastRun
-		movedOn := last.Tick.Equal(w.tick.Time) && !last.Starting && (last.Attempt > s.attempts || last.Outcome == holdfast.RunInProgress || isDone(last))
+		begun := last.Tick.Equal(w.tick.Time) && !last.Starting
+		triedAgain := last.Attempt > s.attempts || last.Outcome == holdfast.RunInProgress
+		movedOn := begun && (triedAgain || isDone(last))
 		if movedOn || last.Tick.After(w.tick.Time) {
 			return false, false
 		}

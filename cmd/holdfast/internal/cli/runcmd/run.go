@@ -198,7 +198,9 @@ func (r *runner) runCommand(g locker.Grant) error {
 		r.emitFinished(j, spec, outcome, details)
 	}
 	expired := r.recordOutcome(outcome, details)
-	if r.Flags.CronSettle != "" && outcome == holdfast.RunSucceeded && (!j.rest.signaled || r.Flags.FinishesOnStop) {
+	cutShort := j.rest.signaled && !r.Flags.FinishesOnStop
+	didTheWork := outcome == holdfast.RunSucceeded && !cutShort
+	if r.Flags.CronSettle != "" && didTheWork {
 		expired = r.settleTick(g.Leases[0], started)
 	}
 	if j.unkillable {
