@@ -10,6 +10,7 @@ import (
 
 // RegisterWait defines the flags that limit a wait, with their spellings from flock(1).
 func (w *Waiter) RegisterWait(c *cobra.Command) {
+	w.canWait = true
 	f := c.Flags()
 	f.SetNormalizeFunc(flockAlias)
 	const advice = "use --no-wait to fail immediately"
@@ -21,6 +22,7 @@ func (w *Waiter) RegisterWait(c *cobra.Command) {
 
 // RegisterLimit defines only --wait.
 func (w *Waiter) RegisterLimit(c *cobra.Command, usage string) {
+	w.canWait = true
 	c.Flags().Var(cmdline.Wait(&w.Wait, false, "use a duration such as 30s"), "wait", usage)
 }
 

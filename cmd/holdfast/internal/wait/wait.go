@@ -36,6 +36,7 @@ type Waiter struct {
 	Wait       time.Duration // --wait; 0 without the flag
 	NoWait     bool
 	heldExit   cmdline.ExitCode
+	canWait    bool // the subcommand has --wait
 
 	Out   *output.Printer
 	Store *connect.Store // nil until Open succeeds
@@ -71,8 +72,9 @@ func (w *Waiter) Retry(ctx context.Context, attempt func(timeout time.Duration) 
 		if errors.Is(err, lockerr.ErrMayCount) {
 			return err
 		}
-		if isBusy(err) && w.outwaitsBusyStore() && ctx.Err() == nil {
-			if errors.Is(err, lockerr.ErrNoConnection) { // This may need an operator.
+		if isBusy(err) && w.outwaitsBusyStore(err) && ctx.Err() == nil {
+			slowToOpen := w.Store == nil && time.Since(w.Start) >= BusyTimeout
+			if slowToOpen || errors.Is(err, lockerr.ErrNoConnection) { // These may need an operator.
 				w.options.Observer(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: w.current(), Err: err})
 			}
 			backoff.Sleep(ctx, retryDelay(err, failures))
@@ -99,8 +101,10 @@ func isBusy(err error) bool {
 
 // outwaitsBusyStore reports whether a run without --wait tries a busy store again. One that
 // is waiting for the lock has no limit, because it may have been doing so for long already.
-func (w *Waiter) outwaitsBusyStore() bool {
-	waiting := w.Store != nil && !w.NoWait
+// That includes its wait for SQLite's other writers, which show that the store works.
+func (w *Waiter) outwaitsBusyStore(err error) bool {
+	behindWriters := w.canWait && errors.Is(err, sqlitestore.ErrBusy)
+	waiting := !w.NoWait && (w.Store != nil || behindWriters)
 	return w.Wait == 0 && (waiting || time.Since(w.Start) < BusyTimeout)
 }
 

@@ -1,0 +1,56 @@
+package wait
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/sqlitestore"
+)
+
+func TestOnlyAnUnlimitedWaitOutlastsALongBusyDatabase(t *testing.T) {
+	run := (*Waiter).RegisterWait
+	elect := func(w *Waiter, c *cobra.Command) { w.RegisterLimit(c, "") }
+	for name, c := range map[string]struct {
+		register func(*Waiter, *cobra.Command)
+		flags    []string
+		cause    error
+		opens    bool
+	}{
+		"run":             {run, nil, sqlitestore.ErrBusy, true},
+		"elect":           {elect, nil, sqlitestore.ErrBusy, true},
+		"--no-wait":       {run, []string{"--no-wait"}, sqlitestore.ErrBusy, false},
+		"--wait":          {run, []string{"--wait=2m"}, sqlitestore.ErrBusy, false},
+		"latch down":      {func(*Waiter, *cobra.Command) {}, nil, sqlitestore.ErrBusy, false},
+		"a full server":   {run, nil, lockerr.ErrNoConnection, false},
+		"a silent server": {run, nil, errStarved, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, command, reported := new(Waiter), new(cobra.Command), false
+			c.register(w, command)
+			if err := command.ParseFlags(c.flags); err != nil {
+				t.Fatal(err)
+			}
+			w.current = func() string { return "job" }
+			w.options.Observer = func(context.Context, holdfast.Event) { reported = true }
+			err := w.Retry(t.Context(), func(time.Duration) error {
+				if time.Sleep(10 * time.Second); time.Since(w.Start) > 5*time.Minute {
+					return nil
+				}
+				return lockerr.Matching(driver.ErrUnavailable, c.cause)
+			})
+			if opened := err == nil; opened != c.opens || time.Since(w.Start) < BusyTimeout {
+				t.Errorf("%s: got %v after %v", name, err, time.Since(w.Start))
+			}
+			if c.opens && !reported {
+				t.Errorf("%s: the long wait was not reported", name)
+			}
+		})
+	}
+}
