@@ -46,8 +46,8 @@ func liveReplicas(records []holdfast.Record) int {
 	return -1
 }
 
+// It starts servers, so it does not run beside TestDaemonFleet.
 func TestDaemonsRepairAndRemoveAJobOnEveryStore(t *testing.T) {
-	t.Parallel()
 	for _, s := range stores.Without(stores.Quorum) {
 		t.Run(s.Name, func(t *testing.T) {
 			url := s.URL(t)

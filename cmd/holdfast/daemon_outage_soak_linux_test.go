@@ -15,6 +15,7 @@ import (
 // Each fault covers the time at which the job ends or its lock is renewed.
 func TestDaemonKeepsADailyJobThroughAnOutage(t *testing.T) {
 	stores.SkipUnlessSelected(t, "redis")
+	t.Parallel()
 	for name, prepare := range map[string]func(*testing.T) (url string, fault func()){
 		"failover": func(t *testing.T) (string, func()) {
 			g := redistest.StartGroup(t, redistest.Spec{})

@@ -70,7 +70,9 @@ func TestDaemonFinishesKilledRun(t *testing.T) {
 }
 
 // One fleet runs at a time, because three would need more than two cores.
+// The daemon's other parallel tests are almost idle.
 func TestDaemonFleet(t *testing.T) {
+	t.Parallel()
 	names := slices.DeleteFunc([]string{"redis", "postgres", "kubernetes"}, func(name string) bool { return !stores.Selected(name) })
 	for _, name := range sample.Pick(t.Name(), 1, names) {
 		t.Run(name, func(t *testing.T) { testFleet(t, stores.Named(name).Start(t)) })
