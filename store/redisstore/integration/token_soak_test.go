@@ -38,24 +38,23 @@ func TestTokensGrow(t *testing.T) {
 		runTokenWorker(t, strings.Fields(args))
 		return
 	}
-	// Not parallel: the load would starve the tests that use short TTLs.
+	// Only the subtests are parallel: the load would starve the tests that use short TTLs.
 	grants := map[redisstore.Layout]int{redisstore.HashLayout: 20_000, redisstore.StringLayout: 20_000}
 	if sample.Full() {
 		grants[redisstore.HashLayout] = 100_000
 	}
 	for layout, n := range grants {
 		t.Run(string(layout), func(t *testing.T) {
+			t.Parallel()
 			e := newEnv(t, redistest.Start(t, redistest.Spec{}), layout)
 			e.checkTokensUnderFaults(n, e.counterKey, defaultTokenTTL, "tokens=own")
 		})
 	}
-}
-
-// TestRedissonTokensGrow is like TestTokensGrow with Redisson's counter, which never
-// expires.
-func TestRedissonTokensGrow(t *testing.T) {
-	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
-	e.checkTokensUnderFaults(20_000, e.redissonCounterKey, -1, "tokens=redisson")
+	t.Run("Redisson's counter, which never expires", func(t *testing.T) {
+		t.Parallel()
+		e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+		e.checkTokensUnderFaults(20_000, e.redissonCounterKey, -1, "tokens=redisson")
+	})
 }
 
 const defaultTokenTTL = 24 * time.Hour
