@@ -129,6 +129,7 @@ func TestRecordsAreDeletedOnSeaweedFSButNotOnMinIO(t *testing.T) {
 }
 
 func TestDoctorReadsTheBucketsSettings(t *testing.T) {
+	t.Parallel() // It mostly waits for SeaweedFS.
 	onEachServer(t, func(t *testing.T, s *s3test.Server) {
 		bucket := strings.ReplaceAll(servertest.Name(), "_", "-")
 		s.Do(t, "PUT", bucket, "")
@@ -147,6 +148,7 @@ func TestDoctorReadsTheBucketsSettings(t *testing.T) {
 }
 
 func TestHoldSurvivesACrashOfTheServer(t *testing.T) {
+	t.Parallel() // It mostly waits for SeaweedFS.
 	for name, seaweed := range map[string]bool{"MinIO": false, "SeaweedFS": true} {
 		t.Run(name, func(t *testing.T) {
 			s := s3test.Start(t, s3test.Options{SeaweedFS: seaweed})
