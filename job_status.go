@@ -108,9 +108,9 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 			continue
 		}
 		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
-		isLatest := !run.End().Before(failedAt)
+		supersedes := !hidesOutput && !run.End().Before(failedAt)
 		isSameRun := run.Token != 0 && run.Token == found.LastFailure.Token
-		if isSameRun || isLatest && !hidesOutput {
+		if isSameRun || supersedes {
 			found.LastFailure, failedAt = info, run.End()
 		}
 		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)

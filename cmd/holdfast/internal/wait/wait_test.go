@@ -40,7 +40,8 @@ func TestOnlyAnUnlimitedWaitOutlastsALongBusyDatabase(t *testing.T) {
 			w.current = func() string { return "job" }
 			w.options.Observer = func(context.Context, holdfast.Event) { reported = true }
 			err := w.Retry(t.Context(), func(time.Duration) error {
-				if time.Sleep(10 * time.Second); time.Since(w.Start) > 5*time.Minute {
+				time.Sleep(10 * time.Second)
+				if time.Since(w.Start) > 5*time.Minute {
 					return nil
 				}
 				return lockerr.Matching(driver.ErrUnavailable, c.cause)
