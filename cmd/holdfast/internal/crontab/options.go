@@ -41,6 +41,8 @@ type Options struct {
 func (o *Options) Register(s *pflag.FlagSet) {
 	defaults := *o
 	o.Run.RegisterSome(s, runFlags...)
+	s.Lookup("ttl").Usage = "time until the lock expires if renewals stop (default 30s to 5m; see below)"
+	s.Lookup("kill-grace").Usage = "time for processes to exit before they are killed (default 3s, or a tenth of a given --ttl)"
 	s.Var(&o.OnLost, "on-lost", "action when a job's lock is lost")
 	s.BoolVar(&o.Overlap, "overlap", false, "start each tick on time, beside earlier runs and with one attempt")
 	s.BoolVar(&o.Each, "each", false, "run on every replica, without the store and with one attempt")
