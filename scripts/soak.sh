@@ -23,12 +23,12 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:1150 chaos:440 settings:110 shards:270 cli:720 cron:720 clients:700 console:400 schedulers:120 examples:40)
+areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 cli:660 cron:600 clients:810 console:290 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:50)
-[ -n "$STORE" ] || areas+=(core:80 docs:55 ticks:550)
-computing='kvstore quorum ticks'
+[ -n "$STORE" ] || areas+=(core:50 docs:65 deadlock:40 records:100 ticks:410)
+computing='kvstore quorum deadlock records ticks'
 
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
@@ -59,8 +59,10 @@ run_area() {
     core)
       try_install gcc &&
         soak gotest_race -skip="$many_seeds_tests" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... &&
-        gotest "${flags[@]}" -run "$many_seeds_tests" ./internal/deadlock && gotest "${flags[@]}" ./test/urls
+        gotest "${flags[@]}" ./test/urls
       ;;
+    deadlock) gotest "${flags[@]}" -run "$many_seeds_tests" ./internal/deadlock ;;
+    records) soak gotest ./internal/record ;;
     kvstore) soak gotest ./store/kvstore/... ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
@@ -112,7 +114,7 @@ test_feature() {
       tools chromium nginx promtool && soak gotest ./console/... &&
         { $only_fixtures || (cd test/browser && gotest "${flags[@]}" ./...); }
       ;;
-    schedulers) soak gotest -parallel=12 ./schedule ./internal/record ./scheduler/... ;;
+    schedulers) soak gotest -parallel=12 ./schedule ./scheduler/... ;;
     examples) soak gotest ./examples/... ;;
   esac
 }
