@@ -14,6 +14,7 @@ import (
 )
 
 func TestScheduleOnEveryStore(t *testing.T) {
+	t.Parallel()
 	for _, s := range append(stores.Without(stores.Quorum), stores.RedisCluster) {
 		t.Run(s.Name, func(t *testing.T) {
 			url := s.URL(t)

@@ -58,6 +58,7 @@ func TestB001RenewalNeverRecreates(t *testing.T) {
 
 // A waiter's lease is measured from the attempt that acquired the lock.
 func TestB003ValidityFromTheWinningAttempt(t *testing.T) {
+	parallel(t)
 	for name, noRenew := range map[string]bool{"renewed": false, "not renewed": true} {
 		t.Run(name, func(t *testing.T) {
 			eachStore(t, waiting, func(e *site) { checkValidityAfterWait(e, noRenew) })

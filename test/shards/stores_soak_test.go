@@ -46,6 +46,7 @@ func TestMain(m *testing.M) {
 
 // The groups mostly wait, so all run at once. The log shows how long each change took.
 func TestGroupOnEveryStore(t *testing.T) {
+	t.Parallel()
 	var group stores.Group
 	defer group.Wait()
 	run := func(name string, s stores.Store, shards, workers int) {
@@ -61,8 +62,9 @@ func TestGroupOnEveryStore(t *testing.T) {
 	}
 }
 
-// The log has the figures of docs/reference/performance.md.
+// The log has the figures of bench/README.md.
 func TestBadWorkersOnServers(t *testing.T) {
+	t.Parallel()
 	var group stores.Group
 	defer group.Wait()
 	for _, store := range []string{"redis", "postgres"} {
