@@ -1,7 +1,8 @@
 # Publishes the version of a tag. CONTRIBUTING.md lists what the owner must set up first.
 #
-# The image goes first, because PyPI and npm never take a version twice. A job that has failed can
-# be run again. test/packages runs the steps that have a name.
+# The image goes first, because npm and PyPI never take a version twice. npm is next, because it
+# has more reasons to refuse a package. A job that has failed can be run again.
+# test/packages runs the steps that have a name.
 name: Release
 
 on:
@@ -73,8 +74,37 @@ jobs:
           subject-digest: ${{ steps.push.outputs.digest }}
           push-to-registry: true
 
-  pypi:
+  npm:
     needs: image
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+          path: release
+      - name: Publish to npm
+        env:
+          NPM_CONFIG_PROVENANCE: "true"
+        run: |
+          version=${GITHUB_REF_NAME#v} tag=latest
+          [[ $version != *-* ]] || tag=next
+          # The client comes last, so that it never names a package that is missing or a stranger's.
+          for file in ./release/holdfast-[a-z]*.tgz ./release/holdfast-[0-9]*.tgz; do
+            published=$(npm view "$(basename "$file" "-$version.tgz")@$version" dist.shasum 2>/dev/null || true)
+            if [ "$published" != "$(sha1sum "$file" | cut -d ' ' -f 1)" ]; then
+              npm publish --access public --tag "$tag" "$file"
+            fi
+          done
+
+  pypi:
+    needs: npm
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: release
@@ -94,39 +124,8 @@ jobs:
         with:
           skip-existing: true
 
-  npm:
-    needs: image
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    environment: release
-    permissions:
-      id-token: write
-    steps:
-      - uses: actions/setup-node@v7
-        with:
-          node-version: 24
-          registry-url: https://registry.npmjs.org
-      - uses: actions/download-artifact@v8
-        with:
-          name: release
-          path: release
-      - name: Publish to npm
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }} # Only a package's first version needs it.
-          NPM_CONFIG_PROVENANCE: "true"
-        run: |
-          version=${GITHUB_REF_NAME#v} tag=latest
-          [[ $version != *-* ]] || tag=next
-          # The client comes last, so that it never names a package that is missing or a stranger's.
-          for file in ./release/holdfast-[a-z]*.tgz ./release/holdfast-[0-9]*.tgz; do
-            published=$(npm view "$(basename "$file" "-$version.tgz")@$version" dist.shasum 2>/dev/null || true)
-            if [ "$published" != "$(sha1sum "$file" | cut -d ' ' -f 1)" ]; then
-              npm publish --access public --tag "$tag" "$file"
-            fi
-          done
-
   github:
-    needs: [pypi, npm]
+    needs: pypi
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: release
