@@ -31,7 +31,9 @@ contents:
   - {src: cmd, dst: /usr/share/doc/holdfast/cmd, type: tree}
   - {src: console, dst: /usr/share/doc/holdfast/console, type: tree}
   - {src: driver, dst: /usr/share/doc/holdfast/driver, type: tree}
+  - {src: examples, dst: /usr/share/doc/holdfast/examples, type: tree}
   - {src: internal, dst: /usr/share/doc/holdfast/internal, type: tree}
+  - {src: scheduler, dst: /usr/share/doc/holdfast/scheduler, type: tree}
   - {src: store, dst: /usr/share/doc/holdfast/store, type: tree}
   - {src: test, dst: /usr/share/doc/holdfast/test, type: tree}
   - {src: LICENSE, dst: /usr/share/doc/holdfast/LICENSE}
