@@ -96,6 +96,12 @@ for system in "${systems[@]}"; do
   stage "build $VERSION for $system" build "${system%/*}" "${system#*/}"
 done
 
+# nfpm names a pre-release with a tilde. GitHub would make that a dot, and the checksums would miss the file.
+for file in "$work"/out/*~*; do
+  name=${file##*/}
+  [ ! -e "$file" ] || mv "$file" "$work/out/${name//\~/.}"
+done
+
 # The last release is replaced only by a complete one.
 rm -f "$out"/holdfast[_-]*.{tar.gz,zip,deb,rpm,whl,tgz,cdx.json}
 (cd "$work/out" && sha256sum holdfast*) | tee "$out/SHA256SUMS"
