@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:450 interop:340 versions:580 proxies:80 packages:200 systemd:130 emulation:550 bench:90 mutants:700 model:50 platforms:300 macos:150)
+areas=(compat:950 interop:590 versions:460 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
