@@ -48,9 +48,8 @@ try_install_stores() {
 # gotest ARGUMENT... runs go test once, uncached. It prints a line for each package,
 # the output of failed tests, and the tests that lacked something. lint.sh runs vet.
 # TEST_EVENTS names a file that collects the JSON events, with each test's time and output.
-# In .ci/run, GO_TEST replaces go test.
 gotest() {
-  ${GO_TEST:-go test} -json -count=1 -vet=off "$@" | tee -a "${TEST_EVENTS:-/dev/null}" | "$reporter"
+  go test -json -count=1 -vet=off "$@" | tee -a "${TEST_EVENTS:-/dev/null}" | "$reporter"
 }
 
 # gotest_race ARGUMENT... is gotest with the race detector, which needs a C compiler.

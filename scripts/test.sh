@@ -14,7 +14,7 @@ export AWS_EC2_METADATA_DISABLED=true RAPID_SEED="${RAPID_SEED:-1}"
 run() {
   # sh has no pipefail, so the status of go test leaves the pipeline through descriptor 3.
   {
-    failed=$({ { ${GO_TEST:-go test} -json -vet=off -p 4 -timeout 30m "$@" 3>&- 4>&- || echo yes >&3; } |
+    failed=$({ { go test -json -vet=off -p 4 -timeout 30m "$@" 3>&- 4>&- || echo yes >&3; } |
       go run ./scripts/testreport -passed "${PASSED_TESTS:-}" >&4; } 3>&1)
   } 4>&1
   [ -z "$failed" ]

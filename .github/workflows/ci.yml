@@ -37,7 +37,7 @@ jobs:
             ~/.cache/go-build
             ~/.cache/staticcheck
           key: gate-${{ hashFiles('**/go.sum') }}
-      - run: RERUN=1 .ci/run
+      - run: .ci/run
 
   macos:
     runs-on: macos-latest
