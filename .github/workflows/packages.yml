@@ -1,5 +1,5 @@
 # Builds the files of a release into the artifact "release", and tries the clients on each system.
-# The other two workflows call this one.
+# The workflows ci and release call this one.
 name: Packages
 
 on:

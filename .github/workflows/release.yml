@@ -15,7 +15,11 @@ permissions:
   contents: read
 
 jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
+
   packages:
+    needs: gate
     uses: ./.github/workflows/packages.yml
 
   image:
