@@ -148,3 +148,39 @@ func testGroupJSON(t *testing.T, c cli) {
 		checkFields(t, first(t, group["workers"]), "owner:string shards:list")
 	}
 }
+
+// The fixtures have more lines of the stream.
+func testAgentFeatures(t *testing.T, c cli) {
+	const id = "0123456789abcdef-"
+	const lease = " /v1/leases/" + id
+	p := cli{bin: c.bin}.start(t, "agent --private")
+	must(t, json.NewEncoder(p.stdin).Encode(object{"store": c.url, "program": "app", "pid": os.Getpid()}))
+	a := awaitAgent(t, p)
+	features, _ := a.send("POST /v1/hello {}", 200, "features:list")["features"].([]any)
+	for _, name := range []any{"every", "handles", "release_at_exit", "stream"} {
+		if !slices.Contains(features, name) {
+			t.Errorf("features = %q, want %q among them", features, name)
+		}
+	}
+
+	token := a.send("PUT"+lease+`a {"name":"job","ttl":3600,"release_at_exit":true}`, 200, "detachable=true id="+id+"a")["token"]
+	handle := a.send("POST"+lease+"a/detach", 200, "handle:string")["handle"]
+	a.send("POST"+lease+"a/renew", 410, "code=detached")
+	adoption := fmt.Sprintf(`{"handle":%q,"ttl":3600,"max_hold":7200,"release_at_exit":true}`, handle)
+	a.send("PUT"+lease+"b/adopt "+adoption, 200, fmt.Sprint("name=job valid:float64 token=", token))
+	batch := a.send(`POST /v1/batch {"caller":"0123456789abcdef","requests":[{"op":"renew","id":"`+id+`b"}]}`, 200, "replies:list")
+	checkFields(t, first(t, batch["replies"]), "id="+id+"b")
+
+	const period = ` {"name":"period","kind":"once","every":86400,"ttl":3600}`
+	a.send("PUT"+lease+"c"+period, 200, "token:string")
+	a.send("DELETE"+lease+`c {"outcome":"failed"}`, 204, "")
+	a.send("PUT"+lease+"d"+period, 409, "code=not_due")
+
+	// Two lines are open at once, and their replies come in any order.
+	s := a.stream()
+	s.write(streamLine(1, "acquire", "e", `,"body":{"name":"job"}`))
+	s.write(streamLine(2, "renew", "a", ""))
+	replies := []object{s.read(), s.read()}
+	checkFields(t, find(replies, "id", id+"e"), "n=1 status=202")
+	checkFields(t, find(replies, "id", id+"a"), "n=2 status=410")
+}

@@ -58,6 +58,11 @@ func testPausesAndManualRuns(t *testing.T, c cli) {
 	}
 }
 
+// listener returns the address of a daemon with --listen.
+func (p *process) listener(t *testing.T) console {
+	return console(regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(p.event(t, "listening")["message"].(string)))
+}
+
 func testCronReports(t *testing.T, c cli) {
 	const hook = `printf '{"event":"hook","job":"%s","tick":"%s","outcome":"%s","attempt":%s,"host":"%s","details":"%s","output":"%s"}\n' ` +
 		`"$HOLDFAST_JOB" "$HOLDFAST_TICK" "$HOLDFAST_OUTCOME" "$HOLDFAST_ATTEMPT" "${HOLDFAST_HOST:+set}" "${HOLDFAST_DETAILS:+set}" "${HOLDFAST_OUTPUT:+set}"`
@@ -74,8 +79,7 @@ func testCronReports(t *testing.T, c cli) {
 	})
 	checkFields(t, report, "job=shop/job tick:time attempt=1 host=set details=set output=set")
 
-	daemon := console(regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(p.event(t, "listening")["message"].(string)))
-	daemon.checkDaemon(t, `holdfast_cron_running_jobs holdfast_cron_run_duration_seconds_count{name="shop/job"}
+	p.listener(t).checkDaemon(t, `holdfast_cron_running_jobs holdfast_cron_run_duration_seconds_count{name="shop/job"}
 		holdfast_cron_runs_total{name="shop/job",outcome="succeeded"} holdfast_cron_runs_total{name="shop/job",outcome="failed"}
 		holdfast_cron_runs_total{name="shop/job",outcome="interrupted"} holdfast_cron_tick_problems_total{event="missed",name="shop/job"}
 		holdfast_cron_tick_problems_total{event="exhausted",name="shop/job"} holdfast_cron_tick_problems_total{event="unstarted",name="shop/job"}`)

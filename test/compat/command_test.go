@@ -47,6 +47,10 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
 		"staying-out": testStayingOut, "urls": testPythonAndNodeURLs,
 	},
+	v060: {
+		"jobs": testJobSelection, "console-replicas": testConsoleReplicas, "digest": testCrontabDigest, "repair": testRepair,
+		"overdue": testOverdueTick, "agent": testAgentFeatures, "doctor": testPlannedFailoverCheck, "urls": testPythonTLSURLs,
+	},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.
@@ -230,4 +234,12 @@ func testDoctor(t *testing.T, c cli) {
 		t.Fatalf("no settings in %v", eviction)
 	}
 	checkFields(t, settings[0], "where:string line:string")
+}
+
+func testPlannedFailoverCheck(t *testing.T, c cli) {
+	s := hashKind.start(t)
+	subscribe(t, s.servers[0], "__sentinel__:hello") // as a sentinel does
+	p := cli{c.bin, s.url}.start(t, "doctor --json")
+	p.exitCode(t) // It depends on the machine.
+	checkFields(t, find(p.objects(t), "check", "planned-failover"), "severity=warning found:string risk:string remedy:string")
 }

@@ -24,6 +24,9 @@ func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fix
 
 	holders := checkListing(t, c, f)
 	checkRecords(t, c, f)
+	if f.version.has(v060) && kind.has(records) {
+		checkGroups(t, c, f)
+	}
 	if f.version.has(v050) && kind.has(records) {
 		checkStates(t, c, f.States)
 	}

@@ -28,6 +28,7 @@ func TestWriteFixtures(t *testing.T) {
 	v, dir := latest, t.TempDir()
 	bin, fencer, agent := v.command(t), v.program(t, "./test/compat/fencer"), v.program(t, "./test/compat/agent")
 	t.Run("write", func(t *testing.T) {
+		t.Run("stream", func(t *testing.T) { writeStream(t, cli{bin, sqliteKind.start(t).url}, dir) })
 		for _, kind := range kindsOf(v) {
 			t.Run(kind.name, func(t *testing.T) {
 				s := kind.start(t) // Servers would be slow to start beside all other writers.
@@ -44,6 +45,37 @@ func TestWriteFixtures(t *testing.T) {
 		// CopyFS does not overwrite, which protects existing fixtures.
 		must(t, os.CopyFS(v.fixtures(), os.DirFS(dir)))
 	}
+}
+
+// writeStream records the agent's replies to each operation, and to a line that it cannot read.
+func writeStream(t *testing.T, c cli, dir string) {
+	const period = `,"body":{"name":"period","kind":"once","every":86400,"ttl":3600}`
+	s := c.agent(t).stream()
+	var exchanges []exchange
+	record := func(line string, status int) {
+		reply := s.finish(line)
+		checkFields(t, reply, fmt.Sprint("status=", status))
+		exchanges = append(exchanges, exchange{line, reply})
+	}
+	for i, step := range []struct {
+		status          int
+		op, lease, rest string
+	}{
+		{200, "acquire", "a", `,"body":{"name":"job","ttl":3600}`},
+		{200, "renew", "a", ""},
+		{200, "acquire", "b", period + `,"within":["0123456789abcdef-a"]`},
+		{204, "release", "b", `,"body":{"outcome":"succeeded"}`},
+		{409, "acquire", "c", period},
+		{200, "detach", "a", ""},
+		{410, "renew", "a", ""},
+		{409, "acquire", "d", `,"body":{"name":"job","wait":0}`},
+		{200, "adopt", "e", `,"body":{"handle":"HANDLE"}`},
+		{204, "release", "e", `,"body":{"no_handle":true}`},
+	} {
+		record(streamLine(i+1, step.op, step.lease, step.rest), step.status)
+	}
+	record("{", 400)
+	writeJSON(t, filepath.Join(dir, streamFixture), exchanges)
 }
 
 // A fixtureWriter fills one store. The processes that it starts run until the test ends.
@@ -73,6 +105,8 @@ func (w *fixtureWriter) write(fencer, agent string) {
 		w.runsAndLatches()
 		w.jobs()
 		w.jobStates()
+		w.replica()
+		w.listCron()
 	}
 	w.agents(agent)
 	if w.kind.has(handles) {
@@ -88,9 +122,13 @@ func (w *fixtureWriter) write(fencer, agent string) {
 	}
 	w.Written = time.Now().UTC()
 	w.store.dump(w.T, &w.fixture)
-	text, err := json.MarshalIndent(w.fixture, "", "  ")
-	must(w, err)
-	must(w, os.WriteFile(w.path+".json", append(text, '\n'), 0o644))
+	writeJSON(w.T, w.path+".json", w.fixture)
+}
+
+func writeJSON(t *testing.T, name string, value any) {
+	text, err := json.MarshalIndent(value, "", "  ")
+	must(t, err)
+	must(t, os.WriteFile(name, append(text, '\n'), 0o644))
 }
 
 // seed gives a name a counter that is far above the floor and all earlier counters.
@@ -245,6 +283,12 @@ func (w *fixtureWriter) jobs() {
 	record("retried-run", 66)
 }
 
+// daemon starts holdfast cron. That records the path of its crontab, so it gets one that is the same
+// on every machine.
+func (w *fixtureWriter) daemon(crontab string, args ...string) *process {
+	return cli{"sh", w.cli.url}.start(w.T, "-c", append([]string{`exec "$@" /dev/fd/3 3<"$0"`, crontab, w.cli.bin, "cron", "--json"}, args...)...)
+}
+
 // jobStates leaves what holdfast cron records beside a job's ticks.
 func (w *fixtureWriter) jobStates() {
 	dir := w.TempDir()
@@ -255,7 +299,7 @@ func (w *fixtureWriter) jobStates() {
 	}
 	// No tick of this schedule comes within a month.
 	paused := "# holdfast: --name paused --keep-output\n" + strings.TrimPrefix(yearly(6), "CRON_TZ=Europe/Berlin ")
-	daemon := w.cli.start(w.T, "cron --json shop", crontab(paused+" true\n"))
+	daemon := w.daemon(crontab(paused+" true\n"), stoppedGroup)
 	pollCommand(w.T, "the job is registered", func() bool { return w.cli.start(w.T, "jobs", pausedJob).exitCode(w.T) == 0 })
 	stop(daemon)
 	w.cli.run(w.T, 0, "cron --run paused shop", crontab(paused+" true\n"))
@@ -266,19 +310,56 @@ func (w *fixtureWriter) jobStates() {
 
 	// The report must be that of the last failure, so only the first run fails.
 	overlapping := "# holdfast: --name overlapping --overlap\n*/5 * * * * * * ! mkdir " + dir + "/ran\n"
-	daemon = w.cli.start(w.T, "cron --json --on-failure", `echo '{"event":"reported"}'`, "shop", crontab(overlapping))
+	daemon = w.daemon(crontab(overlapping), "--on-failure", `echo '{"event":"reported"}'`, stoppedGroup)
 	daemon.event(w.T, "reported")
 	stop(daemon)
+}
 
-	w.States = map[string]listedState{}
-	for _, name := range []string{pausedJob, overlappingJob} {
+// replica leaves liveGroup and its jobs.
+func (w *fixtureWriter) replica() {
+	dir, ticks := w.TempDir(), yearly(6)
+	kept := crontabLine("--name waiting --attempts 2", ticks, "true") + crontabLine("--name repaired --attempts 2", ticks, "true")
+	file := servertest.WriteFile(w.T, dir, "crontab", kept+crontabLine("--name removed", ticks, "true"))
+	w.seed(waitingJob)
+	for _, name := range []string{waitingJob, repairedJob} {
+		w.cli.tick(w.T, ticks, "", name, "false").wait(w.T, 1)
+	}
+	w.cli.run(w.T, 0, "cron --json --run repaired", liveGroup, file).event(w.T, "settled")
+	w.hold(waitingJob)
+
+	await := func(name, field string) {
+		pollCommand(w.T, name+" has the field "+field, func() bool {
+			p := w.cli.start(w.T, "jobs --json", name)
+			return p.exitCode(w.T) == 0 && p.withField(w.T, "state")[field] != nil
+		})
+	}
+	daemon := w.daemon(file, liveGroup)
+	await(removedJob, "cron")
+	servertest.WriteFile(w.T, dir, "crontab", kept)
+	must(w, daemon.cmd.Process.Signal(syscall.SIGHUP))
+	await(removedJob, "removed")
+	await(waitingJob, "waiting")
+	// It counts as live for two more minutes, and no longer changes its record.
+	must(w, daemon.cmd.Process.Kill())
+	<-daemon.done
+}
+
+// listCron records what the release says about the groups and their jobs.
+func (w *fixtureWriter) listCron() {
+	w.Replicas, w.States = map[string][]listedReplica{}, map[string]listedState{}
+	for _, name := range []string{stoppedGroup, liveGroup} {
+		var replicas []listedReplica
+		decode(w.T, w.cli.run(w.T, 0, "jobs --json --replicas", name).withField(w.T, "replicas")["replicas"], &replicas)
+		w.Replicas[name] = replicas
+	}
+	for _, name := range []string{pausedJob, overlappingJob, removedJob, waitingJob, repairedJob} {
 		var state listedState
 		decode(w.T, w.cli.run(w.T, 0, "jobs --json", name).withField(w.T, "registered_schedule"), &state)
 		w.States[name] = state
 	}
 }
 
-// agents leaves the hold of a private agent, and the calls of a shared one.
+// agents leaves the holds and the calls of a private agent and of a shared one.
 func (w *fixtureWriter) agents(program string) {
 	agent := cli{program, w.store.url}
 	w.seed(privateName)
@@ -287,6 +368,7 @@ func (w *fixtureWriter) agents(program string) {
 	if !w.kind.has(records) {
 		return
 	}
+	w.Queues[privateName] = make([]listedWaiter, 1)
 	agent.start(w.T, "shared shared-agent").event(w.T, "acquired")
 	w.holds["shared-agent held"]++
 	w.Queues["shared-agent"] = make([]listedWaiter, 1)

@@ -26,6 +26,11 @@ type listedState struct {
 	LastFailure listedOutcome   `json:"last_failure"`
 	LastRun     listedOutcome   `json:"last_run,omitzero"`
 	OtherRuns   []listedOutcome `json:"other_runs,omitempty"`
+
+	// Since v0.6.0.
+	Cron    listedOrigin
+	Removed bool                 `json:",omitempty"`
+	Waiting holdfast.WaitingTick `json:",omitzero"`
 }
 
 type listedOutcome struct {
@@ -77,8 +82,7 @@ func checkState(t *testing.T, c *holdfast.Client, name string, want listedState)
 	if r.State.Paused() {
 		pausedSince = r.State.Pauses[0].Since
 	}
-	same := func(stored, printed time.Time) bool { return stored.Sub(printed).Abs() < time.Millisecond }
-	if r.State.Schedule != want.Registered || r.Failed != want.Failed || !same(pausedSince, want.PausedSince) || !same(r.LastSuccess, want.LastSuccess) {
+	if r.State.Schedule != want.Registered || r.Failed != want.Failed || !sameTime(pausedSince, want.PausedSince) || !sameTime(r.LastSuccess, want.LastSuccess) {
 		t.Errorf("Record(%q) = %+v with the state %+v, want %+v", name, r, r.State, want)
 	}
 	checkSame(t, "the last run and failure of "+name,
@@ -89,3 +93,5 @@ func checkState(t *testing.T, c *holdfast.Client, name string, want listedState)
 		}
 	}
 }
+
+func sameTime(stored, printed time.Time) bool { return stored.Sub(printed).Abs() < time.Millisecond }

@@ -31,6 +31,7 @@ type fixture struct {
 	Queues   map[string][]listedWaiter  `json:",omitempty"`
 	Jobs     map[string]listedJob       `json:",omitempty"`
 	States   map[string]listedState     `json:",omitempty"`
+	Replicas map[string][]listedReplica `json:",omitempty"`
 	Deadlock []listedMember             `json:",omitempty"`
 	Handles  map[string]holdfast.Handle `json:",omitempty"`
 
@@ -132,7 +133,7 @@ func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	kinds := kindsOf(v)
 	// These releases changed the common records and little else, so the gate checks few stores.
-	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}}[v]
+	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}}[v]
 	if brief = brief && !testutil.Soak; brief {
 		kinds = few
 	}
@@ -152,6 +153,12 @@ func testFixtures(t *testing.T, v version, dir string) {
 		t.Run("kvstore", func(t *testing.T) {
 			t.Parallel()
 			checkRecordsWithoutServer(t, readFixture(t, v, dir, "mongodb"))
+		})
+	}
+	if v.has(v060) {
+		t.Run("stream", func(t *testing.T) {
+			t.Parallel()
+			checkStream(t, dir)
 		})
 	}
 	if brief {

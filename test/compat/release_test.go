@@ -18,6 +18,7 @@ const (
 	v030    version = "v0.3.0"
 	v040    version = "v0.4.0"
 	v050    version = "v0.5.0"
+	v060    version = "v0.6.0"
 	current version = "current"
 )
 

@@ -297,3 +297,12 @@ func testPythonAndNodeURLs(t *testing.T, c cli) {
 		"rediss://$HOST?ssl_cert_reqs=CERT_NONE",
 	)
 }
+
+func testPythonTLSURLs(t *testing.T, c cli) {
+	values := offlineValues(t)
+	values["FOLDER"] = filepath.Dir(servertest.WriteFile(t, t.TempDir(), "0123abcd.0", readFile(t, values["CA"]))) // named as by openssl rehash
+	c.acceptURLs(t, values,
+		"rediss://$HOST?ssl_ca_path=$FOLDER&ssl_min_version=771",
+		"rediss://$HOST?ssl_cert_reqs=none&ssl_ca_certs=$CA&ssl_min_version=772",
+	)
+}

@@ -3,7 +3,7 @@
 //
 //	agent private|shared NAME
 //
-// It prints the token. A shared agent also records a second caller, who waits for the first.
+// It prints the token. It also records a second call, which waits for the first.
 package main
 
 import (
@@ -31,6 +31,12 @@ func main() {
 func run(ctx context.Context, mode, name string) error {
 	var held atomic.Pointer[holdfast.Lease]
 	agent, since := &holdfast.AgentOptions{Program: "caller", PID: 4242}, time.Now()
+	agent.Calls = func() []holdfast.AgentCall {
+		call := holdfast.AgentCall{PID: 4242, Program: "caller", Name: name, Kind: "mutex", Since: since}
+		holder := call
+		holder.Lease = held.Load()
+		return []holdfast.AgentCall{holder, call}
+	}
 	if mode == "shared" {
 		agent = &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall {
 			return []holdfast.AgentCall{

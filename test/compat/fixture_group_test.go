@@ -1,0 +1,106 @@
+//go:build linux || darwin || freebsd
+
+package compat
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// Since v0.6.0, the fixtures have two groups of holdfast cron.
+const (
+	stoppedGroup = "shop"  // its replicas have stopped
+	liveGroup    = "depot" // its replica has reloaded the crontab
+
+	removedJob  = liveGroup + "/removed"  // has left the crontab in that reload
+	waitingJob  = liveGroup + "/waiting"  // its second attempt waits for the lock
+	repairedJob = liveGroup + "/repaired" // a manual run has counted for its tick
+)
+
+// A listedReplica is what jobs --replicas prints about one daemon.
+type listedReplica struct {
+	State, Host, Version, Digest string
+	PID, Jobs                    int
+	Started, Seen                time.Time
+}
+
+type listedOrigin struct {
+	Group, File string
+	Line        int
+}
+
+// checkGroups checks that c sees the replicas as the release did, and what they say about their jobs.
+func checkGroups(t *testing.T, c *holdfast.Client, f fixture) {
+	read := func(name string) holdfast.Record {
+		r, err := c.Record(t.Context(), name)
+		must(t, err)
+		return r
+	}
+	for name, job := range f.States {
+		got, want := read(name).Replicas(), f.Replicas[job.Cron.Group]
+		if len(got) == 0 || !slices.EqualFunc(got, want, sameReplica) {
+			t.Errorf("the replicas of %s are %+v, want %+v", name, got, want)
+		}
+	}
+	checkCrontabs(t, c, f)
+
+	resumeGroup(t, c, f)
+	for name, want := range f.States {
+		r := read(name)
+		checkSame(t, "the origin of "+name, []listedOrigin{{r.State.Group, r.State.File, r.State.Line}}, []listedOrigin{want.Cron})
+		if r.Removed != want.Removed || !sameWait(r.Waiting, want.Waiting) {
+			t.Errorf("%s: Removed = %v and Waiting = %+v, want %v and %+v", name, r.Removed, r.Waiting, want.Removed, want.Waiting)
+		}
+	}
+}
+
+func sameReplica(r holdfast.Replica, l listedReplica) bool {
+	return r.Host == l.Host && r.PID == l.PID && r.Version == l.Version && r.Jobs == l.Jobs && r.Crontab == l.Digest &&
+		r.Stopped == (l.State == "stopped") && sameTime(r.Started, l.Started) && sameTime(r.Seen, l.Seen)
+}
+
+func sameWait(a, b holdfast.WaitingTick) bool {
+	return a.Tick.Equal(b.Tick) && sameTime(a.Since, b.Since) && a.Host == b.Host && a.Reason == b.Reason
+}
+
+// checkCrontabs checks the evidence for removals, which no command prints.
+func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
+	s, err := record.StoreOf(c, liveGroup)
+	must(t, err)
+	for name, replicas := range f.Replicas {
+		g, err := s.GetGroup(t.Context(), name)
+		must(t, err)
+		if g == nil || len(g.Crontabs) != 2 || g.Changes == 0 {
+			t.Fatalf("group %s is %+v, want two crontabs and a count of changes", name, g)
+		}
+		last, earlier := g.Crontabs[0], g.Crontabs[1]
+		left := map[string]time.Time{liveGroup: earlier.Dropped, stoppedGroup: earlier.Stopped}[name]
+		if last.Digest != replicas[0].Digest || last.Loaded.IsZero() || left.IsZero() {
+			t.Errorf("the crontabs of %s are %+v, want that of its replica and one that was given up", name, g.Crontabs)
+		}
+	}
+	job, err := s.GetJob(t.Context(), waitingJob, 0)
+	must(t, err)
+	if digest := f.Replicas[liveGroup][0].Digest; job.Origin.Crontab != digest || !slices.Contains(job.Crontabs, digest) {
+		t.Errorf("the state of %s is %+v, want one with the crontab %s", waitingJob, job, digest)
+	}
+}
+
+// resumeGroup keeps the replica of liveGroup live, and its tick waiting. It adds to the stored times,
+// so a time that c cannot read stays in the past.
+func resumeGroup(t *testing.T, c *holdfast.Client, f fixture) {
+	s, err := record.StoreOf(c, liveGroup)
+	must(t, err)
+	shift := f.age() + ticketLife
+	must(t, s.UpdateGroup(t.Context(), liveGroup, func(g *record.GroupState, _ time.Time) bool {
+		for i, r := range g.Replicas {
+			g.Replicas[i].Seen = r.Seen.Add(shift)
+		}
+		return true
+	}))
+	must(t, s.UpdateJob(t.Context(), waitingJob, 0, func(job *record.JobState, _ time.Time) { job.Wait.Until = job.Wait.Until.Add(shift) }))
+}
