@@ -47,7 +47,8 @@ func TestReleasedPrivateAgentsServeTheClients(t *testing.T) {
 			for _, kind := range []storeKind{sqliteKind, hashKind} {
 				t.Run(string(v)+"/"+language+"/"+kind.name, func(t *testing.T) {
 					t.Parallel()
-					p := startActor(t, v, kind.url(t), actor)
+					url := kind.url(t)
+					p := startActor(t, v, url, actor)
 					p.ask(t, "1 lock k,m ttl=6", `^1 granted`)
 					p.ask(t, "2 read m wait=7", `^2 +held`)
 					p.ask(t, "1 end", `^1 ok`)
@@ -56,6 +57,14 @@ func TestReleasedPrivateAgentsServeTheClients(t *testing.T) {
 					p.ask(t, "4 tick job schedule=@yearly attempts=2", `^4 granted \d+ 2`)
 					p.ask(t, "4 end", `^4 ok`)
 					p.ask(t, "5 tick job schedule=@yearly attempts=2", `^5 +not_due`)
+					if v.has(v060) {
+						handle := readFile(t, cli{current.command(t), url}.run(t, 0, "acquire --quiet --ttl 10m handed").output)
+						p.ask(t, "6 adopt "+strings.TrimSpace(handle), `^6 granted`)
+						p.ask(t, "6 detach", `^6 .*hf1_`)
+						p.ask(t, "7 once period every=3600", `^7 granted`)
+						p.ask(t, "7 end", `^7 ok`)
+						p.ask(t, "8 once period every=3600", `^8 +not_due`)
+					}
 					p.release(t)
 				})
 			}

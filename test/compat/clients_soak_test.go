@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,7 +37,12 @@ func TestReleaseClients(t *testing.T) {
 			continue
 		}
 		// Python's tests include those with private agents. Node's start them only without a wrapper.
-		for file, wrapper := range map[string]string{"private": "", "api": "", "protocol": "holdfast agent --"} {
+		const shared = "holdfast agent --"
+		wrappers := map[string]string{"private": "", "api": "", "protocol": shared}
+		if v.has(v060) {
+			maps.Copy(wrappers, map[string]string{"arguments": "", "stuck": "", "stream": shared, "outcome": shared, "handover": shared})
+		}
+		for file, wrapper := range wrappers {
 			t.Run(string(v)+"/node/"+file, func(t *testing.T) {
 				t.Parallel()
 				command := append(strings.Fields(wrapper), "node", tree+"/clients/node/test/"+file+".test.mjs")

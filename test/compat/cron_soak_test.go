@@ -23,13 +23,13 @@ func TestMixedCron(t *testing.T) {
 			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
 				t.Parallel()
 				url := kind.url(t)
-				testRollingUpgrade(t, cli{v.command(t), url}, cli{current.command(t), url})
+				testRollingUpgrade(t, v, cli{v.command(t), url}, cli{current.command(t), url})
 			})
 		}
 	}
 }
 
-func testRollingUpgrade(t *testing.T, old, upgraded cli) {
+func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	const gap = 3 * time.Second
 	dir := t.TempDir()
 	runs, crontab, manual := filepath.Join(dir, "runs"), filepath.Join(dir, "crontab"), filepath.Join(dir, "manual")
@@ -60,6 +60,10 @@ func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 		pollCommand(t, "a manual run gets the lock", func() bool { return upgraded.start(t, "cron --run", name, "g", manual).exitCode(t) == 0 })
 		stop(replicas[i])
 		start(upgraded)
+		if v.has(v060) {
+			checkReplicasAgree(t, old)
+			checkReplicasAgree(t, upgraded)
+		}
 	}
 	for i := range 3 {
 		awaitTicks()
@@ -67,7 +71,7 @@ func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 		stop(replicas[3+i])
 	}
 	awaitTicks()
-	checkNoAlarm(t, upgraded.url)
+	checkNoAlarm(t, v, upgraded.url)
 	reported := map[string]bool{}
 	for _, p := range replicas[6:] {
 		stop(p)
@@ -96,15 +100,31 @@ func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 	old.run(t, 0, "ls --all")
 }
 
-// checkNoAlarm checks a group whose known replicas have all given way to older ones.
-func checkNoAlarm(t *testing.T, url string) {
+// checkReplicasAgree checks that c lists three live replicas with the same jobs.
+func checkReplicasAgree(t *testing.T, c cli) {
+	var group object
+	pollCommand(t, "three replicas are live", func() bool {
+		group = c.run(t, 0, "jobs --json --replicas g").withField(t, "replicas")
+		return group["live"] == 3.0
+	})
+	if group["jobs_differ"] != nil {
+		t.Errorf("the replicas of one crontab differ: %v", group)
+	}
+}
+
+// checkNoAlarm checks a group whose current replicas have all given way to three of v.
+func checkNoAlarm(t *testing.T, v version, url string) {
+	live := 0
+	if v.has(v060) { // Earlier replicas are not on record.
+		live = 3
+	}
 	c, err := holdfast.Open(t.Context(), url, nil)
 	must(t, err)
 	defer c.Close(t.Context())
 	records, err := c.Records(t.Context())
 	must(t, err)
 	groups := timeline.Groups(records)
-	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != 0 || groups[0].Abandoned {
+	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != live || groups[0].Abandoned {
 		t.Errorf("after the rollback, the jobs are %+v and the groups %+v", records, groups)
 	}
 }
