@@ -81,6 +81,66 @@ func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
 	}
 }
 
+// A step of each case is a lock's name, which is checked, or a statement.
+func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
+	url := mysqltest.Shared(t).URL(t)
+	d := openMySQL(t, url)
+	g, second := d.guard(t, nil), d.guard(t, &fence.SQLOptions{Table: "second"})
+	must(d.Exec("CREATE TABLE data AS SELECT 0 AS n"))
+	must(d.Exec("CREATE TABLE note (n INTEGER)"))
+	const read = "SELECT n FROM data"
+	reused := mysqltest.Open(t, url)
+	var last int64
+	next := func(name string) fence.Lease {
+		last++
+		return fence.Token(name, last)
+	}
+	for _, c := range []struct {
+		steps    []string
+		snapshot bool
+	}{
+		{[]string{"a"}, false},
+		{[]string{"a", "b", "a", "c"}, false},
+		{[]string{"reader", "a"}, false},
+		{[]string{"SELECT 1", "SAVEPOINT s", "a", "RELEASE SAVEPOINT s"}, false},
+		{[]string{"a", "SAVEPOINT s", "b", "ROLLBACK TO s", "c"}, false},
+		{[]string{"a", "INSERT INTO note VALUES (1)", "b"}, false},
+		{[]string{read}, true},
+		{[]string{read, "a"}, true},
+		{[]string{"a", read}, true},
+		{[]string{"a", "START TRANSACTION WITH CONSISTENT SNAPSHOT"}, true},
+		{[]string{"a", read, "COMMIT AND CHAIN", "a"}, false},
+	} {
+		for connection, db := range map[string]*sql.DB{"new": mysqltest.Open(t, url), "reused": reused} {
+			t.Run(fmt.Sprint(c.steps, " on a ", connection, " connection"), func(t *testing.T) {
+				tx := must(db.Begin())
+				defer tx.Rollback()
+				for _, step := range c.steps {
+					switch step {
+					case "a", "b", "c":
+						want(t, g.Check(t.Context(), tx, next(step)), nil)
+					case "reader":
+						want(t, second.RCheck(t.Context(), tx, next(step)), nil)
+					default:
+						must(tx.Exec(step))
+					}
+				}
+				want(t, g.Do(t.Context(), next("shared"), func(*sql.Tx) error { return nil }), nil)
+				err := g.Check(t.Context(), tx, next("shared"))
+				if c.snapshot {
+					equal(t, "refused", table.IsConflict(err), true)
+					return
+				}
+				want(t, err, nil)
+				must(d.Exec("UPDATE data SET n = n + 1"))
+				var n int
+				want(t, tx.QueryRow(read).Scan(&n), nil)
+				equal(t, "the number", n, d.number(t, read))
+			})
+		}
+	}
+}
+
 func TestMySQLCheckSeesTheWriteForWhichItHasWaited(t *testing.T) {
 	d := openMySQL(t, mysqltest.Shared(t).URL(t))
 	g := d.guard(t, nil)
@@ -108,7 +168,7 @@ func TestMySQLStatementsRaiseNoWarning(t *testing.T) {
 	tx, statements := must(d.Begin()), must(table.New("mysql", ""))
 	defer tx.Rollback()
 	writer, reader := statements.Writer, statements.Reader
-	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin} {
+	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin, statements.Session, statements.Counters} {
 		// A warning may belong to the preparation, so the arguments go into the text.
 		text := s.Text
 		for _, arg := range s.Args(token(1)) {

@@ -65,7 +65,7 @@ test_versions() {
     program=$(scripts/install-server.sh "$server") && case $server in
       redis-* | valkey-*) HOLDFAST_REDIS_SERVER=$program test_redis_version "$server" ;;
       postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./test/testutil/pgtest ./fence/... ;;
-      mysql-*) HOLDFAST_MYSQL_SERVER=$program test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... ;;
+      mysql-*) HOLDFAST_MYSQL_SERVER=$program test_mysql_version ;;
       etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./test/testutil/etcdtest ;;
     esac || status=1
   done
@@ -76,6 +76,12 @@ test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
     gotest "${flags[@]}" -run '^TestDocumentedFailovers' ./test/clients &&
     { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr; }
+}
+
+# Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.
+test_mysql_version() {
+  test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... && try_install redis-server postgres python3 node npm &&
+    gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence ./test/clients
 }
 
 # test_version STORE TESTS PACKAGE... runs these tests of the store. With FULL=1 it runs all of

@@ -47,7 +47,7 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var define_FENCE_STATEMENTS_default;
 var init_define_FENCE_STATEMENTS = __esm({
   "<define:FENCE_STATEMENTS>"() {
-    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)" } };
+    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { counters: "SHOW SESSION STATUS WHERE Variable_name IN (\n  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback'\n)", create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)", session: "SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value" } };
   }
 });
 
@@ -1086,8 +1086,8 @@ var maxReason = 200;
 function reasonIn(errorOutput, store) {
   const [line] = errorOutput.trim().split(/\r?\n/);
   const address = store.replace(/^[a-z\d+]+:\/\//i, "");
-  const decoded = address.replace(/(%[\da-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString());
-  const secrets = new Set(`${address} ${decoded} ${JSON.stringify(address)}`.match(word));
+  const decoded2 = address.replace(/(%[\da-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString());
+  const secrets = new Set(`${address} ${decoded2} ${JSON.stringify(address)}`.match(word));
   return line.replace(word, (each) => secrets.has(each) ? "***" : each).slice(0, maxReason);
 }
 
@@ -1527,6 +1527,98 @@ var import_node_async_hooks = __toESM(require_node_async_hooks());
 // src/fence.ts
 init_define_FENCE_STATEMENTS();
 
+// src/fence_mysql.ts
+init_define_FENCE_STATEMENTS();
+
+// src/fence_sql.ts
+init_define_FENCE_STATEMENTS();
+var statements = define_FENCE_STATEMENTS_default;
+var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
+function render(dialect, template, table, lock2 = "", token = 0n) {
+  const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
+  if (!name) {
+    throw invalid2(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
+  }
+  const quote = dialect === "mysql" ? "`" : '"';
+  const hex = Buffer.from(lock2).toString("hex");
+  const parts = {
+    "{table}": quote + table.replace(".", `${quote}.${quote}`) + quote,
+    "{schema}": schema,
+    "{name}": name,
+    $1: dialect === "mysql" ? `X'${hex}'` : `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
+    $2: String(token)
+  };
+  return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
+}
+function invalid2(message, cause) {
+  return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
+}
+
+// src/fence_mysql.ts
+var maxSessions = 1e4;
+var engineClause = /^\).*? ENGINE=(\w+)/m;
+var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
+var sessions = /* @__PURE__ */ new Map();
+var Probe = class {
+  constructor(transaction) {
+    this.transaction = transaction;
+  }
+  transaction;
+  #session = "";
+  #counters = { savepoints: 0, readings: 0, activity: 0 };
+  /** Call this after isOpen, and before the fence uses its table. */
+  async ask() {
+    const { transaction } = this;
+    const saved = transaction.sentSavepoint || await transaction.savepoint();
+    if (!saved) return "unknown";
+    this.#session = String(await transaction.query(statements.mysql.session));
+    let last = sessions.get(this.#session);
+    sessions.delete(this.#session);
+    if (!await this.#read()) {
+      warnOnce("fence cannot detect an old snapshot, because its function does not return all rows");
+      return "unknown";
+    }
+    const now2 = this.#counters;
+    if (now2.readings === 0) return "used";
+    if (last && now2.readings !== last.readings + 1) last = void 0;
+    if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
+    if (now2.activity === last?.activity) return "fenced";
+    if (!await transaction.savepoint()) return "unknown";
+    await this.#read();
+    return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
+  }
+  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
+  remember() {
+    const activity = this.#counters.activity + this.transaction.selects;
+    sessions.set(this.#session, { ...this.#counters, activity });
+    if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value);
+  }
+  async #read() {
+    const rows = await this.transaction.rows(statements.mysql.counters);
+    if (!rows) return false;
+    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
+    for (const [name, value] of rows) {
+      if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
+      else if (name === "Com_show_status") this.#counters.readings = Number(value);
+      else this.#counters.activity += Number(value);
+    }
+    return true;
+  }
+};
+async function tableDefect(transaction, table, state) {
+  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
+  const definition = String(rows?.[0]?.[1]);
+  const engine = engineClause.exec(definition)?.[1];
+  if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
+  if (engine) return "the InnoDB engine";
+  const mayRead = state === "unused" || state === "used";
+  if (!mayRead || !transaction.sentSavepoint) return void 0;
+  await transaction.savepoint();
+  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
+  await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
+  return defect;
+}
+
 // src/transaction.ts
 init_define_FENCE_STATEMENTS();
 var noTransaction = ["25P01", "3B001", "1305"];
@@ -1537,13 +1629,19 @@ var Transaction = class {
   /** The answer of isOpen. */
   #open;
   #dialect;
+  #nest;
   run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   connection;
-  constructor(run2, driver) {
+  /** Whether isOpen could send a savepoint as a statement. */
+  sentSavepoint = false;
+  /** How many SELECTs the fence has sent. */
+  selects = 0;
+  constructor(run2, library = {}) {
     this.run = run2;
-    this.#dialect = driver?.dialect;
-    this.connection = driver?.connection;
+    this.#dialect = library.dialect;
+    this.#nest = library.nest;
+    this.connection = library.connection;
   }
   /** It is known once isOpen has returned. */
   get dialect() {
@@ -1551,11 +1649,32 @@ var Transaction = class {
   }
   /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
   async query(statement) {
+    if (statement.startsWith("SELECT")) this.selects++;
     let value = await this.run(statement);
-    while (typeof value === "object" && value !== null && !ArrayBuffer.isView(value)) {
-      value = "rows" in value ? value.rows : Object.values(value)[0];
+    while (isCollection(value)) value = firstOf(value);
+    return decoded(value);
+  }
+  /** Returns the values of each row, or undefined if the program's function returns less than that. */
+  async rows(statement) {
+    let rows;
+    for (let value = await this.run(statement); isCollection(value); value = firstOf(value)) {
+      if (Array.isArray(value) && (value.length === 0 || isCollection(value[0]))) rows = value;
     }
-    return ArrayBuffer.isView(value) ? new TextDecoder().decode(value) : value;
+    return rows?.map(valuesOf);
+  }
+  /** Sets a savepoint after isOpen, and reports whether the library can do that. */
+  async savepoint() {
+    if (this.sentSavepoint) {
+      await this.run("SAVEPOINT holdfast_fence");
+      return true;
+    }
+    if (!this.#nest) return false;
+    try {
+      await this.#nest();
+      return true;
+    } catch {
+      return false;
+    }
   }
   /** Reports whether the next statements would be part of one transaction. */
   async isOpen() {
@@ -1576,6 +1695,7 @@ var Transaction = class {
     try {
       await this.run("SAVEPOINT holdfast_fence");
       await this.run("RELEASE SAVEPOINT holdfast_fence");
+      this.sentSavepoint = true;
       return true;
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
@@ -1618,6 +1738,18 @@ var Transaction = class {
     }
   }
 };
+function isCollection(value) {
+  return typeof value === "object" && value !== null && !ArrayBuffer.isView(value);
+}
+function firstOf(collection) {
+  return "rows" in collection ? collection.rows : Object.values(collection)[0];
+}
+function valuesOf(row) {
+  return isCollection(row) ? Object.values(row).flatMap(valuesOf) : [decoded(row)];
+}
+function decoded(value) {
+  return ArrayBuffer.isView(value) ? new TextDecoder().decode(value) : value;
+}
 function hasSQLCode(error, codes, depth = 5) {
   if (typeof error !== "object" || error === null || depth === 0) return false;
   const { code, errno, originalCode, cause, original, meta, driverAdapterError } = error;
@@ -1629,11 +1761,15 @@ function transactionOn(given) {
   const has = (...methods) => methods.every((name) => typeof target?.[name] === "function");
   if (has("query", "escapeIdentifier")) return pg(target);
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
-  if (has("$queryRawUnsafe")) return new Transaction((statement) => target.$queryRawUnsafe(statement));
+  if (has("$queryRawUnsafe")) return prisma(target);
   if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement));
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement));
   if (typeof given === "function" && !has("unsafe")) return new Transaction(given);
   throw new TypeError(usage);
+}
+function prisma(client) {
+  const nest = () => client.$transaction(() => Promise.resolve());
+  return new Transaction((statement) => client.$queryRawUnsafe(statement), { nest });
 }
 function pg(client) {
   const options2 = { rowMode: "array", types: { getTypeParser: () => String } };
@@ -1647,29 +1783,12 @@ function mysql2(given) {
 
 // src/fence.ts
 var defaultTable = "holdfast_fence";
-var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 var epochShift = 53n;
 var badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 var examined = /* @__PURE__ */ new WeakMap();
 function fenceSchema(dialect, table = defaultTable) {
-  if (!Object.hasOwn(define_FENCE_STATEMENTS_default, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
-  return render(dialect, define_FENCE_STATEMENTS_default[dialect].create, table);
-}
-function render(dialect, template, table, lock2 = "", token = 0n) {
-  const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
-  if (!name) {
-    throw invalid2(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
-  }
-  const quote = dialect === "mysql" ? "`" : '"';
-  const hex = Buffer.from(lock2).toString("hex");
-  const parts = {
-    "{table}": quote + table.replace(".", `${quote}.${quote}`) + quote,
-    "{schema}": schema,
-    "{name}": name,
-    $1: dialect === "mysql" ? `X'${hex}'` : `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
-    $2: String(token)
-  };
-  return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
+  if (!Object.hasOwn(statements, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
+  return render(dialect, statements[dialect].create, table);
 }
 async function fence(target, kind, lease, options2 = {}) {
   const transaction = transactionOn(target);
@@ -1709,23 +1828,21 @@ var Check = class {
       for (const name of names) await this.lookForLaterHolder(name);
       throw loss;
     }
-    const lockedFirst = this.transaction.dialect === "mysql" ? names : [];
-    for (const name of lockedFirst) await this.transaction.run(this.statement("lock", name));
-    await this.examine();
-    let outdated;
-    for (const name of lockedFirst) {
-      if (await this.hasOldSnapshot(name)) outdated = name;
-    }
+    const probe = new Probe(this.transaction);
+    const state = this.transaction.dialect === "mysql" ? await probe.ask() : "unknown";
+    const outdated = state === "used" ? await this.outdatedName(names) : void 0;
+    await this.examine(state);
     for (const name of names) this.compare(name, await this.record(name));
     this.lease.check();
     if (outdated !== void 0) {
       const remedy2 = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy2}`, "old_snapshot");
     }
+    if (state === "unused" || state === "fenced") probe.remember();
   }
   statement(key, name = "") {
     const { dialect } = this.transaction;
-    return render(dialect, define_FENCE_STATEMENTS_default[dialect][key], this.table, name, this.lease.tokens.get(name));
+    return render(dialect, statements[dialect][key], this.table, name, this.lease.tokens.get(name));
   }
   /** Reads the one column of a statement as text, because a number would round a large token. */
   async integer(statement) {
@@ -1734,6 +1851,13 @@ var Check = class {
     const value = await this.transaction.query(cast);
     if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid2(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
     return BigInt(value);
+  }
+  async outdatedName(names) {
+    for (const name of names) await this.transaction.run(this.statement("lock", name));
+    for (const name of names) {
+      if (await this.hasOldSnapshot(name)) return name;
+    }
+    return void 0;
   }
   async hasOldSnapshot(name) {
     const origin = this.statement("origin", name);
@@ -1763,13 +1887,14 @@ var Check = class {
     throw new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
   }
   /** Refuses a table that would let stale tokens pass. */
-  async examine() {
+  async examine(state) {
     const { transaction, table } = this;
     const key = transaction.connection ?? transaction;
     const passed = examined.get(key) ?? /* @__PURE__ */ new Set();
     if (passed.has(table)) return;
     if (transaction.dialect === "mysql") {
-      const defect = await transaction.query(this.statement("defect"));
+      const defect = await tableDefect(transaction, table, state);
+      if (defect === void 0) return;
       if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
     } else if (!table.includes(".")) {
       const schema = await transaction.query(this.statement("namesake"));
@@ -1780,9 +1905,6 @@ var Check = class {
     examined.set(key, passed.add(table));
   }
 };
-function invalid2(message, cause) {
-  return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
-}
 
 // src/release.ts
 init_define_FENCE_STATEMENTS();

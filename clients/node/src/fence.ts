@@ -1,14 +1,13 @@
 // Fencing inside the program's own transaction, on the table of Go's guard.
 
 import { HoldfastError, StaleError } from "./errors";
+import { Probe, type State, tableDefect } from "./fence_mysql";
+import { invalid, render, statements } from "./fence_sql";
 import type { Kind } from "./protocol";
-import { type Dialect, hasSQLCode, type Transaction, transactionOn } from "./transaction";
+import { hasSQLCode, type Transaction, transactionOn } from "./transaction";
 import type { FenceOptions, Lease } from "./types";
 
-declare const FENCE_STATEMENTS: Record<Dialect, Record<string, string>>; // build.mjs reads them from the Go package.
-
 const defaultTable = "holdfast_fence";
-const tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 const epochShift = 53n;
 const badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 
@@ -19,26 +18,8 @@ type Fenced = Pick<Lease, "tokens" | "check">;
 
 /** Returns the statement that creates the table of lease.fence, for use in a migration. */
 export function fenceSchema(dialect: "postgres" | "mysql", table: string = defaultTable): string {
-  if (!Object.hasOwn(FENCE_STATEMENTS, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
-  return render(dialect, FENCE_STATEMENTS[dialect].create, table);
-}
-
-/** Returns a statement without parameters, because each library has its own placeholders. */
-function render(dialect: Dialect, template: string, table: string, lock = "", token = 0n): string {
-  const [, schema = "", name] = (typeof table === "string" && tableName.exec(table)) || [];
-  if (!name) {
-    throw invalid(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
-  }
-  const quote = dialect === "mysql" ? "`" : '"';
-  const hex = Buffer.from(lock).toString("hex"); // No character set, SQL mode or library reads digits in another way.
-  const parts: Record<string, string> = {
-    "{table}": quote + table.replace(".", `${quote}.${quote}`) + quote,
-    "{schema}": schema,
-    "{name}": name,
-    $1: dialect === "mysql" ? `X'${hex}'` : `convert_from(decode('${hex}', 'hex'), 'UTF8')`,
-    $2: String(token),
-  };
-  return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
+  if (!Object.hasOwn(statements, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
+  return render(dialect, statements[dialect].create, table);
 }
 
 /** @internal Records the tokens in the program's transaction. After any error, that cannot commit. */
@@ -79,25 +60,22 @@ class Check {
       for (const name of names) await this.lookForLaterHolder(name);
       throw loss;
     }
-    // On MySQL, the first plain read takes a snapshot, so all rows must be locked before it.
-    const lockedFirst = this.transaction.dialect === "mysql" ? names : [];
-    for (const name of lockedFirst) await this.transaction.run(this.statement("lock", name));
-    await this.examine();
-    let outdated: string | undefined;
-    for (const name of lockedFirst) {
-      if (await this.hasOldSnapshot(name)) outdated = name;
-    }
+    const probe = new Probe(this.transaction); // PostgreSQL refuses an old snapshot itself.
+    const state = this.transaction.dialect === "mysql" ? await probe.ask() : "unknown";
+    const outdated = state === "used" ? await this.outdatedName(names) : undefined;
+    await this.examine(state);
     for (const name of names) this.compare(name, await this.record(name));
     this.lease.check(); // The wait for a row may have been long.
     if (outdated !== undefined) {
       const remedy = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy}`, "old_snapshot");
     }
+    if (state === "unused" || state === "fenced") probe.remember();
   }
 
   private statement(key: string, name = ""): string {
     const { dialect } = this.transaction;
-    return render(dialect, FENCE_STATEMENTS[dialect][key], this.table, name, this.lease.tokens.get(name));
+    return render(dialect, statements[dialect][key], this.table, name, this.lease.tokens.get(name));
   }
 
   /** Reads the one column of a statement as text, because a number would round a large token. */
@@ -107,6 +85,15 @@ class Check {
     const value = await this.transaction.query(cast);
     if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
     return BigInt(value);
+  }
+
+  private async outdatedName(names: string[]): Promise<string | undefined> {
+    // The first plain read may take a snapshot, so all rows are locked first.
+    for (const name of names) await this.transaction.run(this.statement("lock", name));
+    for (const name of names) {
+      if (await this.hasOldSnapshot(name)) return name;
+    }
+    return undefined;
   }
 
   private async hasOldSnapshot(name: string): Promise<boolean> {
@@ -146,13 +133,14 @@ class Check {
   }
 
   /** Refuses a table that would let stale tokens pass. */
-  private async examine(): Promise<void> {
+  private async examine(state: State): Promise<void> {
     const { transaction, table } = this;
     const key = transaction.connection ?? transaction;
     const passed = examined.get(key) ?? new Set();
     if (passed.has(table)) return;
     if (transaction.dialect === "mysql") {
-      const defect = (await transaction.query(this.statement("defect"))) as string;
+      const defect = await tableDefect(transaction, table, state);
+      if (defect === undefined) return;
       if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
     } else if (!table.includes(".")) {
       const schema = (await transaction.query(this.statement("namesake"))) as string;
@@ -162,8 +150,4 @@ class Check {
     }
     examined.set(key, passed.add(table));
   }
-}
-
-function invalid(message: string, cause?: unknown): HoldfastError {
-  return new HoldfastError(message, "invalid", cause ? { cause } : undefined);
 }

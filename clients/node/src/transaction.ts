@@ -6,6 +6,14 @@ export type Dialect = "postgres" | "mysql";
 
 type Run = (statement: string) => unknown;
 
+/** What is known of a library besides its function. */
+interface Library {
+  dialect?: Dialect;
+  connection?: object;
+  /** Runs an empty nested transaction. */
+  nest?: () => unknown;
+}
+
 const noTransaction = ["25P01", "3B001", "1305"];
 const notPreparable = "1295"; // Prisma prepares every statement, which Oracle's MySQL refuses for some.
 const transactionInProgress = "1568";
@@ -18,14 +26,20 @@ export class Transaction {
   /** The answer of isOpen. */
   #open?: boolean;
   #dialect?: Dialect;
+  readonly #nest?: () => unknown;
   readonly run: Run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   readonly connection?: object;
+  /** Whether isOpen could send a savepoint as a statement. */
+  sentSavepoint = false;
+  /** How many SELECTs the fence has sent. */
+  selects = 0;
 
-  constructor(run: Run, driver?: { dialect: Dialect; connection: object }) {
+  constructor(run: Run, library: Library = {}) {
     this.run = run;
-    this.#dialect = driver?.dialect;
-    this.connection = driver?.connection;
+    this.#dialect = library.dialect;
+    this.#nest = library.nest;
+    this.connection = library.connection;
   }
 
   /** It is known once isOpen has returned. */
@@ -35,11 +49,34 @@ export class Transaction {
 
   /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
   async query(statement: string): Promise<unknown> {
+    if (statement.startsWith("SELECT")) this.selects++;
     let value = await this.run(statement);
-    while (typeof value === "object" && value !== null && !ArrayBuffer.isView(value)) {
-      value = "rows" in value ? value.rows : Object.values(value)[0];
+    while (isCollection(value)) value = firstOf(value);
+    return decoded(value);
+  }
+
+  /** Returns the values of each row, or undefined if the program's function returns less than that. */
+  async rows(statement: string): Promise<unknown[][] | undefined> {
+    let rows: unknown[] | undefined; // the innermost array that does not hold plain values
+    for (let value = await this.run(statement); isCollection(value); value = firstOf(value)) {
+      if (Array.isArray(value) && (value.length === 0 || isCollection(value[0]))) rows = value;
     }
-    return ArrayBuffer.isView(value) ? new TextDecoder().decode(value as Uint8Array) : value;
+    return rows?.map(valuesOf);
+  }
+
+  /** Sets a savepoint after isOpen, and reports whether the library can do that. */
+  async savepoint(): Promise<boolean> {
+    if (this.sentSavepoint) {
+      await this.run("SAVEPOINT holdfast_fence");
+      return true;
+    }
+    if (!this.#nest) return false;
+    try {
+      await this.#nest();
+      return true;
+    } catch {
+      return false; // Older versions of Prisma cannot nest. A broken transaction fails its next statement too.
+    }
   }
 
   /** Reports whether the next statements would be part of one transaction. */
@@ -63,6 +100,7 @@ export class Transaction {
     try {
       await this.run("SAVEPOINT holdfast_fence");
       await this.run("RELEASE SAVEPOINT holdfast_fence");
+      this.sentSavepoint = true;
       return true;
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
@@ -109,6 +147,22 @@ export class Transaction {
   }
 }
 
+function isCollection(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !ArrayBuffer.isView(value);
+}
+
+function firstOf(collection: object): unknown {
+  return "rows" in collection ? collection.rows : Object.values(collection)[0];
+}
+
+function valuesOf(row: unknown): unknown[] {
+  return isCollection(row) ? Object.values(row).flatMap(valuesOf) : [decoded(row)];
+}
+
+function decoded(value: unknown): unknown {
+  return ArrayBuffer.isView(value) ? new TextDecoder().decode(value as Uint8Array) : value;
+}
+
 /** Reports whether an error, or one that a library has wrapped in it, has one of these SQLSTATEs or numbers of MySQL. */
 export function hasSQLCode(error: unknown, codes: string[], depth = 5): boolean {
   if (typeof error !== "object" || error === null || depth === 0) return false;
@@ -124,12 +178,17 @@ export function transactionOn(given: unknown): Transaction {
   const has = (...methods: string[]): boolean => methods.every((name) => typeof target?.[name] === "function");
   if (has("query", "escapeIdentifier")) return pg(target);
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
-  if (has("$queryRawUnsafe")) return new Transaction((statement) => target.$queryRawUnsafe(statement)); // Prisma
+  if (has("$queryRawUnsafe")) return prisma(target);
   if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement)); // Drizzle
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement)); // Knex
   // The function of postgres.js takes a string for an identifier.
   if (typeof given === "function" && !has("unsafe")) return new Transaction(given as Run);
   throw new TypeError(usage);
+}
+
+function prisma(client: Methods): Transaction {
+  const nest = (): unknown => client.$transaction(() => Promise.resolve());
+  return new Transaction((statement) => client.$queryRawUnsafe(statement), { nest });
 }
 
 // The next two ignore how the program has configured its results.

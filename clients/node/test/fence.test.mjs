@@ -120,6 +120,9 @@ test("a table that would let stale tokens pass is refused", async () => {
   if (dialect === "mysql") {
     await db.query(holdfast.fenceSchema(dialect, "plain").replace("InnoDB", "MyISAM").replace("1024", "200"));
     await assert.rejects(fenced(lease, { table: "plain" }), /InnoDB/);
+    await db.query("SET sql_mode = ANSI");
+    await assert.rejects(fenced(lease, { table: "plain" }), /InnoDB/);
+    await db.query("SET sql_mode = DEFAULT");
   } else {
     await db.query(`CREATE SCHEMA other; ${holdfast.fenceSchema(dialect, "other.twin")} ${holdfast.fenceSchema(dialect, "twin")}`);
     await assert.rejects(fenced(lease, { table: "twin" }), /another schema/);
@@ -128,6 +131,39 @@ test("a table that would let stale tokens pass is refused", async () => {
 });
 
 if (dialect === "mysql") {
+  const elsewhere = async (lease) => {
+    const other = await pool.getConnection();
+    await other.query("BEGIN");
+    await lease.fence(other);
+    await other.query("COMMIT");
+    other.release();
+  };
+
+  for (const mode of ["ANSI", "DEFAULT"]) {
+    test(`leading fences leave no snapshot in the SQL mode ${mode}`, async (t) => {
+      t.after(() => db.query("ROLLBACK"));
+      await db.query(`SET sql_mode = ${mode}`);
+      await db.query("BEGIN");
+      for (const name of ["first", "second", "third"]) await holdfast.withLock(name, (lease) => lease.fence((sql) => db.query(sql)));
+      await holdfast.withLock(mode, elsewhere);
+      assert.equal(await count(`name = '${mode}'`), 1);
+    });
+  }
+
+  test("a read after a fence is noticed, also if a pool has reset the session's counters", async () => {
+    for (const reads of [1, 2, 3, 4]) {
+      for (const reset of [false, true]) {
+        await db.reset();
+        await db.query("BEGIN");
+        await holdfast.withLock("outer", (lease) => lease.fence(db));
+        if (reset) await db.reset().then(() => db.query("BEGIN"));
+        for (let i = 0; i < reads; i++) await count("true");
+        await holdfast.withLock("inner", elsewhere);
+        await assert.rejects(holdfast.withLock("inner", (lease) => lease.fence(db)), { code: "old_snapshot" });
+      }
+    }
+  });
+
   test("mysql2's connection with callbacks works, also without autocommit", async () => {
     await db.query("SET autocommit = 0");
     await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));

@@ -39,6 +39,8 @@ type Table struct {
 	Seen Statement
 	// Lock and Origin reveal an old snapshot. They are empty where the server refuses one itself.
 	Lock, Origin Statement
+	// Session and Counters tell whether there may be a snapshot. They are empty if Origin is.
+	Session, Counters Statement
 
 	name, probe string
 	// These queries return the text of a problem. They are empty where they do not apply.
@@ -67,15 +69,17 @@ func New(dialect, name string) (*Table, error) {
 	}
 	statement := func(name string) Statement { return newStatement(dialect, load(dialect+"/"+name+".sql")) }
 	t := &Table{
-		Create: load(dialect + "/create.sql"),
-		Writer: Form{statement("record"), statement("newest")},
-		Reader: Form{statement("record_read"), statement("newest_write")},
-		Seen:   statement("seen"),
-		Lock:   statement("lock"),
-		Origin: statement("origin"),
-		name:   name,
-		probe:  load("probe.sql"),
-		defect: load(dialect + "/defect.sql"),
+		Create:   load(dialect + "/create.sql"),
+		Writer:   Form{statement("record"), statement("newest")},
+		Reader:   Form{statement("record_read"), statement("newest_write")},
+		Seen:     statement("seen"),
+		Lock:     statement("lock"),
+		Origin:   statement("origin"),
+		Session:  statement("session"),
+		Counters: statement("counters"),
+		name:     name,
+		probe:    load("probe.sql"),
+		defect:   load(dialect + "/defect.sql"),
 	}
 	if !qualified {
 		t.namesake = load(dialect + "/namesake.sql")

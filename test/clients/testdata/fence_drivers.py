@@ -124,6 +124,33 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         self.assertRaisesRegex(holdfast.Error, "snapshot", self.commit, lease)
         self.commit(lease)
 
+    def assert_no_snapshot(self):
+        self.admin.execute("INSERT INTO item VALUES (1)")
+        query = "SELECT n FROM item"
+        self.assertEqual(self.db.cursor().execute(query), len(self.rows(query)))
+        self.db.commit()
+
+    def test_examination_of_tables_leaves_no_snapshot(self):
+        lease = self.take()
+        self.admin.execute(holdfast.fence_schema("mysql", "other_fence"))
+        for setting in ("sql_mode = DEFAULT", "sql_mode = ANSI", "sql_quote_show_create = 0"):
+            self.db = self.open(autocommit=False)
+            self.db.cursor().execute("SET " + setting)
+            lease.fence(self.db.cursor())
+            lease.fence(self.db.cursor(), table="other_fence")
+            self.assert_no_snapshot()
+
+    def test_function_that_returns_one_row_is_warned_and_leaves_no_snapshot(self):
+        def run(statement):
+            cursor = self.db.cursor()
+            cursor.execute(statement)
+            return cursor.fetchone()
+
+        with self.assertLogs("holdfast") as logs:
+            self.take().fence(run)
+        self.assertIn("all rows", logs.output[0])
+        self.assert_no_snapshot()
+
     def test_function_that_returns_a_count_of_rows_is_refused(self):
         self.assertRaisesRegex(TypeError, "rows", self.take().fence, self.db.cursor().execute)
 
@@ -135,6 +162,8 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         self.admin.execute("ALTER TABLE holdfast_fence ENGINE=MyISAM")
         for _ in range(2):
             self.assertRaisesRegex(holdfast.Error, "InnoDB", self.commit, lease)
+        self.db.cursor().execute("SET sql_mode = ANSI")
+        self.assertRaisesRegex(holdfast.Error, "InnoDB", self.commit, lease)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ from typing import Any
 
 from ._errors import Error, LostError, StaleError
 from ._fence_libraries import sqlalchemy_async, transaction_of, transaction_of_async
+from ._fence_mysql import Probe, State, table_defect
 from ._fence_sql import STATEMENTS, render
 from ._fence_transaction import Transaction, has_code
 from ._session import complete
@@ -66,12 +67,10 @@ class Fence:
         except LostError:
             await self._look_for_later_holder(transaction)
             raise
-        mysql = transaction.dialect == "mysql"
-        if mysql:  # The first plain read takes a snapshot, so all rows must be locked before it.
-            for name in self.tokens:
-                await transaction.run(self._statement(transaction, "lock", name))
-        await self._examine(transaction)
-        outdated = [name for name in self.tokens if mysql and await self._has_old_snapshot(transaction, name)]
+        probe = Probe(transaction)  # The other servers refuse an old snapshot themselves.
+        state = await probe.ask() if transaction.dialect == "mysql" else "unknown"
+        outdated = await self._outdated_names(transaction) if state == "used" else []
+        await self._examine(transaction, state)
         for name in self.tokens:
             self._compare(name, await self._record(transaction, name))
         self.check_lease()  # The wait for a row may have been long.
@@ -81,6 +80,8 @@ class Fence:
                 "begin the transaction under the lock, and call fence first",
                 "old_snapshot",
             )
+        if state in ("unused", "fenced"):
+            probe.remember()
 
     def _statement(self, transaction: Transaction, key: str, name: str = "") -> str:
         dialect = transaction.dialect
@@ -91,6 +92,11 @@ class Fence:
         if not isinstance(value, int | str):  # A float would round a large token.
             raise Error(f"fence has got {value!r} from table {self.table}, and needs an integer", "invalid")
         return int(value)
+
+    async def _outdated_names(self, transaction: Transaction) -> list[str]:
+        for name in self.tokens:  # The first plain read may take a snapshot, so all rows are locked first.
+            await transaction.run(self._statement(transaction, "lock", name))
+        return [name for name in self.tokens if await self._has_old_snapshot(transaction, name)]
 
     async def _has_old_snapshot(self, transaction: Transaction, name: str) -> bool:
         origin = self._statement(transaction, "origin", name)
@@ -135,7 +141,7 @@ class Fence:
         problem = f"stale fencing token {token} for lock {name!r}: the database has seen {newest}"
         raise StaleError(f"{problem}; {remedy}", "stale")
 
-    async def _examine(self, transaction: Transaction) -> None:
+    async def _examine(self, transaction: Transaction, state: State) -> None:
         """Refuse a table that would let stale tokens pass. Once is enough for each connection."""
         table, dialect, examined = self.table, transaction.dialect, set[str]()
         with contextlib.suppress(TypeError):  # The connection is unknown, or allows no weak reference.
@@ -143,7 +149,10 @@ class Fence:
         if table in examined:
             return
         if dialect == "mysql":
-            if defect := await transaction.query(self._statement(transaction, "defect")):
+            defect = await table_defect(transaction, table, state)
+            if defect is None:
+                return
+            if defect:
                 raise Error(
                     f"table {table} lacks {defect}; alter it to match holdfast.fence_schema", "invalid"
                 )

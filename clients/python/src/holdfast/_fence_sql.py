@@ -73,6 +73,11 @@ RETURNING token
 """,
     },
     "mysql": {
+        "counters": """
+SHOW SESSION STATUS WHERE Variable_name IN (
+  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback'
+)
+""",
         "create": """
 CREATE TABLE IF NOT EXISTS {table} (
   name VARBINARY(1024) NOT NULL PRIMARY KEY,
@@ -122,6 +127,9 @@ ON DUPLICATE KEY UPDATE
         "record_read": """
 INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)
 ON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)
+""",
+        "session": """
+SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value
 """,
     },
     "sqlite": {

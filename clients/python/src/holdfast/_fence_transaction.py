@@ -9,6 +9,7 @@ from typing import Any
 from ._errors import Error
 
 ABORT = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
+SAVEPOINT = "SAVEPOINT holdfast_fence"
 
 _NO_TRANSACTION = ("25P01", "3B001", 1305)
 
@@ -25,6 +26,18 @@ def has_code(error: BaseException | None, codes: tuple[object, ...]) -> bool:
     return False
 
 
+def _is_collection(value: Any) -> bool:
+    return hasattr(value, "__len__") and not isinstance(value, str | bytes | bytearray)
+
+
+def _members(collection: Any) -> list[Any]:
+    return list(collection.values() if isinstance(collection, Mapping) else collection)
+
+
+def _decoded(value: Any) -> Any:
+    return value.decode(errors="replace") if isinstance(value, bytes | bytearray) else value
+
+
 class Transaction:
     """A transaction on PostgreSQL or MySQL that the program or its library will end."""
 
@@ -35,22 +48,42 @@ class Transaction:
         self.dialect = dialect  # is_open asks the server if this is empty
         self.connection = connection  # the driver's object, if it is known
         self._open: bool | None = None  # the answer of is_open
+        self.sent_savepoint = False  # is_open has set one
+        self.selects = 0  # how many the fence has sent
 
     def library_errors(self) -> contextlib.AbstractContextManager[object]:
         """Return a block that turns the driver's errors into those that the program expects."""
         return contextlib.nullcontext()
 
     async def run(self, statement: str) -> Any:
+        if statement.startswith("SELECT"):
+            self.selects += 1
         return await self._resolve(self._run(statement))
 
     async def query(self, statement: str) -> Any:
         """Return the first value of a result, which may be a cursor, rows, a row or that value."""
-        value = await self.run(statement)
-        if hasattr(value, "fetchall"):
-            value = await self._resolve(value.fetchall())
-        while hasattr(value, "__len__") and not isinstance(value, str | bytes | bytearray):
-            value = next(iter(value.values() if isinstance(value, Mapping) else value), None)
-        return value.decode() if isinstance(value, bytes | bytearray) else value
+        value = await self._fetch(statement)
+        while _is_collection(value):
+            value = next(iter(_members(value)), None)
+        return _decoded(value)
+
+    async def rows(self, statement: str) -> list[list[Any]] | None:
+        """Return the values of each row, or None if the program's function returns less than that."""
+        levels = []  # The last one is the first row.
+        value = await self._fetch(statement)
+        while _is_collection(value):
+            members = _members(value)
+            if not members:
+                return []
+            levels.append(members)
+            value = members[0]
+        if len(levels) < 2:
+            return None
+        return [[_decoded(value) for value in _members(row)] for row in levels[-2]]
+
+    async def _fetch(self, statement: str) -> Any:
+        result = await self.run(statement)
+        return await self._resolve(result.fetchall()) if hasattr(result, "fetchall") else result
 
     async def _resolve(self, result: Any) -> Any:
         if not inspect.isawaitable(result):
@@ -81,12 +114,13 @@ class Transaction:
     async def _keeps_a_savepoint(self) -> bool:
         """This takes no snapshot, and also exposes a function that gives each statement a transaction."""
         try:
-            await self.run("SAVEPOINT holdfast_fence")
-            await self.run("RELEASE SAVEPOINT holdfast_fence")
+            await self.run(SAVEPOINT)
+            await self.run(f"RELEASE {SAVEPOINT}")
         except Exception as error:
             if has_code(error, _NO_TRANSACTION):
                 return False
             raise
+        self.sent_savepoint = True
         return True
 
     async def fail(self) -> None:

@@ -118,6 +118,17 @@ for (const [name, open] of Object.entries(libraries)) {
     });
 
     if (dialect === "mysql") {
+      test("leading fences leave no snapshot", async () => {
+        const work = async (inner, fence, execute) => {
+          for (const each of [lease, inner, lease]) await fence(each);
+          await admin.query(write);
+          await execute("SELECT COUNT(*) FROM item INTO @seen");
+          await execute("UPDATE item SET n = @seen");
+        };
+        await holdfast.withLock(["new", "newer"], (inner) => library.transaction(work.bind(null, inner)));
+        assert.deepEqual(await column("SELECT n FROM item"), ["1"]);
+      });
+
       test("only another holder's write outdates a snapshot", async () => {
         const read = "SELECT n FROM item";
         await library.transaction(async (fence, execute) => {

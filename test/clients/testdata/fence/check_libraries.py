@@ -139,6 +139,17 @@ class Library:
         with busy_row(self.lease.release):
             self.assertEqual((await self.refusal()).code, "released")
 
+    @unittest.skipUnless(DIALECT == "mysql", "only MySQL keeps a snapshot by default")
+    async def test_leading_fences_leave_no_snapshot(self):
+        for expected in (1, 2):  # The first is also the connection's first use.
+            with holdfast.lock(["new", "newer"]) as inner:
+                async with self.transaction() as (fence, execute):
+                    for lease in (self.lease, inner, self.lease):
+                        await fence(lease)
+                    sql(WRITE)
+                    result = await execute("SELECT n FROM item")
+                    self.assertEqual(len(result.all()), expected)
+
     @unittest.skipUnless(DIALECT == "mysql", "only MySQL hides an old snapshot")
     async def test_only_another_holders_write_outdates_a_snapshot(self):
         async with self.transaction() as (fence, execute):
@@ -211,6 +222,21 @@ class SQLAlchemyObjects(WithLease):
         await lease.fence_async(session)
         await session.commit()
         self.assertEqual(sql("SELECT token FROM holdfast_fence"), [lease.token])
+
+    @unittest.skipUnless(DIALECT == "mysql", "only MySQL hides an old snapshot")
+    def test_reset_of_the_session_does_not_hide_an_old_snapshot(self):
+        with libraries.engine("mysql+mysqlconnector").connect() as connection:
+            db = connection.connection.driver_connection
+            for reads in range(1, 5):  # One of these repeats the counters of the fence before.
+                db.cmd_reset_connection()
+                self.lease.fence(db.cursor())
+                db.cmd_reset_connection()
+                for _ in range(reads):
+                    db.cursor(buffered=True).execute("SELECT n FROM item")
+                with holdfast.lock("other") as lease:
+                    commit(lease)
+                with holdfast.lock("other") as lease:
+                    self.assertRaisesRegex(holdfast.Error, "snapshot", lease.fence, db.cursor())
 
     def test_engine_and_factory_are_refused(self):
         for target in (others, orm.sessionmaker(others), sqlalchemy_asyncio.AsyncSession()):

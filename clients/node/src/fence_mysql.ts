@@ -1,0 +1,91 @@
+// What a fence finds out on MySQL without taking a snapshot. Go's fence/internal/snapshot has the reasons.
+
+import { render, statements } from "./fence_sql";
+import type { Transaction } from "./transaction";
+import { warnOnce } from "./warnings";
+
+export type State =
+  | "unused" // The transaction has not used InnoDB.
+  | "fenced" // It has run no SELECT since a fence that left no snapshot.
+  | "used" // It may have a snapshot.
+  | "unknown"; // The server cannot be asked. In doubt, the fence must not read.
+
+interface Counters {
+  savepoints: number;
+  readings: number;
+  /** It leaves out the SELECTs of the fence that is running. */
+  activity: number;
+}
+
+const maxSessions = 10_000;
+const engineClause = /^\).*? ENGINE=(\w+)/m;
+const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
+
+/** The counters of each session whose last fence has left no snapshot, oldest first. */
+const sessions = new Map<string, Counters>();
+
+/** What one fence knows of its transaction. */
+export class Probe {
+  #session = "";
+  #counters: Counters = { savepoints: 0, readings: 0, activity: 0 };
+
+  constructor(private readonly transaction: Transaction) {}
+
+  /** Call this after isOpen, and before the fence uses its table. */
+  async ask(): Promise<State> {
+    const { transaction } = this;
+    const saved = transaction.sentSavepoint || (await transaction.savepoint());
+    if (!saved) return "unknown";
+    this.#session = String(await transaction.query(statements.mysql.session));
+    let last = sessions.get(this.#session);
+    sessions.delete(this.#session);
+    if (!(await this.#read())) {
+      warnOnce("fence cannot detect an old snapshot, because its function does not return all rows");
+      return "unknown";
+    }
+    const now = this.#counters;
+    if (now.readings === 0) return "used"; // This server only imitates MySQL.
+    if (last && now.readings !== last.readings + 1) last = undefined; // A pool may have reset the session's counters.
+    if (now.savepoints === (last?.savepoints ?? 0)) return "unused";
+    if (now.activity === last?.activity) return "fenced";
+    // The savepoints that were counted may be those of earlier transactions.
+    if (!(await transaction.savepoint())) return "unknown";
+    await this.#read();
+    return this.#counters.savepoints === now.savepoints ? "unused" : "used";
+  }
+
+  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
+  remember(): void {
+    const activity = this.#counters.activity + this.transaction.selects;
+    sessions.set(this.#session, { ...this.#counters, activity });
+    if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value as string);
+  }
+
+  async #read(): Promise<boolean> {
+    const rows = await this.transaction.rows(statements.mysql.counters);
+    if (!rows) return false;
+    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
+    for (const [name, value] of rows) {
+      if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
+      else if (name === "Com_show_status") this.#counters.readings = Number(value);
+      else this.#counters.activity += Number(value);
+    }
+    return true;
+  }
+}
+
+/** Returns what the table lacks, "" if it is sound, or undefined if only a snapshot could tell. */
+export async function tableDefect(transaction: Transaction, table: string, state: State): Promise<string | undefined> {
+  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
+  const definition = String(rows?.[0]?.[1]);
+  const engine = engineClause.exec(definition)?.[1]; // The SQL mode ANSI hides it.
+  if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
+  if (engine) return "the InnoDB engine";
+  const mayRead = state === "unused" || state === "used";
+  if (!mayRead || !transaction.sentSavepoint) return undefined;
+  // On Oracle's MySQL this query takes a snapshot, which an unused transaction drops again.
+  await transaction.savepoint();
+  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
+  await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
+  return defect as string;
+}

@@ -1,0 +1,97 @@
+"""What a fence finds out on MySQL without taking a snapshot. Go's fence/internal/snapshot has the reasons."""
+
+import collections
+import re
+from typing import Literal, NamedTuple
+
+from ._fence_sql import STATEMENTS, render
+from ._fence_transaction import SAVEPOINT, Transaction
+from ._report import warn_once
+
+State = Literal[
+    "unused",  # The transaction has not used InnoDB.
+    "fenced",  # It has run no SELECT since a fence that left no snapshot.
+    "used",  # It may have a snapshot.
+    "unknown",  # The server cannot be asked. In doubt, the fence must not read.
+]
+
+_MAX_SESSIONS = 10_000
+_ENGINE = re.compile(r"^\).*? ENGINE=(\w+)", re.MULTILINE)
+_KEY = re.compile(r'^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)', re.MULTILINE | re.IGNORECASE)
+
+
+class _Counters(NamedTuple):
+    savepoints: int
+    readings: int
+    activity: int  # without the SELECTs of the fence that is running
+
+
+# The counters of each session whose last fence has left no snapshot, oldest first.
+_sessions: "collections.OrderedDict[str, _Counters]" = collections.OrderedDict()
+
+
+class Probe:
+    """What one fence knows of its transaction."""
+
+    def __init__(self, transaction: Transaction) -> None:
+        self._transaction = transaction
+        self._session = ""
+        self._counters = _Counters(0, 0, 0)
+
+    async def ask(self) -> State:
+        """Call this before the fence uses its table."""
+        transaction = self._transaction
+        if not transaction.sent_savepoint:
+            await transaction.run(SAVEPOINT)
+        self._session = await transaction.query(STATEMENTS["mysql"]["session"].strip())
+        last = _sessions.pop(self._session, None)
+        if not await self._read():
+            warn_once("fence cannot detect an old snapshot, because its function does not return all rows")
+            return "unknown"
+        now = self._counters
+        if now.readings == 0:  # This server only imitates MySQL.
+            return "used"
+        if last and now.readings != last.readings + 1:  # A pool may have reset the session's counters.
+            last = None
+        if now.savepoints == (last.savepoints if last else 0):
+            return "unused"
+        if last and now.activity == last.activity:
+            return "fenced"
+        # The savepoints that were counted may be those of earlier transactions.
+        await transaction.run(SAVEPOINT)
+        await self._read()
+        return "unused" if self._counters.savepoints == now.savepoints else "used"
+
+    def remember(self) -> None:
+        """Tell the session's next fence that this one, which has ended, has left no snapshot."""
+        activity = self._counters.activity + self._transaction.selects
+        _sessions[self._session] = self._counters._replace(activity=activity)
+        if len(_sessions) > _MAX_SESSIONS:
+            _sessions.popitem(last=False)
+
+    async def _read(self) -> bool:
+        rows = await self._transaction.rows(STATEMENTS["mysql"]["counters"].strip())
+        if rows is None:
+            return False
+        values = {name: int(value) for name, value in rows}
+        savepoints = values.pop("Handler_savepoint", 0)
+        readings = values.pop("Com_show_status", 0)
+        self._counters = _Counters(savepoints, readings, sum(values.values()) - self._transaction.selects)
+        return True
+
+
+async def table_defect(transaction: Transaction, table: str, state: State) -> str | None:
+    """Return what the table lacks, "" if it is sound, or None if only a snapshot could tell."""
+    rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table))
+    definition = rows[0][1] if rows else ""
+    if engine := _ENGINE.search(definition):  # The SQL mode ANSI hides it.
+        if engine[1] != "InnoDB":
+            return "the InnoDB engine"
+        return "" if _KEY.search(definition) else "a unique key on the column name alone"
+    if state not in ("unused", "used"):
+        return None
+    # On Oracle's MySQL this query takes a snapshot, which an unused transaction drops again.
+    await transaction.run(SAVEPOINT)
+    defect: str = await transaction.query(render("mysql", STATEMENTS["mysql"]["defect"], table))
+    await transaction.run(f"ROLLBACK TO {SAVEPOINT}")
+    return defect

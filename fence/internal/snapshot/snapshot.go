@@ -1,0 +1,119 @@
+// Package snapshot finds out whether a MySQL transaction may have a snapshot, without taking one.
+//
+// InnoDB takes a transaction's snapshot at its first plain read, and only such a read reveals
+// an old snapshot. But if the fence's read were the first, the program would miss the commits
+// for which it waits afterwards. So the fence reads only if the program may have read already.
+//
+// No statement tells an ordinary user whether there is a snapshot. The session's counters rule
+// one out in two cases:
+//
+//   - The transaction has not used InnoDB. A savepoint adds to Handler_savepoint only for the
+//     engines that take part in the transaction.
+//   - An earlier fence has ruled it out, and the session has neither run a SELECT nor changed
+//     its transaction since then. The counters do not tell a locking SELECT from a plain one.
+//
+// The process remembers the earlier fence, because a user variable would keep proxies from
+// sharing the connection. The Python and Node clients follow the same steps.
+package snapshot
+
+import (
+	"context"
+	"database/sql"
+	"strings"
+
+	"github.com/holdfast-go/holdfast/fence/internal/table"
+)
+
+// A Probe is what one fence has found out about its transaction.
+type Probe struct {
+	// Possible reports whether the transaction may have a snapshot.
+	Possible bool
+
+	session  string // empty if the server cannot be asked
+	counters counters
+}
+
+// counters has the rows of counters.sql. It is zero if the server lacks them.
+type counters struct {
+	savepoints int64 // Handler_savepoint
+	readings   int64 // Com_show_status
+	activity   int64 // the sum of the others
+}
+
+const (
+	savepoint     = "SAVEPOINT holdfast_fence"
+	notPreparable = "Error 1295"
+)
+
+// Ask probes tx. Call it before the fence uses its table.
+func Ask(ctx context.Context, tx *sql.Tx, t *table.Table) (p Probe, err error) {
+	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
+		if strings.Contains(err.Error(), notPreparable) {
+			return p, nil // The driver prepares every statement. In doubt, the fence must not read.
+		}
+		return p, err
+	}
+	if err := tx.QueryRowContext(ctx, t.Session.Text).Scan(&p.session); err != nil {
+		return p, err
+	}
+	last := sessions.take(p.session)
+	now, err := read(ctx, tx, t)
+	if err != nil {
+		return p, err
+	}
+	if now.readings == 0 {
+		return Probe{Possible: true}, nil // This server only imitates MySQL.
+	}
+	follows := last.readings > 0 && now.readings == last.readings+1
+	if !follows {
+		last = counters{} // A pool may have reset the session, and with it the counters.
+	}
+	unused := now.savepoints == last.savepoints
+	onlyFenced := follows && now.activity == last.activity+1 // The query for the session counts.
+	if unused || onlyFenced {
+		p.counters = now
+		return p, nil
+	}
+
+	// The savepoints that were counted may be those of earlier transactions.
+	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
+		return p, err
+	}
+	p.counters, err = read(ctx, tx, t)
+	p.Possible = p.counters.savepoints != now.savepoints
+	return p, err
+}
+
+// Remember informs the session's next fence. The argument is the number of SELECT statements
+// that this fence has sent since Ask.
+func (p Probe) Remember(selects int64) {
+	if p.Possible || p.session == "" {
+		return
+	}
+	p.counters.activity += selects
+	sessions.put(p.session, p.counters)
+}
+
+func read(ctx context.Context, tx *sql.Tx, t *table.Table) (c counters, err error) {
+	rows, err := tx.QueryContext(ctx, t.Counters.Text)
+	if err != nil {
+		return c, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var name string
+		var value int64
+		if err := rows.Scan(&name, &value); err != nil {
+			return c, err
+		}
+		switch name {
+		case "Handler_savepoint":
+			c.savepoints = value
+		case "Com_show_status":
+			c.readings = value
+		default:
+			c.activity += value
+		}
+	}
+	return c, rows.Err()
+}

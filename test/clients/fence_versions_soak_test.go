@@ -1,0 +1,73 @@
+//go:build soak && unix
+
+package clients
+
+import (
+	"strings"
+	"testing"
+)
+
+// The first has no test for an old snapshot, and the second has added its checksum.
+var v050Fencers, v060Fencers = fencersOf("d28376b"), fencersOf("7efa6117")
+
+func TestFenceSharesItsTableWithReleases(t *testing.T) {
+	t.Parallel()
+	write := append([]string{"write-lock stock", "BEGIN", "fence stock"}, increment("stock")...)
+	write = append(write, "COMMIT", "BEGIN", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
+	read := []string{"read-lock stock", "BEGIN", "fence stock", increment("stock")[0], "COMMIT", "unlock stock"}
+	for _, server := range shopServers {
+		t.Run(server, func(t *testing.T) {
+			s, db := newShop(t, server)
+			const rounds = 20
+			work := map[fencerSession][][]string{}
+			for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), currentFencers(t)} {
+				for _, language := range fencerLanguages {
+					session := s.startFencer(language, build).connect(t)
+					for range rounds {
+						work[session] = append(work[session], write, read)
+					}
+				}
+			}
+			if got, want := runSessions(t, db, work).stock, rounds*len(work); got != want {
+				t.Errorf("%d increments gave %d", want, got)
+			}
+		})
+	}
+}
+
+// wantOldSnapshot checks that the fence of the lock stock is refused, and that a new transaction passes.
+func wantOldSnapshot(t *testing.T, session fencerSession) {
+	t.Helper()
+	_, err := session.do("fence stock")
+	if err == nil {
+		t.Fatal("the fence has accepted an old snapshot")
+	}
+	byServer := strings.Contains(err.Error(), "Record has changed since last read")
+	if !byServer && !strings.Contains(err.Error(), "since this transaction's snapshot") {
+		t.Fatal(err)
+	}
+	session.must(t, "ROLLBACK", "BEGIN", "fence stock", "COMMIT", "unlock stock")
+}
+
+func TestFenceRefusesASnapshotFromBeforeAnyVersionsWrite(t *testing.T) {
+	t.Parallel()
+	const lookUp = "SELECT COUNT(*) FROM counter"
+	for _, server := range []string{"mysql", "snapshot-isolation"} {
+		for _, language := range fencerLanguages {
+			t.Run(server+"/"+language, func(t *testing.T) {
+				s, _ := newShop(t, server)
+				session := s.startFencer(language, currentFencers(t)).connect(t)
+				session.must(t, "lock order")
+				for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), currentFencers(t)} {
+					other := s.startFencer("go", build).connect(t)
+					for _, start := range [][]string{{"BEGIN", lookUp}, {"BEGIN", lookUp, "fence order"}, {"BEGIN", "fence order", lookUp}} {
+						session.must(t, start...)
+						other.must(t, fencedTransaction("stock", increment("stock"), "COMMIT")...)
+						session.must(t, "lock stock")
+						wantOldSnapshot(t, session)
+					}
+				}
+			})
+		}
+	}
+}
