@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/adoption"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
@@ -79,6 +80,7 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
 	}
 	l := c.newLease(handle.Values(), handle)
+	adoption.Set(&l.adoptionMark)
 	if c.observed() {
 		c.emit(ctx, Event{Kind: Requested, Name: l.Name(), LockKind: l.Kind()})
 		c.emit(ctx, Event{Kind: Acquired, Name: l.Name(), LockKind: l.Kind(), Owner: handle.Record().Owner, Token: l.Token(), Waited: time.Since(start)})

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/adoption"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
@@ -33,7 +34,11 @@ type Lease struct {
 	ctx     atomic.Pointer[leaseContext] // created on first use
 
 	inseparable bool // it belongs to a Multi, an Election or a Once, and cannot be detached
+	adoptionMark
 }
+
+// adoptionMark keeps the name of the embedded field unexported.
+type adoptionMark = adoption.Mark
 
 // newLease wraps h. The lease's context inherits from values, which is never canceled.
 func (c *Client) newLease(values context.Context, h *engine.Handle) *Lease {

@@ -125,6 +125,7 @@ func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 		}
 		err = check(ctx, tx, g.table.Writer, lease)
 		if err == nil {
+			g.noteWrite(lease)
 			return tx, nil
 		}
 		tx.Rollback()

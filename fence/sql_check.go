@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/fence/internal/token"
+	"github.com/holdfast-go/holdfast/internal/adoption"
 )
 
 // Check records the lease's token in a transaction that other code begins, such as an
@@ -22,7 +23,18 @@ import (
 //
 // On any error, including [ErrStale], Check rolls tx back.
 func (g *SQL) Check(ctx context.Context, tx *sql.Tx, lease Lease) error {
-	return g.checkForeign(ctx, tx, g.table.Writer, lease)
+	if err := g.checkForeign(ctx, tx, g.table.Writer, lease); err != nil {
+		return err
+	}
+	g.noteWrite(lease)
+	return nil
+}
+
+// noteWrite tells hasOldSnapshot that a write with the lease's token may now be its own.
+func (g *SQL) noteWrite(lease Lease) {
+	if g.table.Origin.Text != "" {
+		adoption.Clear(lease)
+	}
 }
 
 // checkForeign is check for a transaction that may already have a snapshot.
@@ -62,6 +74,9 @@ func (g *SQL) hasOldSnapshot(ctx context.Context, tx *sql.Tx, lease Lease) (bool
 	lock, origin := g.table.Lock, g.table.Origin
 	if _, err := tx.ExecContext(ctx, lock.Text, lock.Args(lease)...); err != nil {
 		return false, err
+	}
+	if adoption.Pending(lease) != nil {
+		lease = token.New(lease.Name(), -1) // No write has this token, so each one counts.
 	}
 	var current, visible string
 	if err := tx.QueryRowContext(ctx, origin.Text+" FOR UPDATE", origin.Args(lease)...).Scan(&current); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
+	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 )
@@ -138,6 +139,39 @@ func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 				equal(t, "the number", n, d.number(t, read))
 			})
 		}
+	}
+}
+
+func TestMySQLTellsAnAdopterFromTheHolderBeforeIt(t *testing.T) {
+	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
+	g, locks := d.guard(t, nil), must(memstore.New(memstore.NewServer(), nil))
+	defer locks.Close(ctx)
+	afterRead := func() *sql.Tx {
+		tx := must(d.Begin())
+		t.Cleanup(func() { tx.Rollback() })
+		must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
+		return tx
+	}
+	for name, write := range map[string]func(fence.Lease) error{
+		"Do": func(l fence.Lease) error { return g.Do(ctx, l, func(*sql.Tx) error { return nil }) },
+		"Check": func(l fence.Lease) error {
+			tx := afterRead()
+			return errors.Join(g.Check(ctx, tx, l), tx.Commit())
+		},
+	} {
+		first := must(locks.Mutex(name, nil).Lock(ctx))
+		early := []*sql.Tx{afterRead(), afterRead()}
+		want(t, write(fence.WithEpoch(first, 1)), nil)
+		adopted := must(locks.Adopt(ctx, must(first.Detach(ctx)), nil))
+		lease := fence.WithEpoch(adopted, 1)
+		for _, tx := range early {
+			equal(t, name+": refused", table.IsConflict(g.Check(ctx, tx, lease)), true)
+			tx.Rollback()
+		}
+		// As for any lease, its own writes do not outdate a snapshot.
+		late := afterRead()
+		want(t, write(lease), nil)
+		want(t, errors.Join(g.Check(ctx, late, lease), late.Commit(), adopted.Unlock()), nil)
 	}
 }
 

@@ -71,3 +71,22 @@ func TestFenceRefusesASnapshotFromBeforeAnyVersionsWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestFenceOfAnAdopterRefusesASnapshotFromBeforeTheHandover(t *testing.T) {
+	t.Parallel()
+	lookUp := increment("stock")[0]
+	for _, language := range fencerLanguages {
+		t.Run(language, func(t *testing.T) {
+			s, _ := newShop(t, "mysql")
+			worker := s.startFencer(language, currentFencers(t)).connect(t)
+			for _, build := range []fencerBuild{v060Fencers(t), currentFencers(t)} {
+				view := s.startFencer(language, build).connect(t)
+				detach := func() string { return view.must(t, "lock stock", "BEGIN", "fence stock", "COMMIT", "detach stock") }
+				worker.must(t, "BEGIN", lookUp)
+				worker.must(t, "adopt "+detach())
+				wantOldSnapshot(t, worker)
+				worker.must(t, "adopt "+detach(), "BEGIN", lookUp, "fence stock", "COMMIT", "unlock stock")
+			}
+		})
+	}
+}

@@ -1520,10 +1520,6 @@ function toJSON() {
   return { ...this, token: this.token?.toString() };
 }
 
-// src/lease.ts
-init_define_FENCE_STATEMENTS();
-var import_node_async_hooks = __toESM(require_node_async_hooks());
-
 // src/fence.ts
 init_define_FENCE_STATEMENTS();
 
@@ -1786,6 +1782,7 @@ var defaultTable = "holdfast_fence";
 var epochShift = 53n;
 var badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 var examined = /* @__PURE__ */ new WeakMap();
+var unfencedAdopters = /* @__PURE__ */ new WeakSet();
 function fenceSchema(dialect, table = defaultTable) {
   if (!Object.hasOwn(statements, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
   return render(dialect, statements[dialect].create, table);
@@ -1839,6 +1836,7 @@ var Check = class {
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy2}`, "old_snapshot");
     }
     if (state === "unused" || state === "fenced") probe.remember();
+    if (this.transaction.dialect === "mysql") unfencedAdopters.delete(this.lease);
   }
   statement(key, name = "") {
     const { dialect } = this.transaction;
@@ -1860,7 +1858,8 @@ var Check = class {
     return void 0;
   }
   async hasOldSnapshot(name) {
-    const origin = this.statement("origin", name);
+    const ignored = unfencedAdopters.has(this.lease) ? -1n : this.lease.tokens.get(name);
+    const origin = render("mysql", statements.mysql.origin, this.table, name, ignored);
     const current = await this.integer(`${origin} FOR UPDATE`);
     return await this.integer(origin) !== current;
   }
@@ -1905,6 +1904,10 @@ var Check = class {
     examined.set(key, passed.add(table));
   }
 };
+
+// src/lease.ts
+init_define_FENCE_STATEMENTS();
+var import_node_async_hooks = __toESM(require_node_async_hooks());
 
 // src/release.ts
 init_define_FENCE_STATEMENTS();
@@ -2188,7 +2191,9 @@ async function waitForGrant(spec, call, start) {
     try {
       if (spec.kind !== "election") startWorker();
       const { body, sent } = await freshGrant(agent, operation, limits);
-      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body, sent);
+      const lease = new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body, sent);
+      if (operation.op === "adopt") unfencedAdopters.add(lease);
+      return lease;
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
         agent.mayBeRecording ||= spec.kind === "once";

@@ -6,6 +6,7 @@ import type { Agent } from "./agent";
 import { type Instant, now, since } from "./clock";
 import { HeldError, HoldfastError, LostError, UnavailableError } from "./errors";
 import { emit } from "./events";
+import { unfencedAdopters } from "./fence";
 import { RenewedLease } from "./lease";
 import { type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, type Spec } from "./protocol";
 import { withdraw } from "./release";
@@ -62,7 +63,9 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
     try {
       if (spec.kind !== "election") startWorker();
       const { body, sent } = await freshGrant(agent, operation, limits);
-      return new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body as Grant, sent);
+      const lease = new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body as Grant, sent);
+      if (operation.op === "adopt") unfencedAdopters.add(lease);
+      return lease;
     } catch (error) {
       if (signal?.aborted || error instanceof LostError || hasCode(error, "no_agent")) {
         agent.mayBeRecording ||= spec.kind === "once"; // It undoes a run that has not started.

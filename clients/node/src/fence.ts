@@ -16,6 +16,9 @@ const examined = new WeakMap<object, Set<string>>(); // the tables that have pas
 /** @internal */
 type Fenced = Pick<Lease, "tokens" | "check">;
 
+/** @internal Until an adopter has passed a fence, a write with its token is that of the holder before it. */
+export const unfencedAdopters = new WeakSet<Fenced>();
+
 /** Returns the statement that creates the table of lease.fence, for use in a migration. */
 export function fenceSchema(dialect: "postgres" | "mysql", table: string = defaultTable): string {
   if (!Object.hasOwn(statements, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
@@ -71,6 +74,7 @@ class Check {
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy}`, "old_snapshot");
     }
     if (state === "unused" || state === "fenced") probe.remember();
+    if (this.transaction.dialect === "mysql") unfencedAdopters.delete(this.lease);
   }
 
   private statement(key: string, name = ""): string {
@@ -97,7 +101,8 @@ class Check {
   }
 
   private async hasOldSnapshot(name: string): Promise<boolean> {
-    const origin = this.statement("origin", name);
+    const ignored = unfencedAdopters.has(this.lease) ? -1n : this.lease.tokens.get(name); // the token whose writes do not count
+    const origin = render("mysql", statements.mysql.origin, this.table, name, ignored);
     const current = await this.integer(`${origin} FOR UPDATE`);
     return (await this.integer(origin)) !== current;
   }

@@ -164,6 +164,22 @@ if (dialect === "mysql") {
     }
   });
 
+  test("an adopter's snapshot is outdated by the holder before it, and not by its own write", async (t) => {
+    t.after(() => db.query("ROLLBACK"));
+    const first = await holdfast.acquire("adopted");
+    const readAndWrite = async (lease) => {
+      await db.query("BEGIN");
+      await count("true");
+      await elsewhere(lease);
+    };
+    await readAndWrite(first);
+    await holdfast.withAdopted(await first.detach(), async (lease) => {
+      await assert.rejects(lease.fence(db), { code: "old_snapshot" });
+      await readAndWrite(lease);
+      await lease.fence(db);
+    });
+  });
+
   test("mysql2's connection with callbacks works, also without autocommit", async () => {
     await db.query("SET autocommit = 0");
     await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/adoption"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -29,6 +30,12 @@ type fixed struct {
 func (f fixed) Name() string { return f.name }
 func (f fixed) Token() int64 { return f.token }
 
+// adopted shares the mark of the lease that it was made from.
+type adopted struct {
+	fixed
+	*adoption.Mark
+}
+
 // New returns a Lease with the given name and token.
 func New(name string, token int64) Lease { return fixed{name: name, token: token} }
 
@@ -40,7 +47,11 @@ func WithEpoch(l Lease, n uint8) Lease {
 	if epoch.Of(l.Token()) != 0 {
 		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once, and not at all if the client or its URL sets the epoch", l.Token())}
 	}
-	return New(l.Name(), epoch.Add(l.Token(), n))
+	raised := fixed{name: l.Name(), token: epoch.Add(l.Token(), n)}
+	if mark := adoption.Pending(l); mark != nil {
+		return adopted{raised, mark}
+	}
+	return raised
 }
 
 // Validate checks that l has a lock name and a positive token.

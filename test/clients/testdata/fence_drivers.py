@@ -124,6 +124,20 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         self.assertRaisesRegex(holdfast.Error, "snapshot", self.commit, lease)
         self.commit(lease)
 
+    def test_adopters_snapshot_is_outdated_only_by_the_holder_before_it(self):
+        first, other = self.take(), self.open(autocommit=False)
+
+        def read_and_write(lease):
+            self.db.cursor().execute("SELECT n FROM item")
+            lease.fence(other.cursor())
+            other.commit()
+
+        read_and_write(first)
+        with holdfast.adopt(first.detach()) as lease:
+            self.assertRaisesRegex(holdfast.Error, "snapshot", self.commit, lease)
+            read_and_write(lease)
+            self.commit(lease)
+
     def assert_no_snapshot(self):
         self.admin.execute("INSERT INTO item VALUES (1)")
         query = "SELECT n FROM item"

@@ -24,6 +24,13 @@ fencing_tasks: "set[asyncio.Task[Any] | None]" = set()
 
 
 @dataclasses.dataclass
+class Adoption:
+    """Until an adopter has passed a fence, a write with its token is that of the holder before it."""
+
+    fenced: bool = False
+
+
+@dataclasses.dataclass
 class Fence:
     """One check of a lease's tokens."""
 
@@ -31,6 +38,7 @@ class Fence:
     kind: str
     tokens: Mapping[str, int]
     check_lease: Callable[[], None]
+    adoption: Adoption | None
 
     def apply(self, target: Any) -> None:
         transaction = transaction_of(target)
@@ -82,6 +90,8 @@ class Fence:
             )
         if state in ("unused", "fenced"):
             probe.remember()
+        if self.adoption and transaction.dialect == "mysql":
+            self.adoption.fenced = True
 
     def _statement(self, transaction: Transaction, key: str, name: str = "") -> str:
         dialect = transaction.dialect
@@ -99,7 +109,9 @@ class Fence:
         return [name for name in self.tokens if await self._has_old_snapshot(transaction, name)]
 
     async def _has_old_snapshot(self, transaction: Transaction, name: str) -> bool:
-        origin = self._statement(transaction, "origin", name)
+        strict = self.adoption and not self.adoption.fenced
+        ignored = -1 if strict else self.tokens[name]  # the token whose writes do not count
+        origin = render("mysql", STATEMENTS["mysql"]["origin"], self.table, name, ignored)
         current = await transaction.query(origin + " FOR UPDATE")
         return bool(await transaction.query(origin) != current)
 

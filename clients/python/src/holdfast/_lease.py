@@ -12,7 +12,7 @@ from ._call import Call
 from ._clock import now
 from ._ended import Ended
 from ._errors import Error, LostError
-from ._fence import Fence
+from ._fence import Adoption, Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
 from ._hold import Hold
@@ -42,8 +42,9 @@ class Lease:
     ended: threading.Event
     """Set when the lease is lost or released. Use ``ended.wait(seconds)`` in place of a sleep."""
 
-    def __init__(self, store: Store, kind: str) -> None:
+    def __init__(self, store: Store, kind: str, adopted: bool = False) -> None:
         self._store, self._kind = store, kind
+        self._adoption = Adoption() if adopted else None
         self._clear()
         self._interrupted = False
         self._handle = ""  # set once it is detached; it is a secret
@@ -101,11 +102,11 @@ class Lease:
         and returns its rows. This raises StaleError if a later holder has been there, and else LostError
         if the lease has ended. Any error undoes the transaction. The table must exist; see fence_schema.
         """
-        Fence(table, self._kind, self.tokens, self.check).apply(cursor)
+        Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
 
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
-        await Fence(table, self._kind, self.tokens, self.check).apply_async(transaction)
+        await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""

@@ -173,7 +173,7 @@ class Lock:
     def _new_lease(self) -> Lease:
         if self._namer:
             raise TypeError("only a decorator takes a function as its name; " + NAME_NEEDED)
-        return Lease(self._store(), self._spec["kind"])
+        return Lease(self._store(), self._spec["kind"], adopted="handle" in self._spec)
 
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         check_spec(spec)

@@ -1,0 +1,30 @@
+// Package adoption tells package fence that a lease was adopted, without an exported method.
+//
+// An adopter has the token of the holder before it. Until its own first write, it must therefore
+// take a write with that token for another holder's.
+package adoption
+
+import "sync/atomic"
+
+// A Mark is embedded in a lease. It has no exported method, because the lease would inherit that.
+type Mark struct{ pending atomic.Bool }
+
+func (m *Mark) mark() *Mark { return m }
+
+// Set marks a lease as adopted.
+func Set(m *Mark) { m.pending.Store(true) }
+
+// Pending returns the mark of an adopted lease that has not written yet, and otherwise nil.
+func Pending(lease any) *Mark {
+	if l, ok := lease.(interface{ mark() *Mark }); ok && l.mark().pending.Load() {
+		return l.mark()
+	}
+	return nil
+}
+
+// Clear notes that a lease has passed a writer's fence.
+func Clear(lease any) {
+	if m := Pending(lease); m != nil {
+		m.pending.Store(false)
+	}
+}
