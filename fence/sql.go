@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/fence/internal/token"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -41,6 +42,7 @@ type SQL struct {
 	table     *table.Table
 	txOptions sql.TxOptions
 	snapshot  sql.TxOptions // for readers
+	owner     snapshot.Owner
 }
 
 // NewSQL returns a guard for db, and creates its table if it is missing. Once the table
@@ -85,7 +87,8 @@ func Schema(d Dialect, name string) (string, error) {
 
 // Do begins a transaction, records the lease's token in it, calls fn once and commits.
 // If the token is stale, it returns [ErrStale] without calling fn. Transactions for one
-// lock name run one at a time, so calls must not be nested.
+// lock name run one at a time, so calls must not be nested. For a second lock, call
+// [SQL.Check] at the start of fn.
 //
 // A read and the write that depends on it may be in one call or in two. If fn fails, Do
 // rolls back, token included, and returns fn's error; discard what fn has read. As with
@@ -95,6 +98,7 @@ func (g *SQL) Do(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) er
 	if err != nil {
 		return err
 	}
+	defer g.owner.End(tx)
 	return finish(ctx, tx, fn)
 }
 
@@ -113,7 +117,7 @@ func finish(ctx context.Context, tx *sql.Tx, fn func(tx *sql.Tx) error) error {
 	return nil
 }
 
-// begin returns a transaction that has passed check.
+// begin returns a transaction that has passed check. The caller must call g.owner.End.
 func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 	if err := token.Validate(lease); err != nil {
 		return nil, err
@@ -123,17 +127,31 @@ func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 		if err != nil {
 			return nil, fmt.Errorf("fence: begin: %w", err)
 		}
-		err = check(ctx, tx, g.table.Writer, lease)
+		err = g.checkOwn(ctx, tx, lease)
 		if err == nil {
-			g.noteWrite(lease)
 			return tx, nil
 		}
+		g.owner.End(tx)
 		tx.Rollback()
 		// A conflict follows a wait for the row, so a retry needs no delay.
 		if !table.IsConflict(err) {
 			return nil, err
 		}
 	}
+}
+
+// checkOwn is check for a writer's transaction that the guard has just begun.
+func (g *SQL) checkOwn(ctx context.Context, tx *sql.Tx, lease Lease) error {
+	probe, err := g.owner.Begin(ctx, tx, g.table)
+	if err != nil {
+		return fmt.Errorf("fence: begin: %w", cmp.Or(ctx.Err(), err))
+	}
+	if err := check(ctx, tx, g.table.Writer, lease); err != nil {
+		return err
+	}
+	probe.Remember(1) // Writer.Newest
+	g.noteWrite(lease)
+	return nil
 }
 
 // check records the token, and returns ErrStale if it is too small.
@@ -176,6 +194,7 @@ func (g *SQL) Run(ctx context.Context, lease Lease, fn func() error) error {
 	defer cancel()
 	detach := context.AfterFunc(ctx, cancel)
 	tx, err := g.begin(txCtx, lease)
+	defer g.owner.End(tx)
 	if !detach() {
 		return ctx.Err() // cancel rolls back
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Check records the lease's token in a transaction that other code begins, such as an
-// ORM. It must be the transaction's first statement, because an earlier read or snapshot
+// ORM. Only other checks may precede it, because an earlier read or snapshot
 // is not fenced. Commit the transaction even if it only reads. Prefer [SQL.Do], which
 // ensures both, and which retries a check that meets a serialization failure.
 //

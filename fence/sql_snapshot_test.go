@@ -142,6 +142,28 @@ func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 	}
 }
 
+func TestMySQLCheckInsideDoTakesNoSnapshot(t *testing.T) {
+	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
+	g, second := d.guard(t, nil), d.guard(t, nil)
+	must(d.Exec("CREATE TABLE data AS SELECT 0 AS n"))
+	for round := 1; round <= 3; round++ {
+		var n int
+		want(t, g.Do(ctx, token(1), func(tx *sql.Tx) error {
+			want(t, second.Check(ctx, tx, fence.Token("second", 1)), nil)
+			want(t, g.RCheck(ctx, tx, fence.Token("third", 1)), nil)
+			must(d.Exec("UPDATE data SET n = n + 1"))
+			return tx.QueryRow("SELECT n FROM data").Scan(&n)
+		}), nil)
+		equal(t, "the number", n, round)
+	}
+	err := g.Do(ctx, token(1), func(tx *sql.Tx) error {
+		must(tx.Exec("SELECT n FROM data"))
+		want(t, g.Do(ctx, fence.Token("second", 2), func(*sql.Tx) error { return nil }), nil)
+		return g.Check(ctx, tx, fence.Token("second", 3))
+	})
+	equal(t, "an old snapshot is refused", table.IsConflict(err), true)
+}
+
 func TestMySQLTellsAnAdopterFromTheHolderBeforeIt(t *testing.T) {
 	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
 	g, locks := d.guard(t, nil), must(memstore.New(memstore.NewServer(), nil))

@@ -64,6 +64,11 @@ func Ask(ctx context.Context, tx *sql.Tx, t *table.Table) (p Probe, err error) {
 	if now.readings == 0 {
 		return Probe{Possible: true}, nil // This server only imitates MySQL.
 	}
+	if owner, ok := unprobed.LoadAndDelete(tx); ok {
+		owner.(*Owner).nested.Store(true)
+		p.counters = now
+		return p, nil // Nothing tells the first fence from the program's statements.
+	}
 	follows := last.readings > 0 && now.readings == last.readings+1
 	if !follows {
 		last = counters{} // A pool may have reset the session, and with it the counters.
