@@ -815,11 +815,11 @@ var Connections = class {
     const sent = now();
     const connection = this.#take();
     const abort = () => connection.close();
-    const giveUp = () => {
+    const giveUp2 = () => {
       connection.close(new Error("timed out"));
       this.closeIdle();
     };
-    const stopTimer = timeLimit(timeout2, giveUp, !background);
+    const stopTimer = timeLimit(timeout2, giveUp2, !background);
     signal?.addEventListener("abort", abort);
     try {
       const { status, text, reusable: reusable2 } = await connection.exchange(this.#format(request));
@@ -1567,13 +1567,12 @@ var Probe = class {
     const { transaction } = this;
     const saved = transaction.sentSavepoint || await transaction.savepoint();
     if (!saved) return "unknown";
-    this.#session = String(await transaction.query(statements.mysql.session));
+    const session = await transaction.rows(statements.mysql.session);
+    if (session.length === 0) return giveUp("its function does not return all rows");
+    this.#session = String(session[0][0]);
     let last = sessions.get(this.#session);
     sessions.delete(this.#session);
-    if (!await this.#read()) {
-      warnOnce("fence cannot detect an old snapshot, because its function does not return all rows");
-      return "unknown";
-    }
+    await this.#read();
     const now2 = this.#counters;
     if (now2.readings === 0) return "used";
     if (last && now2.readings !== last.readings + 1) last = void 0;
@@ -1591,19 +1590,21 @@ var Probe = class {
   }
   async #read() {
     const rows = await this.transaction.rows(statements.mysql.counters);
-    if (!rows) return false;
     this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
       else this.#counters.activity += Number(value);
     }
-    return true;
   }
 };
+function giveUp(cause) {
+  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
+  return "unknown";
+}
 async function tableDefect(transaction, table, state) {
   const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
-  const definition = String(rows?.[0]?.[1]);
+  const definition = String(rows[0]?.[1]);
   const engine = engineClause.exec(definition)?.[1];
   if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
   if (engine) return "the InnoDB engine";
@@ -1645,18 +1646,21 @@ var Transaction = class {
   }
   /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
   async query(statement) {
-    if (statement.startsWith("SELECT")) this.selects++;
-    let value = await this.run(statement);
+    let value = await this.#fetch(statement);
     while (isCollection(value)) value = firstOf(value);
     return decoded(value);
   }
-  /** Returns the values of each row, or undefined if the program's function returns less than that. */
+  /** Returns the values of each row, or nothing if the program's function returns less than that. */
   async rows(statement) {
-    let rows;
-    for (let value = await this.run(statement); isCollection(value); value = firstOf(value)) {
+    let rows = [];
+    for (let value = await this.#fetch(statement); isCollection(value); value = firstOf(value)) {
       if (Array.isArray(value) && (value.length === 0 || isCollection(value[0]))) rows = value;
     }
-    return rows?.map(valuesOf);
+    return rows.map(valuesOf);
+  }
+  #fetch(statement) {
+    if (statement.startsWith("SELECT")) this.selects++;
+    return this.run(statement);
   }
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
   async savepoint() {

@@ -36,13 +36,13 @@ export class Probe {
     const { transaction } = this;
     const saved = transaction.sentSavepoint || (await transaction.savepoint());
     if (!saved) return "unknown";
-    this.#session = String(await transaction.query(statements.mysql.session));
+    const session = await transaction.rows(statements.mysql.session);
+    // Such a function may also fail on a result with several rows.
+    if (session.length === 0) return giveUp("its function does not return all rows");
+    this.#session = String(session[0][0]);
     let last = sessions.get(this.#session);
     sessions.delete(this.#session);
-    if (!(await this.#read())) {
-      warnOnce("fence cannot detect an old snapshot, because its function does not return all rows");
-      return "unknown";
-    }
+    await this.#read();
     const now = this.#counters;
     if (now.readings === 0) return "used"; // This server only imitates MySQL.
     if (last && now.readings !== last.readings + 1) last = undefined; // A pool may have reset the session's counters.
@@ -61,23 +61,26 @@ export class Probe {
     if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value as string);
   }
 
-  async #read(): Promise<boolean> {
+  async #read(): Promise<void> {
     const rows = await this.transaction.rows(statements.mysql.counters);
-    if (!rows) return false;
     this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
       else this.#counters.activity += Number(value);
     }
-    return true;
   }
+}
+
+function giveUp(cause: string): State {
+  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
+  return "unknown";
 }
 
 /** Returns what the table lacks, "" if it is sound, or undefined if only a snapshot could tell. */
 export async function tableDefect(transaction: Transaction, table: string, state: State): Promise<string | undefined> {
   const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
-  const definition = String(rows?.[0]?.[1]);
+  const definition = String(rows[0]?.[1]);
   const engine = engineClause.exec(definition)?.[1]; // The SQL mode ANSI hides it.
   if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
   if (engine) return "the InnoDB engine";

@@ -49,19 +49,23 @@ export class Transaction {
 
   /** Returns the first value of a result, which may be an object with rows, rows, a row or that value. */
   async query(statement: string): Promise<unknown> {
-    if (statement.startsWith("SELECT")) this.selects++;
-    let value = await this.run(statement);
+    let value = await this.#fetch(statement);
     while (isCollection(value)) value = firstOf(value);
     return decoded(value);
   }
 
-  /** Returns the values of each row, or undefined if the program's function returns less than that. */
-  async rows(statement: string): Promise<unknown[][] | undefined> {
-    let rows: unknown[] | undefined; // the innermost array that does not hold plain values
-    for (let value = await this.run(statement); isCollection(value); value = firstOf(value)) {
+  /** Returns the values of each row, or nothing if the program's function returns less than that. */
+  async rows(statement: string): Promise<unknown[][]> {
+    let rows: unknown[] = []; // the innermost array that does not hold plain values
+    for (let value = await this.#fetch(statement); isCollection(value); value = firstOf(value)) {
       if (Array.isArray(value) && (value.length === 0 || isCollection(value[0]))) rows = value;
     }
-    return rows?.map(valuesOf);
+    return rows.map(valuesOf);
+  }
+
+  #fetch(statement: string): unknown {
+    if (statement.startsWith("SELECT")) this.selects++;
+    return this.run(statement);
   }
 
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */

@@ -157,7 +157,8 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
     def test_function_that_returns_one_row_is_warned_and_leaves_no_snapshot(self):
         def run(statement):
             cursor = self.db.cursor()
-            cursor.execute(statement)
+            count = cursor.execute(statement)
+            assert count <= 1 or not cursor.description  # Some libraries fail if a row is left over.
             return cursor.fetchone()
 
         with self.assertLogs("holdfast") as logs:

@@ -43,11 +43,13 @@ class Probe:
         transaction = self._transaction
         if not transaction.sent_savepoint:
             await transaction.run(SAVEPOINT)
-        self._session = await transaction.query(STATEMENTS["mysql"]["session"].strip())
-        last = _sessions.pop(self._session, None)
-        if not await self._read():
+        session = await transaction.rows(STATEMENTS["mysql"]["session"].strip())
+        if not session:  # Such a function may also fail on a result with several rows.
             warn_once("fence cannot detect an old snapshot, because its function does not return all rows")
             return "unknown"
+        self._session = session[0][0]
+        last = _sessions.pop(self._session, None)
+        await self._read()
         now = self._counters
         if now.readings == 0:  # This server only imitates MySQL.
             return "used"
@@ -69,15 +71,12 @@ class Probe:
         if len(_sessions) > _MAX_SESSIONS:
             _sessions.popitem(last=False)
 
-    async def _read(self) -> bool:
+    async def _read(self) -> None:
         rows = await self._transaction.rows(STATEMENTS["mysql"]["counters"].strip())
-        if rows is None:
-            return False
         values = {name: int(value) for name, value in rows}
         savepoints = values.pop("Handler_savepoint", 0)
         readings = values.pop("Com_show_status", 0)
         self._counters = _Counters(savepoints, readings, sum(values.values()) - self._transaction.selects)
-        return True
 
 
 async def table_defect(transaction: Transaction, table: str, state: State) -> str | None:

@@ -67,19 +67,15 @@ class Transaction:
             value = next(iter(_members(value)), None)
         return _decoded(value)
 
-    async def rows(self, statement: str) -> list[list[Any]] | None:
-        """Return the values of each row, or None if the program's function returns less than that."""
+    async def rows(self, statement: str) -> list[list[Any]]:
+        """Return the values of each row, or nothing if the program's function returns less than that."""
         levels = []  # The last one is the first row.
         value = await self._fetch(statement)
-        while _is_collection(value):
-            members = _members(value)
-            if not members:
-                return []
-            levels.append(members)
-            value = members[0]
-        if len(levels) < 2:
-            return None
-        return [[_decoded(value) for value in _members(row)] for row in levels[-2]]
+        while _is_collection(value) and len(value) > 0:
+            levels.append(_members(value))
+            value = levels[-1][0]
+        rows = levels[-2] if len(levels) >= 2 else []
+        return [[_decoded(value) for value in _members(row)] for row in rows]
 
     async def _fetch(self, statement: str) -> Any:
         result = await self.run(statement)
