@@ -109,6 +109,7 @@ func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 		{[]string{read}, true},
 		{[]string{read, "a"}, true},
 		{[]string{"a", read}, true},
+		{[]string{"a", "SHOW COLUMNS FROM data", "b"}, true},
 		{[]string{"a", "START TRANSACTION WITH CONSISTENT SNAPSHOT"}, true},
 		{[]string{"a", read, "COMMIT AND CHAIN", "a"}, false},
 	} {

@@ -75,7 +75,8 @@ RETURNING token
     "mysql": {
         "counters": """
 SHOW SESSION STATUS WHERE Variable_name IN (
-  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback'
+  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',
+  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'
 )
 """,
         "create": """

@@ -1,4 +1,6 @@
--- Needs no rights and takes no snapshot. Package snapshot explains the counters.
+-- Needs no rights and takes no snapshot. Package snapshot explains the counters. The last line
+-- counts how libraries inspect tables, which on Oracle's server is a plain read too.
 SHOW SESSION STATUS WHERE Variable_name IN (
-  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback'
+  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',
+  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'
 )
