@@ -3,8 +3,12 @@
 package clients
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // The first has no test for an old snapshot, and the second has added its checksum.
@@ -88,5 +92,21 @@ func TestFenceOfAnAdopterRefusesASnapshotFromBeforeTheHandover(t *testing.T) {
 				worker.must(t, "adopt "+detach(), "BEGIN", lookUp, "fence stock", "COMMIT", "unlock stock")
 			}
 		})
+	}
+}
+
+func TestFenceNeedsRightsOnlyOnItsColumns(t *testing.T) {
+	s, db := newShop(t, "mysql")
+	server := mysqltest.Shared(t)
+	if server.MariaDB() {
+		t.Skip("not applicable: MariaDB hides a table's keys from such a user")
+	}
+	var name string
+	servertest.Check(t, db.QueryRow("SELECT DATABASE()").Scan(&name))
+	const grant = "CREATE USER %s; GRANT SELECT %s, INSERT %[2]s, UPDATE %[2]s ON %[1]s.holdfast_fence TO %[1]s"
+	server.Exec(t, fmt.Sprintf(grant, name, "(name, token, read_token, uses)"))
+	s.env = append(s.env, fmt.Sprintf("DATABASE_URL=mysql://%s@%s/%[1]s", name, server.Addr()))
+	for _, language := range fencerLanguages {
+		s.startFencer(language, currentFencers(t)).connect(t).must(t, fencedTransaction("stock", nil, "COMMIT")...)
 	}
 }

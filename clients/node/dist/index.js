@@ -1550,72 +1550,6 @@ function invalid2(message, cause) {
   return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
 
-// src/fence_mysql.ts
-var maxSessions = 1e4;
-var engineClause = /^\).*? ENGINE=(\w+)/m;
-var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
-var sessions = /* @__PURE__ */ new Map();
-var Probe = class {
-  constructor(transaction) {
-    this.transaction = transaction;
-  }
-  transaction;
-  #session = "";
-  #counters = { savepoints: 0, readings: 0, activity: 0 };
-  /** Call this after isOpen, and before the fence uses its table. */
-  async ask() {
-    const { transaction } = this;
-    const saved = transaction.sentSavepoint || await transaction.savepoint();
-    if (!saved) return "unknown";
-    const session = await transaction.rows(statements.mysql.session);
-    if (session.length === 0) return giveUp("its function does not return all rows");
-    this.#session = String(session[0][0]);
-    let last = sessions.get(this.#session);
-    sessions.delete(this.#session);
-    await this.#read();
-    const now2 = this.#counters;
-    if (now2.readings === 0) return "used";
-    if (last && now2.readings !== last.readings + 1) last = void 0;
-    if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
-    if (now2.activity === last?.activity) return "fenced";
-    if (!await transaction.savepoint()) return "unknown";
-    await this.#read();
-    return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
-  }
-  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
-  remember() {
-    const activity = this.#counters.activity + this.transaction.selects;
-    sessions.set(this.#session, { ...this.#counters, activity });
-    if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value);
-  }
-  async #read() {
-    const rows = await this.transaction.rows(statements.mysql.counters);
-    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
-    for (const [name, value] of rows) {
-      if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
-      else if (name === "Com_show_status") this.#counters.readings = Number(value);
-      else this.#counters.activity += Number(value);
-    }
-  }
-};
-function giveUp(cause) {
-  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
-  return "unknown";
-}
-async function tableDefect(transaction, table, state) {
-  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
-  const definition = String(rows[0]?.[1]);
-  const engine = engineClause.exec(definition)?.[1];
-  if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
-  if (engine) return "the InnoDB engine";
-  const mayRead = state === "unused" || state === "used";
-  if (!mayRead || !transaction.sentSavepoint) return void 0;
-  await transaction.savepoint();
-  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
-  await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
-  return defect;
-}
-
 // src/transaction.ts
 init_define_FENCE_STATEMENTS();
 var noTransaction = ["25P01", "3B001", "1305"];
@@ -1779,6 +1713,76 @@ function mysql2(given) {
   const client = given.promise?.() ?? given;
   const options2 = { rowsAsArray: true, nestTables: false, typeCast: (field) => field.string("utf8") };
   return new Transaction((sql) => client.query({ ...options2, sql }), { dialect: "mysql", connection: client.connection ?? given });
+}
+
+// src/fence_mysql.ts
+var maxSessions = 1e4;
+var denied = ["1142"];
+var engineClause = /^\).*? ENGINE=(\w+)/m;
+var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
+var sessions = /* @__PURE__ */ new Map();
+var Probe = class {
+  constructor(transaction) {
+    this.transaction = transaction;
+  }
+  transaction;
+  #session = "";
+  #counters = { savepoints: 0, readings: 0, activity: 0 };
+  /** Call this after isOpen, and before the fence uses its table. */
+  async ask() {
+    const { transaction } = this;
+    const saved = transaction.sentSavepoint || await transaction.savepoint();
+    if (!saved) return "unknown";
+    const session = await transaction.rows(statements.mysql.session);
+    if (session.length === 0) return giveUp("its function does not return all rows");
+    this.#session = String(session[0][0]);
+    let last = sessions.get(this.#session);
+    sessions.delete(this.#session);
+    await this.#read();
+    const now2 = this.#counters;
+    if (now2.readings === 0) return "used";
+    if (last && now2.readings !== last.readings + 1) last = void 0;
+    if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
+    if (now2.activity === last?.activity) return "fenced";
+    if (!await transaction.savepoint()) return "unknown";
+    await this.#read();
+    return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
+  }
+  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
+  remember() {
+    const activity = this.#counters.activity + this.transaction.selects;
+    sessions.set(this.#session, { ...this.#counters, activity });
+    if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value);
+  }
+  async #read() {
+    const rows = await this.transaction.rows(statements.mysql.counters);
+    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
+    for (const [name, value] of rows) {
+      if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
+      else if (name === "Com_show_status") this.#counters.readings = Number(value);
+      else this.#counters.activity += Number(value);
+    }
+  }
+};
+function giveUp(cause) {
+  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
+  return "unknown";
+}
+async function tableDefect(transaction, table, state) {
+  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table)).catch((error) => {
+    if (!hasSQLCode(error, denied)) throw error;
+    return [];
+  });
+  const definition = String(rows[0]?.[1]);
+  const engine = engineClause.exec(definition)?.[1];
+  if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
+  if (engine) return "the InnoDB engine";
+  const mayRead = state === "unused" || state === "used";
+  if (!mayRead || !transaction.sentSavepoint) return void 0;
+  await transaction.savepoint();
+  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
+  await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
+  return defect;
 }
 
 // src/fence.ts

@@ -1,7 +1,7 @@
 // What a fence finds out on MySQL without taking a snapshot. Go's fence/internal/snapshot has the reasons.
 
 import { render, statements } from "./fence_sql";
-import type { Transaction } from "./transaction";
+import { hasSQLCode, type Transaction } from "./transaction";
 import { warnOnce } from "./warnings";
 
 export type State =
@@ -18,6 +18,7 @@ interface Counters {
 }
 
 const maxSessions = 10_000;
+const denied = ["1142"];
 const engineClause = /^\).*? ENGINE=(\w+)/m;
 const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 
@@ -79,7 +80,10 @@ function giveUp(cause: string): State {
 
 /** Returns what the table lacks, "" if it is sound, or undefined if only a snapshot could tell. */
 export async function tableDefect(transaction: Transaction, table: string, state: State): Promise<string | undefined> {
-  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table));
+  const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table)).catch((error: unknown) => {
+    if (!hasSQLCode(error, denied)) throw error;
+    return []; // The user may have rights only on the columns.
+  });
   const definition = String(rows[0]?.[1]);
   const engine = engineClause.exec(definition)?.[1]; // The SQL mode ANSI hides it.
   if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";

@@ -5,7 +5,7 @@ import re
 from typing import Literal, NamedTuple
 
 from ._fence_sql import STATEMENTS, render
-from ._fence_transaction import SAVEPOINT, Transaction
+from ._fence_transaction import SAVEPOINT, Transaction, has_code
 from ._report import warn_once
 
 State = Literal[
@@ -16,6 +16,7 @@ State = Literal[
 ]
 
 _MAX_SESSIONS = 10_000
+_DENIED = (1142,)
 _ENGINE = re.compile(r"^\).*? ENGINE=(\w+)", re.MULTILINE)
 _KEY = re.compile(r'^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)', re.MULTILINE | re.IGNORECASE)
 
@@ -81,7 +82,12 @@ class Probe:
 
 async def table_defect(transaction: Transaction, table: str, state: State) -> str | None:
     """Return what the table lacks, "" if it is sound, or None if only a snapshot could tell."""
-    rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table))
+    try:
+        rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table))
+    except Exception as error:
+        if not has_code(error, _DENIED):
+            raise
+        rows = []  # The user may have rights only on the columns.
     definition = rows[0][1] if rows else ""
     if engine := _ENGINE.search(definition):  # The SQL mode ANSI hides it.
         if engine[1] != "InnoDB":
