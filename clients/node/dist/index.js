@@ -1599,8 +1599,13 @@ var Transaction = class {
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
   async savepoint() {
     if (this.sentSavepoint) {
-      await this.run("SAVEPOINT holdfast_fence");
-      return true;
+      try {
+        await this.run("SAVEPOINT holdfast_fence");
+        return true;
+      } catch (error) {
+        if (!hasSQLCode(error, [notPreparable])) throw error;
+        this.sentSavepoint = false;
+      }
     }
     if (!this.#nest) return false;
     try {
@@ -1718,6 +1723,7 @@ function mysql2(given) {
 // src/fence_mysql.ts
 var maxSessions = 1e4;
 var denied = ["1142"];
+var noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
 var engineClause = /^\).*? ENGINE=(\w+)/m;
 var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 var sessions = /* @__PURE__ */ new Map();
@@ -1732,7 +1738,7 @@ var Probe = class {
   async ask() {
     const { transaction } = this;
     const saved = transaction.sentSavepoint || await transaction.savepoint();
-    if (!saved) return "unknown";
+    if (!saved) return giveUp(noSavepoint);
     const session = await transaction.rows(statements.mysql.session);
     if (session.length === 0) return giveUp("its function does not return all rows");
     this.#session = String(session[0][0]);
@@ -1744,7 +1750,7 @@ var Probe = class {
     if (last && now2.readings !== last.readings + 1) last = void 0;
     if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
     if (now2.activity === last?.activity) return "fenced";
-    if (!await transaction.savepoint()) return "unknown";
+    if (!await transaction.savepoint()) return giveUp(noSavepoint);
     await this.#read();
     return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
   }

@@ -19,6 +19,7 @@ interface Counters {
 
 const maxSessions = 10_000;
 const denied = ["1142"];
+const noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
 const engineClause = /^\).*? ENGINE=(\w+)/m;
 const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 
@@ -36,7 +37,7 @@ export class Probe {
   async ask(): Promise<State> {
     const { transaction } = this;
     const saved = transaction.sentSavepoint || (await transaction.savepoint());
-    if (!saved) return "unknown";
+    if (!saved) return giveUp(noSavepoint);
     const session = await transaction.rows(statements.mysql.session);
     // Such a function may also fail on a result with several rows.
     if (session.length === 0) return giveUp("its function does not return all rows");
@@ -50,7 +51,7 @@ export class Probe {
     if (now.savepoints === (last?.savepoints ?? 0)) return "unused";
     if (now.activity === last?.activity) return "fenced";
     // The savepoints that were counted may be those of earlier transactions.
-    if (!(await transaction.savepoint())) return "unknown";
+    if (!(await transaction.savepoint())) return giveUp(noSavepoint);
     await this.#read();
     return this.#counters.savepoints === now.savepoints ? "unused" : "used";
   }

@@ -71,8 +71,13 @@ export class Transaction {
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
   async savepoint(): Promise<boolean> {
     if (this.sentSavepoint) {
-      await this.run("SAVEPOINT holdfast_fence");
-      return true;
+      try {
+        await this.run("SAVEPOINT holdfast_fence");
+        return true;
+      } catch (error) {
+        if (!hasSQLCode(error, [notPreparable])) throw error;
+        this.sentSavepoint = false; // Prisma reports that error to only one of two concurrent fences.
+      }
     }
     if (!this.#nest) return false;
     try {

@@ -180,6 +180,17 @@ if (dialect === "mysql") {
     });
   });
 
+  test("a function that cannot set a savepoint is warned, and leaves no snapshot", async (t) => {
+    t.after(() => db.query("ROLLBACK"));
+    const warn = t.mock.method(process, "emitWarning", () => {});
+    const asPrepared = (sql) => (sql.includes("SAVEPOINT") ? Promise.reject(Object.assign(new Error(), { errno: 1295 })) : db.query(sql));
+    await db.query("BEGIN");
+    await holdfast.withLock("prepared", (lease) => lease.fence(asPrepared));
+    await holdfast.withLock("later", elsewhere);
+    assert.equal(await count("name = 'later'"), 1);
+    assert.match(warn.mock.calls[0].arguments[0], /cannot detect an old snapshot/);
+  });
+
   test("mysql2's connection with callbacks works, also without autocommit", async () => {
     await db.query("SET autocommit = 0");
     await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));
