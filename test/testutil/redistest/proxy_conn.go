@@ -11,11 +11,13 @@ import (
 )
 
 // A proxyConn is a client's connection to a Proxy. It has its own connection to
-// each shard, and runs one command at a time.
+// each shard. Like a real proxy, it forwards a pipeline's commands without waiting
+// for each reply, so that a pipeline takes one round trip.
 type proxyConn struct {
 	*Proxy
 	client   net.Conn
 	backends []backend
+	owed     chan pending    // the replies to the client, in order
 	last     int             // the shard of the latest command with a key
 	channels map[string]bool // current subscriptions
 	done     chan struct{}   // closed when any of the connections has ended
@@ -23,12 +25,29 @@ type proxyConn struct {
 
 type backend struct {
 	net.Conn
-	replies chan string
+	waiting chan chan string // one for each command that has no reply yet
+}
+
+// maxPipeline is the number of commands of one client that can await their replies.
+const maxPipeline = 1024
+
+// A pending waits for a reply, and returns it in wire format. It is called at most once.
+type pending func() string
+
+func ready(reply string) pending { return func() string { return reply } }
+
+func joined(parts []pending) pending {
+	return func() (reply string) {
+		for _, part := range parts {
+			reply += part()
+		}
+		return reply
+	}
 }
 
 // serve handles a client until it or a shard disconnects, or closed is closed.
 func (p *Proxy) serve(client net.Conn, closed <-chan struct{}) {
-	c := &proxyConn{Proxy: p, client: client, channels: map[string]bool{}, done: make(chan struct{})}
+	c := &proxyConn{Proxy: p, client: client, owed: make(chan pending, maxPipeline), channels: map[string]bool{}, done: make(chan struct{})}
 	var wg sync.WaitGroup
 	stop := sync.OnceFunc(func() { close(c.done) })
 	defer wg.Wait()
@@ -40,7 +59,7 @@ func (p *Proxy) serve(client net.Conn, closed <-chan struct{}) {
 			return
 		}
 		defer nc.Close()
-		b := backend{nc, make(chan string)}
+		b := backend{nc, make(chan chan string, maxPipeline)}
 		c.backends = append(c.backends, b)
 		wg.Go(func() {
 			defer stop()
@@ -50,6 +69,10 @@ func (p *Proxy) serve(client net.Conn, closed <-chan struct{}) {
 	wg.Go(func() {
 		defer stop()
 		c.readCommands()
+	})
+	wg.Go(func() {
+		defer stop()
+		c.writeReplies()
 	})
 	select {
 	case <-c.done:
@@ -70,7 +93,22 @@ func (c *proxyConn) readCommands() {
 			command[i] = fmt.Sprint(word)
 		}
 		command[0] = strings.ToLower(command[0])
-		reply := c.route(command)
+		select {
+		case c.owed <- c.route(command):
+		case <-c.done:
+			return
+		}
+	}
+}
+
+func (c *proxyConn) writeReplies() {
+	for {
+		var reply string
+		select {
+		case next := <-c.owed:
+			reply = next()
+		case <-c.done:
+		}
 		select {
 		case <-c.done: // the reply may be incomplete
 			return
@@ -83,7 +121,7 @@ func (c *proxyConn) readCommands() {
 }
 
 // readReplies passes a shard's pub/sub messages to the client, and its replies to
-// the running command. Both stay in wire format.
+// the waiting commands. Both stay in wire format.
 func (c *proxyConn) readReplies(b backend) {
 	var raw bytes.Buffer
 	r := bufio.NewReader(io.TeeReader(b, &raw))
@@ -100,41 +138,53 @@ func (c *proxyConn) readReplies(b backend) {
 			continue
 		}
 		select {
-		case b.replies <- string(frame):
+		case command := <-b.waiting:
+			command <- string(frame)
 		case <-c.done:
 			return
 		}
 	}
 }
 
-// toShard runs a command on one shard and returns the reply in wire format.
-func (c *proxyConn) toShard(shard int, command ...string) string {
+// toShard sends a command to one shard.
+func (c *proxyConn) toShard(shard int, command ...string) pending {
 	args := make([]any, len(command))
 	for i, word := range command {
 		args[i] = word
 	}
-	b := c.backends[shard]
+	b, replied := c.backends[shard], make(chan string, 1)
+	select {
+	case b.waiting <- replied:
+	case <-c.done:
+	}
 	if _, err := b.Write(encode(args)); err != nil {
 		b.Close()
 	}
-	select {
-	case reply := <-b.replies:
-		return reply
-	case <-c.done:
-		return ""
+	return func() string {
+		select {
+		case reply := <-replied:
+			return reply
+		case <-c.done:
+			return ""
+		}
 	}
 }
 
 // toAll runs a command on every shard and returns the first shard's reply.
-func (c *proxyConn) toAll(command ...string) string {
+func (c *proxyConn) toAll(command ...string) pending {
+	var others []pending
 	for shard := 1; shard < len(c.backends); shard++ {
-		c.toShard(shard, command...)
+		others = append(others, c.toShard(shard, command...))
 	}
-	return c.toShard(0, command...)
+	first := c.toShard(0, command...)
+	return func() string {
+		joined(others)()
+		return first()
+	}
 }
 
 // toKey runs a command on the shard that has key.
-func (c *proxyConn) toKey(key string, command ...string) string {
+func (c *proxyConn) toKey(key string, command ...string) pending {
 	c.last = c.shardIndex(key)
 	return c.toShard(c.last, command...)
 }

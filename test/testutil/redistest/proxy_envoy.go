@@ -9,7 +9,7 @@ import (
 
 // envoyReply handles the commands that Envoy answers itself or whose replies it
 // changes. It reports false for all others.
-func (c *proxyConn) envoyReply(command []string) (string, bool) {
+func (c *proxyConn) envoyReply(command []string) (pending, bool) {
 	name, first := command[0], ""
 	if len(command) > 1 {
 		first = command[1]
@@ -20,25 +20,26 @@ func (c *proxyConn) envoyReply(command []string) (string, bool) {
 		return errorReply(fmt.Sprintf("ERR unknown command '%s', with args beginning with: %s", name, first)), true
 	case "client":
 		if strings.EqualFold(first, "setname") || strings.EqualFold(first, "setinfo") {
-			return "+OK\r\n", true
+			return ready("+OK\r\n"), true
 		}
 		return errorReply(fmt.Sprintf("ERR CLIENT subcommand '%s' is not supported by the proxy", first)), true
 	case "ping":
-		return "+PONG\r\n", true
+		return ready("+PONG\r\n"), true
 	case "time":
 		// The second number counts from 1970, not from the start of the second.
 		now := time.Now()
-		return string(encode([]any{now.Unix(), now.UnixMicro()})), true
+		return ready(string(encode([]any{now.Unix(), now.UnixMicro()}))), true
 	case "role":
-		reply := fmt.Sprintf("*%d\r\n", len(c.backends))
+		parts := []pending{ready(fmt.Sprintf("*%d\r\n", len(c.backends)))}
 		for shard := range c.backends {
-			reply += c.toShard(shard, name)
+			parts = append(parts, c.toShard(shard, name))
 		}
-		return reply, true
+		return joined(parts), true
 	case "info":
-		return envoyInfo(c.toShard(0, command[:min(2, len(command))]...)), true
+		info := c.toShard(0, command[:min(2, len(command))]...)
+		return func() string { return envoyInfo(info()) }, true
 	}
-	return "", false
+	return nil, false
 }
 
 // droppedSections matches the sections that Envoy leaves out of INFO.

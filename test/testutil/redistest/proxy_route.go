@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// route runs a command according to the rules and returns the reply in wire format.
-func (c *proxyConn) route(command []string) string {
+// route runs a command according to the rules.
+func (c *proxyConn) route(command []string) pending {
 	if c.rules.Reject != nil {
 		if err := c.rules.Reject(command); err != "" {
 			return errorReply(string(err))
@@ -41,11 +41,12 @@ func (c *proxyConn) route(command []string) string {
 	case "wait":
 		return c.toShard(c.last, command...)
 	case "mget":
-		reply := fmt.Sprintf("*%d\r\n", len(args))
+		parts := []pending{ready(fmt.Sprintf("*%d\r\n", len(args)))}
 		for _, key := range args {
-			reply += strings.TrimPrefix(c.toKey(key, name, key), "*1\r\n")
+			value := c.toKey(key, name, key)
+			parts = append(parts, func() string { return strings.TrimPrefix(value(), "*1\r\n") })
 		}
-		return reply
+		return joined(parts)
 	}
 	if len(args) == 0 {
 		return c.toShard(0, command...)
@@ -53,7 +54,7 @@ func (c *proxyConn) route(command []string) string {
 	return c.toKey(args[0], command...)
 }
 
-func (c *proxyConn) routeScript(command []string) string {
+func (c *proxyConn) routeScript(command []string) pending {
 	n := -1
 	if len(command) >= 3 {
 		n, _ = strconv.Atoi(command[2])
@@ -82,7 +83,7 @@ func (c *proxyConn) routeScript(command []string) string {
 }
 
 // routeSubscription sends one command for each channel, so that each has one reply.
-func (c *proxyConn) routeSubscription(name string, channels []string) (reply string) {
+func (c *proxyConn) routeSubscription(name string, channels []string) pending {
 	leaving := strings.HasSuffix(name, "unsubscribe")
 	if leaving && len(channels) == 0 {
 		channels = slices.Sorted(maps.Keys(c.channels))
@@ -90,18 +91,19 @@ func (c *proxyConn) routeSubscription(name string, channels []string) (reply str
 	if len(channels) == 0 {
 		return c.toAll(name)
 	}
+	var parts []pending
 	for _, channel := range channels {
-		reply += c.toAll(name, channel)
+		parts = append(parts, c.toAll(name, channel))
 		if leaving {
 			delete(c.channels, channel)
 		} else {
 			c.channels[channel] = true
 		}
 	}
-	return reply
+	return joined(parts)
 }
 
-func errorReply(text string) string { return "-" + text + "\r\n" }
+func errorReply(text string) pending { return ready("-" + text + "\r\n") }
 
 // keySlot returns the Redis Cluster slot of key.
 func keySlot(key string) int {

@@ -52,6 +52,22 @@ func TestProxyScripts(t *testing.T) {
 	}
 }
 
+func TestProxyForwardsAPipelineAtOnce(t *testing.T) {
+	p := redistest.StartProxy(t, redistest.ProxyRules{}, 2)
+	// The keys are on different shards, and the first command blocks until the test has seen the second.
+	pipe, done := proxyClient(t, p.Addr()).Pipeline(), make(chan error, 1)
+	popped, set := pipe.BLPop(t.Context(), 0, "a"), pipe.Set(t.Context(), "b", 1, 0)
+	go func() {
+		_, err := pipe.Exec(t.Context())
+		done <- err
+	}()
+	testutil.Eventually(t, "the second command has run", func() bool { return p.Shard("b").Do("GET", "b") != nil })
+	p.Shard("a").Do("RPUSH", "a", "x")
+	if err := testutil.Receive(t, "the replies", done); err != nil || popped.Val()[1] != "x" || set.Val() != "OK" {
+		t.Errorf("got %v, %v and the error %v", popped, set, err)
+	}
+}
+
 func TestProxyPubSub(t *testing.T) {
 	p := redistest.StartProxy(t, redistest.ProxyRules{}, 3)
 	sub := proxyClient(t, p.Addr()).Subscribe(t.Context(), "c")
