@@ -3,6 +3,7 @@ package fence_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log"
 
@@ -58,4 +59,36 @@ func ExampleSQL_Do() {
 	}
 	fmt.Println(balance)
 	// Output: 1010
+}
+
+func ExampleSQL_CheckTx() {
+	ctx := context.Background()
+	db, err := sql.Open("sqlite", ":memory:")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer db.Close()
+	db.SetMaxOpenConns(1) // each connection would have its own database
+	guard, err := fence.NewSQL(ctx, db, fence.SQLite, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	write := func(lease fence.Lease) error {
+		tx, err := db.BeginTx(ctx, nil) // or the transaction of an ORM
+		if err != nil {
+			return err
+		}
+		defer tx.Rollback()
+		if err := guard.CheckTx(ctx, tx, lease); err != nil {
+			return err
+		}
+		// Read and write through tx here.
+		return tx.Commit()
+	}
+	fmt.Println(write(fence.Token("account:a", 2)))
+	fmt.Println(errors.Is(write(fence.Token("account:a", 1)), fence.ErrStale))
+	// Output:
+	// <nil>
+	// true
 }

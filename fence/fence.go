@@ -11,6 +11,7 @@
 // Choose the guard by where the data is. The lock can be in any store.
 //
 //   - [SQL.Do] guards a transaction in PostgreSQL, MySQL, MariaDB or SQLite.
+//   - [SQL.CheckTx] guards a transaction of GORM, ent, go-zero, sqlx or bun.
 //   - [github.com/holdfast-go/holdfast/fence/pgxfence] guards a pgx transaction.
 //   - [github.com/holdfast-go/holdfast/fence/redisfence] guards Redis commands and scripts.
 //   - [Handler] guards an HTTP handler, and [Client] sends it the token.

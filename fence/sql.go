@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
+	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/fence/internal/token"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -90,6 +91,8 @@ func Schema(d Dialect, name string) (string, error) {
 // lock name run one at a time, so calls must not be nested. For a second lock, call
 // [SQL.Check] at the start of fn.
 //
+// Only the statements on tx are fenced. If an ORM runs yours, use [SQL.CheckTx] instead.
+//
 // A read and the write that depends on it may be in one call or in two. If fn fails, Do
 // rolls back, token included, and returns fn's error; discard what fn has read. As with
 // any transaction, a commit whose reply is lost may have taken effect.
@@ -155,7 +158,7 @@ func (g *SQL) checkOwn(ctx context.Context, tx *sql.Tx, lease Lease) error {
 }
 
 // check records the token, and returns ErrStale if it is too small.
-func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) error {
+func check(ctx context.Context, tx sqltx.Tx, form table.Form, lease Lease) error {
 	newest, err := record(ctx, tx, form, lease)
 	if err != nil {
 		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), cmp.Or(ctx.Err(), err))
@@ -166,7 +169,7 @@ func check(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) error 
 	return nil
 }
 
-func record(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (newest int64, err error) {
+func record(ctx context.Context, tx sqltx.Tx, form table.Form, lease Lease) (newest int64, err error) {
 	query := form.Record
 	if form.Newest.Text != "" {
 		if _, err := tx.ExecContext(ctx, form.Record.Text, form.Record.Args(lease)...); err != nil {
@@ -174,7 +177,7 @@ func record(ctx context.Context, tx *sql.Tx, form table.Form, lease Lease) (newe
 		}
 		query = form.Newest
 	}
-	err = tx.QueryRowContext(ctx, query.Text, query.Args(lease)...).Scan(&newest)
+	err = sqltx.Scan(ctx, tx, &newest, query.Text, query.Args(lease)...)
 	return newest, err
 }
 

@@ -39,7 +39,7 @@ func (g *SQL) RDo(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) e
 // in tx, which therefore cannot be read-only, and which delays other calls for the lock
 // name until it ends. Prefer [SQL.RDo], whose readers run concurrently.
 func (g *SQL) RCheck(ctx context.Context, tx *sql.Tx, lease Lease) error {
-	return g.checkForeign(ctx, tx, g.table.Reader, lease)
+	return g.checkSQL(ctx, tx, false, lease)
 }
 
 // RRun implements [Guard] for a resource outside the database. It occupies no connection

@@ -61,16 +61,11 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 	if err := token.Validate(lease); err != nil {
 		return err
 	}
-	record := g.table.Writer.Record
 	for {
 		called := false
 		err := pgx.BeginTxFunc(ctx, g.pool, g.txOptions, func(tx pgx.Tx) error {
-			var newest int64
-			if err := tx.QueryRow(ctx, record.Text, record.Args(lease)...).Scan(&newest); err != nil {
-				return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
-			}
-			if lease.Token() < newest {
-				return token.Stale(lease, newest)
+			if err := check(ctx, tx, g.table.Writer, lease); err != nil {
+				return err
 			}
 			called = true
 			return fn(tx)
@@ -79,6 +74,18 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 			return err
 		}
 	}
+}
+
+// check records the token, and returns ErrStale if it is too small.
+func check(ctx context.Context, tx pgx.Tx, form table.Form, lease fence.Lease) error {
+	var newest int64
+	if err := tx.QueryRow(ctx, form.Record.Text, form.Record.Args(lease)...).Scan(&newest); err != nil {
+		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
+	}
+	if lease.Token() < newest {
+		return token.Stale(lease, newest)
+	}
+	return nil
 }
 
 // RDo is the reader's form of [Guard.Do]. It calls fn once in a read-only transaction,

@@ -14,17 +14,17 @@ func (m *Mark) mark() *Mark { return m }
 // Set marks a lease as adopted.
 func Set(m *Mark) { m.pending.Store(true) }
 
-// Pending returns the mark of an adopted lease that has not written yet, and otherwise nil.
-func Pending(lease any) *Mark {
-	if l, ok := lease.(interface{ mark() *Mark }); ok && l.mark().pending.Load() {
-		return l.mark()
-	}
-	return nil
+type marked interface{ mark() *Mark }
+
+// Pending reports whether a lease was adopted and has not written yet.
+func Pending(lease any) bool {
+	l, ok := lease.(marked)
+	return ok && l.mark().pending.Load()
 }
 
 // Clear notes that a lease has passed a writer's fence.
 func Clear(lease any) {
-	if m := Pending(lease); m != nil {
-		m.pending.Store(false)
+	if l, ok := lease.(marked); ok {
+		l.mark().pending.Store(false)
 	}
 }

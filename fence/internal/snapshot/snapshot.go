@@ -18,9 +18,9 @@ package snapshot
 
 import (
 	"context"
-	"database/sql"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 )
 
@@ -46,14 +46,14 @@ const (
 )
 
 // Ask probes tx. Call it before the fence uses its table.
-func Ask(ctx context.Context, tx *sql.Tx, t *table.Table) (p Probe, err error) {
+func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) {
 	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
 		if strings.Contains(err.Error(), notPreparable) {
 			return p, nil // The driver prepares every statement. In doubt, the fence must not read.
 		}
 		return p, err
 	}
-	if err := tx.QueryRowContext(ctx, t.Session.Text).Scan(&p.session); err != nil {
+	if err := sqltx.Scan(ctx, tx, &p.session, t.Session.Text); err != nil {
 		return p, err
 	}
 	last := sessions.take(p.session)
@@ -64,8 +64,8 @@ func Ask(ctx context.Context, tx *sql.Tx, t *table.Table) (p Probe, err error) {
 	if now.readings == 0 {
 		return Probe{Possible: true}, nil // This server only imitates MySQL.
 	}
-	if owner, ok := unprobed.LoadAndDelete(tx); ok {
-		owner.(*Owner).nested.Store(true)
+	if owner := takeUnprobed(tx); owner != nil {
+		owner.nested.Store(true)
 		p.counters = now
 		return p, nil // Nothing tells the first fence from the program's statements.
 	}
@@ -99,7 +99,7 @@ func (p Probe) Remember(selects int64) {
 	sessions.put(p.session, p.counters)
 }
 
-func read(ctx context.Context, tx *sql.Tx, t *table.Table) (c counters, err error) {
+func read(ctx context.Context, tx sqltx.Tx, t *table.Table) (c counters, err error) {
 	rows, err := tx.QueryContext(ctx, t.Counters.Text)
 	if err != nil {
 		return c, err

@@ -87,6 +87,14 @@ func New(dialect, name string) (*Table, error) {
 	return t, nil
 }
 
+// Form returns the statements of a writer or of a reader.
+func (t *Table) Form(writer bool) Form {
+	if writer {
+		return t.Writer
+	}
+	return t.Reader
+}
+
 // Ensure creates the table unless it exists, in which case it sends no DDL. It refuses
 // a table that would let stale tokens pass. The function query scans a single value.
 func (t *Table) Ensure(exec func(statement string) error, query func(statement string, result *string) error) error {

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/adoption"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -30,10 +29,18 @@ type fixed struct {
 func (f fixed) Name() string { return f.name }
 func (f fixed) Token() int64 { return f.token }
 
-// adopted shares the mark of the lease that it was made from.
-type adopted struct {
+// raised is a lease with an epoch.
+type raised struct {
 	fixed
-	*adoption.Mark
+	origin Lease
+}
+
+// Origin returns the lease that WithEpoch has made l from, and otherwise l.
+func Origin(l Lease) Lease {
+	if r, ok := l.(raised); ok {
+		return Origin(r.origin)
+	}
+	return l
 }
 
 // New returns a Lease with the given name and token.
@@ -47,11 +54,7 @@ func WithEpoch(l Lease, n uint8) Lease {
 	if epoch.Of(l.Token()) != 0 {
 		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once, and not at all if the client or its URL sets the epoch", l.Token())}
 	}
-	raised := fixed{name: l.Name(), token: epoch.Add(l.Token(), n)}
-	if mark := adoption.Pending(l); mark != nil {
-		return adopted{raised, mark}
-	}
-	return raised
+	return raised{fixed{name: l.Name(), token: epoch.Add(l.Token(), n)}, l}
 }
 
 // Validate checks that l has a lock name and a positive token.
