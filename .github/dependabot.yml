@@ -2,7 +2,7 @@ version: 2
 updates:
   # Three of the development modules require the root, so all are updated together.
   - package-ecosystem: gomod
-    directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser]
+    directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser, /test/orm]
     schedule:
       interval: weekly
     groups:

@@ -62,3 +62,8 @@ gotest_race() {
     CGO_ENABLED=0 gotest "$@"
   fi
 }
+
+# test_orms ARGUMENT... runs the module test/orm. Lint does not see its tests of ent, which need generated code.
+test_orms() (
+  cd test/orm && go generate ./ent && go vet -tags soak,generated . && gotest "$@" -tags soak,generated .
+)

@@ -81,7 +81,8 @@ test_redis_version() {
 # Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.
 test_mysql_version() {
   test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... && try_install redis-server postgres python3 node npm &&
-    gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence ./test/clients
+    gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence ./test/clients &&
+    test_orms "${flags[@]}" -skip /postgres
 }
 
 # test_version STORE TESTS PACKAGE... runs these tests of the store. With FULL=1 it runs all of

@@ -26,7 +26,7 @@ selected() {
 areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 cli:660 cron:600 clients:810 console:290 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
-! selected sqlite redis postgres mysql || areas+=(fence:50)
+! selected sqlite redis postgres mysql || areas+=(fence:120)
 [ -n "$STORE" ] || areas+=(core:50 docs:65 deadlock:40 records:100 ticks:410)
 computing='kvstore quorum deadlock records ticks'
 
@@ -71,7 +71,7 @@ run_area() {
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
         gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
       ;;
-    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... ;;
+    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && test_orms "${flags[@]}" ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest -skip='^TestUnitsRunUnderSystemd$' ./test/docs/... ;; # That is in release-check.sh.
     cli | cron | clients | console | schedulers | examples) test_feature "$1" ;;
     *) STORE=$1 try_install_stores && test_store "$1" ;;
