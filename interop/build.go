@@ -196,12 +196,22 @@ func nodeDriver(file string) build {
 func javaDriver(module, pkg string) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		testutil.NeedCommand(tb, "javac")
-		testutil.NeedCommand(tb, "mvn")
-		target := filepath.Join(Cached(tb, "drivers/java", []string{"mvn", "-q", "-B", "-T", "3", "compile"}), module, "target")
-		path := filepath.Join(target, "classes") + string(filepath.ListSeparator) + filepath.Join(target, "dependency", "*")
-		return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", path, pkg + ".Driver"}, ""
+		return javaCommand(javaClassPath(tb, module), pkg), ""
 	}
+}
+
+// javaClassPath builds a Maven module in drivers/java, and returns its classes and libraries.
+func javaClassPath(tb testing.TB, module string) string {
+	tb.Helper()
+	testutil.NeedCommand(tb, "javac")
+	testutil.NeedCommand(tb, "mvn")
+	target := filepath.Join(Cached(tb, "drivers/java", []string{"mvn", "-q", "-B", "-T", "3", "compile"}), module, "target")
+	return filepath.Join(target, "classes") + string(filepath.ListSeparator) + filepath.Join(target, "dependency", "*")
+}
+
+// javaCommand returns the command line that runs the class pkg.Driver.
+func javaCommand(classPath, pkg string) []string {
+	return []string{"java", "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classPath, pkg + ".Driver"}
 }
 
 // clientGoDriver builds the module drivers/clientgo.

@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:950 interop:590 versions:460 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
+areas=(compat:950 interop:700 versions:460 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
@@ -36,8 +36,8 @@ run_area() {
     compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 24 ./test/compat/... ;;
     interop)
       # The area versions tests Valkey too.
-      try_install etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
-        (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...)
+      try_install etcdctl python3 node npm javac mvn faketime psql && try_use_servers "$KUBERNETES_SERVER" &&
+        (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...) && test_java_on_mysql
       ;;
     versions) test_versions ;;
     proxies)
@@ -56,6 +56,12 @@ run_area() {
     macos) SOAK_SEED='' scripts/macos.sh ;; # It may get little processor time, so a test may be inconclusive.
   esac
 }
+
+# Java's fence has another driver on Oracle's server than on MariaDB.
+test_java_on_mysql() (
+  program=$(scripts/install-server.sh mysql-9.6.0) && cd interop &&
+    HOLDFAST_MYSQL_SERVER=$program gotest "${flags[@]}" -run '^Test(SharedFence|JavaCommits|.*OnMySQL$)/redisson4/mysql' .
+)
 
 test_versions() {
   local server program status=0

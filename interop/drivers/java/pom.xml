@@ -12,6 +12,7 @@
     <module>redisson3</module>
     <module>spring</module>
     <module>curator</module>
+    <module>jdbc</module>
   </modules>
 
   <properties>

@@ -17,12 +17,12 @@ import serve.Server;
  * Driver for Redisson. The first argument is a server address or a comma-separated list of cluster nodes.
  * The second is lockWatchdogTimeout in milliseconds.
  */
-public final class Driver implements Library {
+public class Driver implements Library {
     private final String[] args;
-    private final RedissonClient redisson;
+    protected final RedissonClient redisson;
     private RedissonClient mapped;
 
-    private Driver(String[] args) {
+    protected Driver(String[] args) {
         this.args = args;
         redisson = Redisson.create(config(args));
     }

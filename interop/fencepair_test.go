@@ -1,0 +1,230 @@
+package interop
+
+import (
+	"context"
+	"crypto/rand"
+	"database/sql"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	_ "github.com/jackc/pgx/v5/stdlib"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+)
+
+// fencePair is a test fixture for a number in a database, which Go and Java guard with one
+// fence. Java's is the code of docs/migrate/from-redisson.md.
+type fencePair struct {
+	pair
+	url   string // the database's
+	db    *sql.DB
+	guard *fence.SQL
+}
+
+// redissonPageBlocks returns the page's code blocks of a language.
+func redissonPageBlocks(tb testing.TB, language string, want int) (blocks []string) {
+	tb.Helper()
+	page, err := os.ReadFile("../docs/migrate/from-redisson.md")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllSubmatch(page, -1) {
+		blocks = append(blocks, string(m[1]))
+	}
+	if len(blocks) != want {
+		tb.Fatalf("the page has %d blocks of %s, want %d", len(blocks), language, want)
+	}
+	return blocks
+}
+
+const pageClass = `package fence;
+
+import static fence.Driver.readAndWrite;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.*;
+import javax.sql.DataSource;
+import org.redisson.api.RedissonClient;
+
+final class Page {
+%s
+%s
+}
+`
+
+// fenceDriver compiles drivers/java/src/fence with the page's code and a module's Redisson.
+func fenceDriver(module string, dialect fence.Dialect) build {
+	return func(tb testing.TB) ([]string, string) {
+		tb.Helper()
+		blocks, dir := redissonPageBlocks(tb, "java", 3), tb.TempDir()
+		recordToken := map[fence.Dialect]string{fence.Postgres: blocks[1], fence.MySQL: blocks[2]}[dialect]
+		page := filepath.Join(dir, "Page.java")
+		if err := os.WriteFile(page, fmt.Appendf(nil, pageClass, blocks[0], recordToken), 0o644); err != nil {
+			tb.Fatal(err)
+		}
+		classPath := strings.Join([]string{dir, javaClassPath(tb, module), javaClassPath(tb, "jdbc")}, string(filepath.ListSeparator))
+		if err := execute("", []string{"javac", "-J-XX:TieredStopAtLevel=1", "-cp", classPath, "-d", dir, page, "drivers/java/src/fence/Driver.java"}); err != nil {
+			tb.Fatal(err)
+		}
+		return javaCommand(classPath, "fence"), ""
+	}
+}
+
+// eachFence runs a test on both databases, with both versions of Redisson.
+func eachFence(t *testing.T, f func(p fencePair)) {
+	for _, module := range []string{"redisson4", "redisson3"} {
+		for _, dialect := range []fence.Dialect{fence.Postgres, fence.MySQL} {
+			t.Run(module+"/"+string(dialect), func(t *testing.T) {
+				f(newFencePair(t, module, dialect, redistest.Shared(t).Addr()))
+			})
+		}
+	}
+}
+
+// newFencePair starts Java on the Redis server or cluster at addr, and on a new database.
+func newFencePair(t *testing.T, module string, dialect fence.Dialect, addr string) fencePair {
+	t.Helper()
+	name := "Zoë's 锁 " + rand.Text()
+	p := fencePair{pair: pair{T: t, redis: redistest.Shared(t), name: name, key: name}}
+	var jdbc string
+	if dialect == fence.Postgres {
+		p.url = pgtest.Shared(t).DatabaseURL(t) // A guard refuses a table that another schema has too.
+		db, err := sql.Open("pgx", p.url)
+		p.must(err)
+		t.Cleanup(func() { db.Close() })
+		p.db, jdbc = db, p.jdbcURL("postgresql", "")
+	} else {
+		server := mysqltest.Shared(t)
+		p.url = server.URL(t)
+		p.db = mysqltest.Open(t, p.url)
+		// The name must reach Go's row even through a character set that lacks its letters.
+		jdbc = p.jdbcURL("mysql", "&characterEncoding=ISO-8859-1")
+		if server.MariaDB() {
+			jdbc = p.jdbcURL("mariadb", "")
+		}
+	}
+	var err error
+	p.guard, err = fence.NewSQL(t.Context(), p.db, dialect, nil)
+	p.must(err)
+	p.exec("CREATE TABLE data AS SELECT 0 AS n")
+	p.peer = &Peer{Name: "Redisson", Build: fenceDriver(module, dialect), Args: []string{strconv.Itoa(endless), jdbc}, Hash: true}
+	p.d = p.peer.Start(t, addr)
+	return p
+}
+
+func (p fencePair) jdbcURL(scheme, parameters string) string {
+	u, err := url.Parse(p.url)
+	p.must(err)
+	password, _ := u.User.Password()
+	login := url.Values{"user": {u.User.Username()}, "password": {password}}
+	return "jdbc:" + scheme + "://" + u.Host + u.Path + "?" + login.Encode() + parameters
+}
+
+// named returns a copy of p for another lock.
+func (p fencePair) named(name string) fencePair {
+	p.name, p.key = name, name
+	return p
+}
+
+func (p fencePair) must(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+func (p fencePair) exec(statement string) {
+	p.Helper()
+	_, err := p.db.Exec(statement)
+	p.must(err)
+}
+
+func (p fencePair) wantNumber(want int) {
+	p.Helper()
+	var n int
+	p.must(p.db.QueryRow("SELECT n FROM data").Scan(&n))
+	if n != want {
+		p.Fatalf("the number is %d, want %d", n, want)
+	}
+}
+
+// wantStale checks that either language's error reports a stale token.
+func (p fencePair) wantStale(who string, err error) {
+	p.Helper()
+	if err == nil || !strings.Contains(err.Error(), "stale fencing token") {
+		p.Fatalf("%s: got %v, want a stale token", who, err)
+	}
+}
+
+// java runs an operation on the connection that Java keeps for the lock's name.
+func (p fencePair) java(op string, argument any) Reply {
+	p.Helper()
+	return p.d.Call(Request{Op: op, Kind: "sql", Name: p.name, Key: fmt.Sprint(argument)})
+}
+
+// javaPays runs the page's example, which adds 1 to the number under the lock.
+func (p fencePair) javaPays(thread string) error {
+	return p.d.Call(Request{Op: "pay", Kind: "sql", Thread: thread, Name: p.name}).Err()
+}
+
+// javaCommits commits a transaction of Java that has only a fence.
+func (p fencePair) javaCommits(token int64) error {
+	p.Helper()
+	p.must(p.java("begin", "").Err())
+	err := p.java("fence", token).Err()
+	p.must(p.java("commit", "").Err())
+	return err
+}
+
+// goPays is like javaPays.
+func (p fencePair) goPays(locks *holdfast.Client) error {
+	return locks.Do(p.Context(), p.name, func(_ context.Context, lease *holdfast.Lease) error { return p.goAdds(lease) })
+}
+
+// goAdds adds 1 to the number, behind the fence.
+func (p fencePair) goAdds(lease fence.Lease) error {
+	return p.guard.Do(p.Context(), lease, func(tx *sql.Tx) error {
+		var n int
+		if err := tx.QueryRow("SELECT n FROM data").Scan(&n); err != nil {
+			return err
+		}
+		_, err := tx.Exec("UPDATE data SET n = " + strconv.Itoa(n+1))
+		return err
+	})
+}
+
+// payTogether has two threads in each language pay n times each, and calls meanwhile.
+func (p fencePair) payTogether(locks *holdfast.Client, n int, meanwhile func()) {
+	payers := []func() error{
+		func() error { return p.javaPays("first") },
+		func() error { return p.javaPays("second") },
+		func() error { return p.goPays(locks) },
+		func() error { return p.goPays(locks) },
+	}
+	done := make(chan error, len(payers))
+	for _, pay := range payers {
+		go func() {
+			var err error
+			for i := 0; i < n && err == nil; i++ {
+				err = pay()
+			}
+			done <- err
+		}()
+	}
+	meanwhile()
+	for range payers {
+		if err := <-done; err != nil {
+			p.Error(err)
+		}
+	}
+}
