@@ -1791,9 +1791,17 @@ async function tableDefect(transaction, table, state) {
   return defect;
 }
 
+// src/stale.ts
+init_define_FENCE_STATEMENTS();
+var epochShift = 53n;
+function staleError(name, token, newest, record = "the table") {
+  const epoch = newest >> epochShift;
+  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : `acquire the lock again. If new leases are stale too, ${record} has another store's tokens: empty it in a test, and raise the epoch after a change of store`;
+  return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
+}
+
 // src/fence.ts
 var defaultTable = "holdfast_fence";
-var epochShift = 53n;
 var badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 var examined = /* @__PURE__ */ new WeakMap();
 var unfencedAdopters = /* @__PURE__ */ new WeakSet();
@@ -1894,10 +1902,7 @@ var Check = class {
   }
   compare(name, newest) {
     const token = this.lease.tokens.get(name);
-    if (token >= newest) return;
-    const epoch = newest >> epochShift;
-    const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : "acquire the lock again. If new leases are stale too, the table has another store's tokens: empty it in a test, and raise the epoch after a change of store";
-    throw new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
+    if (token < newest) throw staleError(name, token, newest);
   }
   /** Refuses a table that would let stale tokens pass. */
   async examine(state) {

@@ -1,14 +1,14 @@
 // Fencing inside the program's own transaction, on the table of Go's guard.
 
-import { HoldfastError, StaleError } from "./errors";
+import { HoldfastError } from "./errors";
 import { Probe, type State, tableDefect } from "./fence_mysql";
 import { invalid, render, statements } from "./fence_sql";
 import type { Kind } from "./protocol";
+import { staleError } from "./stale";
 import { hasSQLCode, type Transaction, transactionOn } from "./transaction";
 import type { FenceOptions, Lease } from "./types";
 
 const defaultTable = "holdfast_fence";
-const epochShift = 53n;
 const badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
 
 const examined = new WeakMap<object, Set<string>>(); // the tables that have passed, by connection
@@ -128,13 +128,7 @@ class Check {
 
   private compare(name: string, newest: bigint): void {
     const token = this.lease.tokens.get(name) as bigint;
-    if (token >= newest) return;
-    const epoch = newest >> epochShift;
-    const remedy =
-      epoch > token >> epochShift
-        ? `other clients have moved to epoch ${epoch}, so use their store's URL`
-        : "acquire the lock again. If new leases are stale too, the table has another store's tokens: empty it in a test, and raise the epoch after a change of store";
-    throw new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy}`, "stale");
+    if (token < newest) throw staleError(name, token, newest);
   }
 
   /** Refuses a table that would let stale tokens pass. */

@@ -7,15 +7,15 @@ import weakref
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ._errors import Error, LostError, StaleError
+from ._errors import Error, LostError
 from ._fence_libraries import sqlalchemy_async, transaction_of, transaction_of_async
 from ._fence_mysql import Probe, State, table_defect
 from ._fence_sql import STATEMENTS, render
 from ._fence_transaction import Transaction, has_code
 from ._session import complete
+from ._stale import stale_error
 
 _BAD_TABLE = ("42P01", "42703", "42P10", 1146, 1054)
-_EPOCH_SHIFT = 53
 
 _examined: "weakref.WeakKeyDictionary[Any, set[str]]" = weakref.WeakKeyDictionary()  # tables, by connection
 
@@ -141,17 +141,8 @@ class Fence:
                 self._compare(name, seen)
 
     def _compare(self, name: str, newest: int) -> None:
-        token = self.tokens[name]
-        if token >= newest:
-            return
-        remedy = (
-            "acquire the lock again. If new leases are stale too, the table has another store's tokens: "
-            "empty it in a test, and raise the epoch after a change of store"
-        )
-        if (epoch := newest >> _EPOCH_SHIFT) > token >> _EPOCH_SHIFT:
-            remedy = f"other clients have moved to epoch {epoch}, so use their store's URL"
-        problem = f"stale fencing token {token} for lock {name!r}: the database has seen {newest}"
-        raise StaleError(f"{problem}; {remedy}", "stale")
+        if self.tokens[name] < newest:
+            raise stale_error(name, self.tokens[name], newest)
 
     async def _examine(self, transaction: Transaction, state: State) -> None:
         """Refuse a table that would let stale tokens pass. Once is enough for each connection."""
