@@ -16,7 +16,7 @@ export declare class NotDueError extends HoldfastError {
 /** The lease has ended, so another owner may have the lock. */
 export declare class LostError extends HoldfastError {
 }
-/** The database has seen the token of a later holder. The transaction cannot commit. */
+/** The database has seen the token of a later holder. It has refused the transaction or the command. */
 export declare class StaleError extends LostError {
 }
 /** The agent or the store cannot serve the request. */

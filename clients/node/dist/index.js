@@ -160,6 +160,7 @@ __export(index_exports, {
   adopt: () => adopt,
   connect: () => connect2,
   election: () => election,
+  fenceRedis: () => fenceRedis,
   fenceSchema: () => fenceSchema,
   holders: () => holders2,
   leader: () => leader2,
@@ -1555,7 +1556,7 @@ init_define_FENCE_STATEMENTS();
 var noTransaction = ["25P01", "3B001", "1305"];
 var notPreparable = "1295";
 var transactionInProgress = "1568";
-var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection()";
+var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
 var Transaction = class {
   /** The answer of isOpen. */
   #open;
@@ -1928,6 +1929,91 @@ var Check = class {
 init_define_FENCE_STATEMENTS();
 var import_node_async_hooks = __toESM(require_node_async_hooks());
 
+// src/redis.ts
+init_define_FENCE_STATEMENTS();
+
+// src/redis_libraries.ts
+init_define_FENCE_STATEMENTS();
+function redisOn(client) {
+  const has = (...methods) => methods.every((name) => typeof client?.[name] === "function");
+  if (has("evalBuffer", "connect")) return ioredis(client);
+  if (has("commandsExecutor", "getMasters")) return nodeRedis4Cluster(client);
+  if (has("evalSha") && (has("connect") || "isOpen" in client)) return nodeRedis(client);
+  if (has("eval", "execAsPipeline") || has("evalBuffer", "exec")) {
+    throw new TypeError("a pipeline or a MULTI would hide a stale token until it is executed; pass its client");
+  }
+  throw new TypeError("the second argument must be a client of ioredis or node-redis that returns promises");
+}
+function ioredis(client) {
+  return {
+    prefix: Buffer.from(client.options.keyPrefix || ""),
+    async eval(script, keys, command, args) {
+      const method = command.endsWith("Buffer") ? "evalBuffer" : "eval";
+      const request = [script, keys.length, ...keys, command.replace(/Buffer$/, ""), ...args];
+      if (!client.isCluster || !client.options.enableAutoPipelining) return client[method](...request);
+      const [[error, reply]] = await client.pipeline()[method](...request).exec();
+      if (error) throw error;
+      return reply;
+    }
+  };
+}
+function nodeRedis(given) {
+  const client = given.options?.legacyMode ? given.v4 ?? given : given;
+  return {
+    // Only some kinds of client show their options, and before version 6.1 the option has no effect.
+    // A pool of several databases has the prefix in its active member.
+    prefix: Buffer.from((client._mgr?.active ?? client)._keyPrefix ?? ""),
+    eval: (script, keys, command, args) => client.eval(script, { keys, arguments: [command, ...args] })
+  };
+}
+function nodeRedis4Cluster(client) {
+  return {
+    prefix: Buffer.alloc(0),
+    eval: (script, keys, command, args) => client.sendCommand(keys[0], false, ["EVAL", script, String(keys.length), ...keys, command, ...args])
+  };
+}
+
+// src/redis.ts
+var fencerOf = /* @__PURE__ */ Symbol.for("holdfast.fencer");
+async function fenceRedis(lease, client, command, key, ...args) {
+  const fencer = lease?.[fencerOf]?.();
+  if (!fencer) throw new TypeError('the first argument must be a lease, as in fenceRedis(lease, client, "GET", key)');
+  if (fencer.kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
+  const [[name, token], ...others] = fencer.lease.tokens;
+  if (others.length > 0) {
+    throw invalid2("a Redis command cannot be fenced with several names; nest a lock for each name, and fence each key with the lease of its own lock");
+  }
+  if (typeof command !== "string") throw new TypeError('the command must be a string, such as "GET"');
+  const redis = redisOn(client);
+  const shortKey = encode(key);
+  const hash = tokenKey(Buffer.concat([redis.prefix, Buffer.from(shortKey)]));
+  const keys = [shortKey, withoutPrefix(hash, redis.prefix)];
+  const rest = [...args.map(encode), name, String(token), fencer.kind === "read" ? "r" : "w"];
+  fencer.lease.check();
+  try {
+    return await redis.eval("local function run() -- Runs command ARGV[1] on KEYS[1] with the remaining arguments.\nreturn redis.pcall(ARGV[1], KEYS[1], unpack(ARGV, 2))\n\nend\n-- Checks a token and calls run, the user's script, which is defined before this text.\n-- KEYS: the user's keys, then the token hash of each.\n-- ARGV: the user's arguments, then the lock name, the token, and 'w' or 'r'.\n--\n-- In a token hash, field w:NAME is the greatest token of a writer of lock NAME, and r:NAME\n-- that of a reader.\nlocal form = table.remove(ARGV)\nlocal token = table.remove(ARGV)\nlocal name = table.remove(ARGV)\nlocal hashes = {}\nfor i = 1, #KEYS / 2 do\n  hashes[i] = table.remove(KEYS)\nend\n\n-- Tokens are compared as text, because Lua's numbers are exact only up to 2^53.\nlocal function below(seen)\n  return seen and (#token < #seen or (#token == #seen and token < seen))\nend\n\nlocal raised = {}\nfor _, hash in ipairs(hashes) do\n  local written, read = unpack(redis.call('HMGET', hash, 'w:' .. name, 'r:' .. name))\n  if below(written) then\n    return redis.error_reply('HFSTALE ' .. written)\n  elseif not below(read) then\n    table.insert(raised, hash)\n  elseif form == 'w' then\n    return redis.error_reply('HFSTALE ' .. read)\n  end\nend\nfor _, hash in ipairs(raised) do\n  redis.call('HSET', hash, form .. ':' .. name, token)\nend\nreturn run()\n", keys, command, rest);
+  } catch (error) {
+    const newest = /^HFSTALE (\d+)/.exec(String(error?.message))?.[1];
+    throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
+  }
+}
+function encode(value) {
+  if (typeof value === "string" || typeof value === "number" || typeof value === "bigint") return String(value);
+  if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  const type = value === null ? "null" : Array.isArray(value) ? "array" : typeof value;
+  throw new TypeError(`a key or an argument has the type ${type}; pass strings, numbers, bigints or Buffers, as in "SET", key, value, "EX", 60`);
+}
+function tokenKey(key) {
+  const bytes = key.toString("latin1");
+  return Buffer.from(/^[^{]*\{[^}]+\}/.test(bytes) ? `${bytes}:hf:fence` : `{${bytes}}:hf:fence`, "latin1");
+}
+function withoutPrefix(hash, prefix) {
+  if (hash.subarray(0, prefix.length).equals(prefix)) return hash.subarray(prefix.length);
+  throw invalid2(
+    `a client with the keyPrefix ${JSON.stringify(prefix.toString())} cannot reach this key's tokens, which are in ${JSON.stringify(hash.toString())}; pass a client without a prefix, and the full key`
+  );
+}
+
 // src/release.ts
 init_define_FENCE_STATEMENTS();
 var timeout = patience + 2;
@@ -2033,6 +2119,7 @@ var RenewedLease = class {
     this.#interrupted = true;
   };
   fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this, options2);
+  [fencerOf] = () => ({ kind: this.#origin.spec.kind, lease: this });
   detach = async () => {
     if (this.#handle) return this.#handle;
     if (!this.#detachable) {
@@ -2324,6 +2411,7 @@ var LeaseSet = class {
   check = () => this.#leases.forEach((lease) => lease.check());
   remaining = () => this.#leases.reduce((least, lease) => Math.min(least, lease.remaining()), Infinity);
   fence = (connection, options2) => fence(connection, this.#leases[0].origin.spec.kind, this, options2);
+  [fencerOf] = () => ({ kind: this.#leases[0].origin.spec.kind, lease: this });
   detach = () => Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));
   /** Releases all leases, and returns the first loss. */
   async settle(succeeded, details) {
@@ -2705,6 +2793,7 @@ var leader2 = locks.leader;
   adopt,
   connect,
   election,
+  fenceRedis,
   fenceSchema,
   holders,
   leader,

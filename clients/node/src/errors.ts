@@ -36,7 +36,7 @@ export class LostError extends HoldfastError {
   }
 }
 
-/** The database has seen the token of a later holder. The transaction cannot commit. */
+/** The database has seen the token of a later holder. It has refused the transaction or the command. */
 export class StaleError extends LostError {
   static {
     this.prototype.name = "StaleError";

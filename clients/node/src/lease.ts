@@ -9,6 +9,7 @@ import { HoldfastError, LostError } from "./errors";
 import { emit } from "./events";
 import { fence } from "./fence";
 import { type Grant, hasCode, type Report, type Spec } from "./protocol";
+import { type Fencer, fencerOf } from "./redis";
 import { detach, recordOutcome, release } from "./release";
 import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
 import type { Source } from "./source";
@@ -94,6 +95,8 @@ export class RenewedLease implements Lease {
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
     fence(connection, this.#origin.spec.kind, this, options);
+
+  readonly [fencerOf] = (): Fencer => ({ kind: this.#origin.spec.kind, lease: this });
 
   readonly detach = async (): Promise<string> => {
     if (this.#handle) return this.#handle;

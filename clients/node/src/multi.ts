@@ -6,6 +6,7 @@ import { HoldfastError, type LostError, UnavailableError } from "./errors";
 import { fence } from "./fence";
 import type { RenewedLease } from "./lease";
 import type { Spec } from "./protocol";
+import { type Fencer, fencerOf } from "./redis";
 import type { FenceOptions, MultiLease } from "./types";
 
 /** Acquires all names or none. All languages use the same order, so such calls cannot deadlock each other. */
@@ -102,6 +103,8 @@ export class LeaseSet implements MultiLease {
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
     fence(connection, this.#leases[0].origin.spec.kind, this, options);
+
+  readonly [fencerOf] = (): Fencer => ({ kind: this.#leases[0].origin.spec.kind, lease: this });
 
   readonly detach = (): Promise<never> =>
     Promise.reject(new HoldfastError("the lease of a list of names cannot be detached; lock a single name", "invalid"));

@@ -19,7 +19,7 @@ const notPreparable = "1295"; // Prisma prepares every statement, which Oracle's
 const transactionInProgress = "1568";
 const usage =
   "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; " +
-  "for a pool, take a connection with connect() or getConnection()";
+  "for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
 
 /** A transaction that the program or its library will end. */
 export class Transaction {

@@ -2,6 +2,7 @@
 
 import _thread
 import asyncio
+import contextlib
 import contextvars
 import functools
 import itertools
@@ -44,6 +45,7 @@ class Block:
         self.outer: Block | None = None
         self.thread, self.loop = threading.get_ident(), running_loop()
         self._canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
+        self._spared: asyncio.Task[Any] | None = None  # the same, once a fence has delayed that
         self._keys: list[tuple[Store, str]] = []
 
     def enter(self, loop: Loop) -> None:
@@ -62,6 +64,7 @@ class Block:
 
     def _cancel(self, task: "asyncio.Task[Any] | None", patient: bool = True) -> None:
         if task and patient and task in fencing_tasks:  # The fence can tell whether the token is stale too.
+            self._spared = task
             task.get_loop().call_later(_FENCE_GRACE, self._cancel, task, False)
         elif self.running and not self._canceled and task and task.cancel():
             self._canceled = task
@@ -115,6 +118,20 @@ def enclosing() -> Iterator[Block]:
         elif inner:  # Blocks may end in any order, and the chain must not grow.
             inner.outer = block.outer
         block = block.outer
+
+
+@contextlib.contextmanager
+def cancellation_deferred() -> Iterator[None]:
+    """Let a loss cancel the current task only after this, or after the grace of a fence."""
+    task = asyncio.current_task()
+    fencing_tasks.add(task)
+    try:
+        yield
+    finally:
+        fencing_tasks.discard(task)
+        for block in enclosing():
+            if task and block._spared is task:
+                task.get_loop().call_soon(block._cancel, task, False)
 
 
 def _inherited_context() -> bool:

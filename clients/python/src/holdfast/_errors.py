@@ -19,7 +19,7 @@ class LostError(Error):
 
 
 class StaleError(LostError):
-    """The database has seen a later holder's token, so the transaction cannot commit."""
+    """The database has seen a later holder's token, and has refused the transaction or the command."""
 
 
 class UnavailableError(Error):

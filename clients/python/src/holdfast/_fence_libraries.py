@@ -22,12 +22,12 @@ _SQLALCHEMY_DIALECTS = {"postgresql": "postgres", "mysql": "mysql", "mariadb": "
 _USAGE = (
     "fence needs your transaction's Session or Connection of SQLAlchemy, its cursor of psycopg, psycopg2, "
     "mysqlclient, PyMySQL, MySQL Connector, sqlite3 or Django, or a function that runs a statement in it; "
-    "for an asynchronous library, await lease.fence_async"
+    "for Redis, call lease.fence_redis, and for an asynchronous library, await lease.fence_async"
 )
 _ASYNC_USAGE = (
     "fence_async needs your transaction's AsyncSession or AsyncConnection of SQLAlchemy, its connection of "
     "asyncpg or asynchronous psycopg, or a function that runs a statement in it; "
-    "for a synchronous library, call lease.fence"
+    "for Redis, await lease.fence_redis_async, and for a synchronous library, call lease.fence"
 )
 
 

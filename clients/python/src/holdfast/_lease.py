@@ -16,6 +16,7 @@ from ._fence import Adoption, Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
 from ._hold import Hold
+from ._redis import Argument, FencedCommand
 from ._report import Event, emit, hooks, log, warn_once
 from ._session import Loop, Session, complete
 from ._store import Store
@@ -107,6 +108,18 @@ class Lease:
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
         await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
+
+    def fence_redis(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
+        """Run a command on one key through a client of redis-py, and return the reply as Redis sends it.
+
+        Use it for reads too, and only for reads with a read lease. Instead of running the command, this
+        raises LostError if the lease has ended, or StaleError if a later holder has used the key.
+        """
+        return FencedCommand(self, client, command, key, *args).run()
+
+    async def fence_redis_async(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
+        """Like fence_redis, for a client of redis.asyncio."""
+        return await FencedCommand(self, client, command, key, *args).run_async()
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""

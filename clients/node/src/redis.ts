@@ -1,0 +1,78 @@
+// Fencing one Redis command, with the keys and the script of Go's redisfence.
+
+import { invalid } from "./fence_sql";
+import type { Kind } from "./protocol";
+import { redisOn } from "./redis_libraries";
+import { staleError } from "./stale";
+import type { Hold } from "./types";
+
+declare const REDIS_SCRIPT: string; // build.mjs reads it from the Go package.
+
+/** @internal The key of a lease's method that returns its Fencer. It is the same in each copy of this package. */
+export const fencerOf = Symbol.for("holdfast.fencer");
+
+/** @internal */
+export interface Fencer {
+  kind: Kind;
+  lease: Pick<Hold, "tokens" | "check">;
+}
+
+// This is no method, because a new member of Lease would break the fakes in programs' tests.
+
+/**
+ * Runs a command on one key through a client of ioredis or node-redis, and returns the reply as Redis
+ * sends it. Use it for reads too, and only for reads with a read lease. Instead of running the command,
+ * it throws LostError if the lease has ended, or StaleError if a later holder has used the key.
+ */
+export async function fenceRedis(
+  lease: Hold,
+  client: object,
+  command: string,
+  key: string | Uint8Array,
+  ...args: (string | number | bigint | Uint8Array)[]
+): Promise<unknown> {
+  const fencer = (lease as { [fencerOf]?: () => Fencer } | undefined)?.[fencerOf]?.();
+  if (!fencer) throw new TypeError('the first argument must be a lease, as in fenceRedis(lease, client, "GET", key)');
+  if (fencer.kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
+  const [[name, token], ...others] = fencer.lease.tokens;
+  if (others.length > 0) {
+    throw invalid("a Redis command cannot be fenced with several names; nest a lock for each name, and fence each key with the lease of its own lock");
+  }
+  if (typeof command !== "string") throw new TypeError('the command must be a string, such as "GET"');
+  const redis = redisOn(client);
+  const shortKey = encode(key);
+  const hash = tokenKey(Buffer.concat([redis.prefix, Buffer.from(shortKey)]));
+  const keys = [shortKey, withoutPrefix(hash, redis.prefix)];
+  const rest = [...args.map(encode), name, String(token), fencer.kind === "read" ? "r" : "w"];
+  fencer.lease.check(); // There is no check afterwards, because the command has then run.
+  try {
+    // The whole script is never unknown to a server, and concurrent commands keep their order.
+    return await redis.eval(REDIS_SCRIPT, keys, command, rest);
+  } catch (error) {
+    const newest = /^HFSTALE (\d+)/.exec(String((error as Error | undefined)?.message))?.[1];
+    throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
+  }
+}
+
+/** The libraries disagree about other values: ioredis sends undefined as "", and node-redis refuses a number. */
+function encode(value: unknown): string | Buffer {
+  if (typeof value === "string" || typeof value === "number" || typeof value === "bigint") return String(value);
+  if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  const type = value === null ? "null" : Array.isArray(value) ? "array" : typeof value;
+  throw new TypeError(`a key or an argument has the type ${type}; pass strings, numbers, bigints or Buffers, as in "SET", key, value, "EX", 60`);
+}
+
+/** Returns the name of the hash with the tokens for a key. It is a stored format. */
+function tokenKey(key: Buffer): Buffer {
+  const bytes = key.toString("latin1");
+  return Buffer.from(/^[^{]*\{[^}]+\}/.test(bytes) ? `${bytes}:hf:fence` : `{${bytes}}:hf:fence`, "latin1");
+}
+
+/** Returns what a client must be given, so that it arrives at the hash by adding its prefix. */
+function withoutPrefix(hash: Buffer, prefix: Buffer): Buffer {
+  if (hash.subarray(0, prefix.length).equals(prefix)) return hash.subarray(prefix.length);
+  throw invalid(
+    `a client with the keyPrefix ${JSON.stringify(prefix.toString())} cannot reach this key's tokens, which are in ${JSON.stringify(hash.toString())}; ` +
+      "pass a client without a prefix, and the full key",
+  );
+}
