@@ -5,7 +5,6 @@ package clients
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -19,13 +18,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/redisfence"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
@@ -232,7 +229,8 @@ var goRedisCounter = servertest.Once(func(tb testing.TB) string {
 // redisCounter runs a program with the arguments KEY COUNT PLACE..., which adds 1 to the key COUNT
 // times with a fenced GET and SET. It prints "paused" and stops itself once at each place: "working"
 // is between the two calls, and "sending" is inside the second, after its check of the lease.
-// After a refused SET, it prints "lost" or "stale". The result is its output.
+// After a refused SET, it prints "lost" or "stale". The program continues once overtake has returned,
+// and the result is its output.
 func (s *site) redisCounter(command string, overtake func()) string {
 	var lines []string
 	var stderr strings.Builder
@@ -257,35 +255,37 @@ func (s *site) redisCounter(command string, overtake func()) string {
 
 func TestThreeLanguagesRaiseOneCounterInRedisDespitePauses(t *testing.T) {
 	t.Parallel()
-	const each = 50
+	const each = 200
 	for _, topology := range []string{"server", "cluster"} {
 		t.Run(topology, func(t *testing.T) {
 			s, rdb := newRedisSite(t, topology, sharedRedis(t, topology))
-			key, locks := rand.Text(), s.client()
-			var overtakes atomic.Int64
-			overtake := func() { // The lock is free only once the paused holder's lease has expired.
-				overtakes.Add(1)
-				if err := locks.Do(t.Context(), key, func(ctx context.Context, lease *holdfast.Lease) error {
-					return redisfence.Do(ctx, rdb, lease, "INCR", key).Err()
-				}); err != nil {
-					t.Error(err)
+			key := rand.Text()
+			counters := []string{fmt.Sprint("exec ", goRedisCounter(t), " ", key)}
+			for _, title := range []string{"redis-py", "ioredis", "redis-py with asyncio", "node-redis"} {
+				counters = append(counters, newestRedisLibrary(t, title).command("counter")+" "+key)
+			}
+			want := int64(0)
+			// Only the next one overtakes each holder, so the refusal needs the token of another language.
+			for i, counter := range counters {
+				places, wantOutput := " working sending", "paused lost.* paused stale"
+				if i == 0 { // Go's guard does not look at the end of a lease.
+					places, wantOutput = " working", "paused stale"
+				}
+				got := s.redisCounter(counter+" 1"+places, func() {
+					s.run(counters[(i+1)%len(counters)] + " 1")
+					want++
+				})
+				want++
+				if !regexp.MustCompile(wantOutput).MatchString(got) {
+					t.Errorf("%s printed %q, want %q", counter, got, wantOutput)
 				}
 			}
-			outputs := map[string]string{fmt.Sprint("exec ", goRedisCounter(t), " ", key, " ", each, " working"): "paused stale"}
-			for _, title := range []string{"redis-py", "redis-py with asyncio", "ioredis", "node-redis"} {
-				command := fmt.Sprint(newestRedisLibrary(t, title).command("counter"), " ", key, " ", each, " working sending")
-				outputs[command] = "paused lost.* paused stale"
-			}
 			var programs sync.WaitGroup
-			for command, want := range outputs {
-				programs.Go(func() {
-					if got := s.redisCounter(command, overtake); !regexp.MustCompile(want).MatchString(got) {
-						t.Errorf("%s printed %q, want %q", command, got, want)
-					}
-				})
+			for _, counter := range counters {
+				programs.Go(func() { s.run(fmt.Sprint(counter, " ", each)) })
+				want += each
 			}
 			programs.Wait()
-			want := int64(each*len(outputs)) + overtakes.Load()
 			if got, err := rdb.Get(t.Context(), key).Int64(); got != want {
 				t.Errorf("got the count %d and %v, want %d", got, err, want)
 			}
