@@ -122,6 +122,13 @@ func TestEachLibraryFences(t *testing.T) {
 	}
 }
 
+func TestRepeatedFenceThroughANodeLibrarySendsThreeStatements(t *testing.T) {
+	s, _ := newFenceSite(t, fence.SQLite)
+	server := pgtest.Start(t, pgtest.Options{Settings: []string{"shared_preload_libraries=pg_stat_statements"}})
+	s.env = append(s.env, "DATABASE_URL="+server.AdminURL())
+	s.run("node count_statements.mjs")
+}
+
 func TestExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 	s, db := newFenceSite(t, fence.Postgres)
 	guide, err := os.ReadFile(root + "/docs/guides/fencing-clients.md")

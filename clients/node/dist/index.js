@@ -1575,7 +1575,7 @@ var Transaction = class {
     this.#nest = library.nest;
     this.connection = library.connection;
   }
-  /** It is known once isOpen has returned. */
+  /** It is known once learnDialect has returned. */
   get dialect() {
     return this.#dialect;
   }
@@ -1618,9 +1618,12 @@ var Transaction = class {
   }
   /** Reports whether the next statements would be part of one transaction. */
   async isOpen() {
-    this.#dialect ??= await this.#askForDialect();
+    await this.learnDialect();
     this.#open = await this.#keepsASavepoint();
     return this.#open;
+  }
+  async learnDialect() {
+    this.#dialect ??= await this.#askForDialect();
   }
   async #askForDialect() {
     const version = await this.query("SELECT version() AS version").catch((error) => {
@@ -1792,6 +1795,20 @@ async function tableDefect(transaction, table, state) {
   return defect;
 }
 
+// src/fence_postgres.ts
+init_define_FENCE_STATEMENTS();
+var transactionID = "pg_backend_pid()::text || '-' || (extract(epoch FROM CURRENT_TIMESTAMP) * 1000000)::bigint::text";
+async function survey(transaction, namesake = "''") {
+  const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} ELSE '' END`;
+  const value = await transaction.query(`SELECT ${id} || ':' || (${namesake}) AS value`);
+  const match = /^(\d+-\d+)?:([^]*)$/.exec(String(value));
+  if (!match) throw new TypeError("the function for fence must run its statement, and return the rows");
+  return { id: match[1], schema: match[2] };
+}
+function onlyIn(id, insert) {
+  return insert.replace(/VALUES \((.*)\)$/m, `SELECT $1 WHERE ${transactionID} = '${id}'`);
+}
+
 // src/stale.ts
 init_define_FENCE_STATEMENTS();
 var epochShift = 53n;
@@ -1819,9 +1836,7 @@ async function fence(target, kind, lease, options2 = {}) {
     }
     table = options2.table ?? table;
     if (kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
-    if (!await transaction.isOpen()) {
-      throw invalid2("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
-    }
+    await transaction.learnDialect();
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
     await transaction.fail();
@@ -1835,41 +1850,82 @@ var Check = class {
     this.table = table;
     this.reader = reader;
     this.lease = lease;
+    const key = transaction.connection ?? transaction;
+    this.passed = examined.get(key) ?? /* @__PURE__ */ new Set();
+    examined.set(key, this.passed);
   }
   transaction;
   table;
   reader;
   lease;
+  /** The tables that need no further examination on this connection. */
+  passed;
   async run() {
     const names = [...this.lease.tokens.keys()];
     try {
       this.lease.check();
     } catch (loss) {
+      await this.requireTransaction();
       for (const name of names) await this.lookForLaterHolder(name);
       throw loss;
     }
+    await (this.transaction.dialect === "mysql" ? this.runOnMySQL(names) : this.runOnPostgres(names));
+  }
+  async requireTransaction() {
+    if (await this.transaction.isOpen()) return;
+    throw invalid2("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
+  }
+  async runOnPostgres(names) {
+    const { transaction, table } = this;
+    const namesake = table.includes(".") || this.passed.has(table) ? void 0 : this.statement("namesake");
+    const { id, schema } = await survey(transaction, namesake);
+    if (schema) {
+      throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+    }
+    this.passed.add(table);
+    for (const name of names) {
+      const record = this.statement(this.reader ? "record_read" : "record", name);
+      let newest = id && await transaction.query(this.asText(onlyIn(id, record)));
+      if (!newest) {
+        await this.requireTransaction();
+        newest = await transaction.query(this.asText(record));
+      }
+      this.compare(name, this.parse(newest));
+    }
+    this.lease.check();
+  }
+  async runOnMySQL(names) {
+    await this.requireTransaction();
     const probe = new Probe(this.transaction);
-    const state = this.transaction.dialect === "mysql" ? await probe.ask() : "unknown";
+    const state = await probe.ask();
     const outdated = state === "used" ? await this.outdatedName(names) : void 0;
     await this.examine(state);
-    for (const name of names) this.compare(name, await this.record(name));
+    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    for (const name of names) {
+      await this.transaction.run(this.statement(record, name));
+      this.compare(name, await this.integer(this.statement(newest, name)));
+    }
     this.lease.check();
     if (outdated !== void 0) {
       const remedy2 = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy2}`, "old_snapshot");
     }
     if (state === "unused" || state === "fenced") probe.remember();
-    if (this.transaction.dialect === "mysql") unfencedAdopters.delete(this.lease);
+    unfencedAdopters.delete(this.lease);
   }
   statement(key, name = "") {
     const { dialect } = this.transaction;
     return render(dialect, statements[dialect][key], this.table, name, this.lease.tokens.get(name));
   }
-  /** Reads the one column of a statement as text, because a number would round a large token. */
   async integer(statement) {
+    return this.parse(await this.transaction.query(this.asText(statement)));
+  }
+  /** Makes a statement return its one column as text, because a number would round a large token. */
+  asText(statement) {
     const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
-    const cast = statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
-    const value = await this.transaction.query(cast);
+    return statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+  }
+  parse(value) {
     if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid2(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
     return BigInt(value);
   }
@@ -1886,13 +1942,6 @@ var Check = class {
     const current = await this.integer(`${origin} FOR UPDATE`);
     return await this.integer(origin) !== current;
   }
-  /** Locks the name's row and raises its token. Returns the token that this one must not be below. */
-  async record(name) {
-    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
-    if (this.transaction.dialect !== "mysql") return this.integer(this.statement(record, name));
-    await this.transaction.run(this.statement(record, name));
-    return this.integer(this.statement(newest, name));
-  }
   /** Throws StaleError if that applies to a lease that has ended. It writes nothing, and waits for no row. */
   async lookForLaterHolder(name) {
     const { dialect } = this.transaction;
@@ -1905,23 +1954,13 @@ var Check = class {
     const token = this.lease.tokens.get(name);
     if (token < newest) throw staleError(name, token, newest);
   }
-  /** Refuses a table that would let stale tokens pass. */
+  /** Refuses a table of MySQL that would let stale tokens pass. */
   async examine(state) {
     const { transaction, table } = this;
-    const key = transaction.connection ?? transaction;
-    const passed = examined.get(key) ?? /* @__PURE__ */ new Set();
-    if (passed.has(table)) return;
-    if (transaction.dialect === "mysql") {
-      const defect = await tableDefect(transaction, table, state);
-      if (defect === void 0) return;
-      if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
-    } else if (!table.includes(".")) {
-      const schema = await transaction.query(this.statement("namesake"));
-      if (schema) {
-        throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
-      }
-    }
-    examined.set(key, passed.add(table));
+    if (this.passed.has(table)) return;
+    const defect = await tableDefect(transaction, table, state);
+    if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    if (defect === "") this.passed.add(table);
   }
 };
 

@@ -2,6 +2,7 @@
 
 import { HoldfastError } from "./errors";
 import { Probe, type State, tableDefect } from "./fence_mysql";
+import { onlyIn, survey } from "./fence_postgres";
 import { invalid, render, statements } from "./fence_sql";
 import type { Kind } from "./protocol";
 import { staleError } from "./stale";
@@ -35,9 +36,7 @@ export async function fence(target: unknown, kind: Kind, lease: Fenced, options:
     }
     table = options.table ?? table;
     if (kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
-    if (!(await transaction.isOpen())) {
-      throw invalid("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
-    }
+    await transaction.learnDialect();
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
     await transaction.fail();
@@ -46,35 +45,78 @@ export async function fence(target: unknown, kind: Kind, lease: Fenced, options:
   }
 }
 
-/** One check of a lease's tokens, in a transaction that is open. */
+/** One check of a lease's tokens. */
 class Check {
+  /** The tables that need no further examination on this connection. */
+  private readonly passed: Set<string>;
+
   constructor(
     private readonly transaction: Transaction,
     private readonly table: string,
     private readonly reader: boolean,
     private readonly lease: Fenced,
-  ) {}
+  ) {
+    const key = transaction.connection ?? transaction;
+    this.passed = examined.get(key) ?? new Set();
+    examined.set(key, this.passed);
+  }
 
   async run(): Promise<void> {
     const names = [...this.lease.tokens.keys()];
     try {
       this.lease.check();
     } catch (loss) {
+      await this.requireTransaction();
       for (const name of names) await this.lookForLaterHolder(name);
       throw loss;
     }
-    const probe = new Probe(this.transaction); // PostgreSQL refuses an old snapshot itself.
-    const state = this.transaction.dialect === "mysql" ? await probe.ask() : "unknown";
+    await (this.transaction.dialect === "mysql" ? this.runOnMySQL(names) : this.runOnPostgres(names));
+  }
+
+  private async requireTransaction(): Promise<void> {
+    if (await this.transaction.isOpen()) return;
+    throw invalid("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
+  }
+
+  private async runOnPostgres(names: string[]): Promise<void> {
+    const { transaction, table } = this;
+    const namesake = table.includes(".") || this.passed.has(table) ? undefined : this.statement("namesake");
+    const { id, schema } = await survey(transaction, namesake);
+    if (schema) {
+      throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+    }
+    this.passed.add(table);
+    for (const name of names) {
+      const record = this.statement(this.reader ? "record_read" : "record", name);
+      let newest = id && (await transaction.query(this.asText(onlyIn(id, record))));
+      if (!newest) {
+        // A savepoint decides, because a proxy may have sent the survey to a replica.
+        await this.requireTransaction();
+        newest = await transaction.query(this.asText(record));
+      }
+      this.compare(name, this.parse(newest));
+    }
+    this.lease.check(); // The wait for a row may have been long.
+  }
+
+  private async runOnMySQL(names: string[]): Promise<void> {
+    await this.requireTransaction();
+    const probe = new Probe(this.transaction);
+    const state = await probe.ask();
     const outdated = state === "used" ? await this.outdatedName(names) : undefined;
     await this.examine(state);
-    for (const name of names) this.compare(name, await this.record(name));
+    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    for (const name of names) {
+      await this.transaction.run(this.statement(record, name));
+      this.compare(name, await this.integer(this.statement(newest, name)));
+    }
     this.lease.check(); // The wait for a row may have been long.
     if (outdated !== undefined) {
       const remedy = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy}`, "old_snapshot");
     }
     if (state === "unused" || state === "fenced") probe.remember();
-    if (this.transaction.dialect === "mysql") unfencedAdopters.delete(this.lease);
+    unfencedAdopters.delete(this.lease);
   }
 
   private statement(key: string, name = ""): string {
@@ -82,11 +124,17 @@ class Check {
     return render(dialect, statements[dialect][key], this.table, name, this.lease.tokens.get(name));
   }
 
-  /** Reads the one column of a statement as text, because a number would round a large token. */
   private async integer(statement: string): Promise<bigint> {
+    return this.parse(await this.transaction.query(this.asText(statement)));
+  }
+
+  /** Makes a statement return its one column as text, because a number would round a large token. */
+  private asText(statement: string): string {
     const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
-    const cast = statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
-    const value = await this.transaction.query(cast);
+    return statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+  }
+
+  private parse(value: unknown): bigint {
     if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
     return BigInt(value);
   }
@@ -107,14 +155,6 @@ class Check {
     return (await this.integer(origin)) !== current;
   }
 
-  /** Locks the name's row and raises its token. Returns the token that this one must not be below. */
-  private async record(name: string): Promise<bigint> {
-    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
-    if (this.transaction.dialect !== "mysql") return this.integer(this.statement(record, name));
-    await this.transaction.run(this.statement(record, name));
-    return this.integer(this.statement(newest, name));
-  }
-
   /** Throws StaleError if that applies to a lease that has ended. It writes nothing, and waits for no row. */
   private async lookForLaterHolder(name: string): Promise<void> {
     const { dialect } = this.transaction;
@@ -131,22 +171,12 @@ class Check {
     if (token < newest) throw staleError(name, token, newest);
   }
 
-  /** Refuses a table that would let stale tokens pass. */
+  /** Refuses a table of MySQL that would let stale tokens pass. */
   private async examine(state: State): Promise<void> {
     const { transaction, table } = this;
-    const key = transaction.connection ?? transaction;
-    const passed = examined.get(key) ?? new Set();
-    if (passed.has(table)) return;
-    if (transaction.dialect === "mysql") {
-      const defect = await tableDefect(transaction, table, state);
-      if (defect === undefined) return;
-      if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
-    } else if (!table.includes(".")) {
-      const schema = (await transaction.query(this.statement("namesake"))) as string;
-      if (schema) {
-        throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
-      }
-    }
-    examined.set(key, passed.add(table));
+    if (this.passed.has(table)) return;
+    const defect = await tableDefect(transaction, table, state);
+    if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    if (defect === "") this.passed.add(table);
   }
 }

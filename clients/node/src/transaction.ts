@@ -42,7 +42,7 @@ export class Transaction {
     this.connection = library.connection;
   }
 
-  /** It is known once isOpen has returned. */
+  /** It is known once learnDialect has returned. */
   get dialect(): Dialect {
     return this.#dialect as Dialect;
   }
@@ -90,9 +90,13 @@ export class Transaction {
 
   /** Reports whether the next statements would be part of one transaction. */
   async isOpen(): Promise<boolean> {
-    this.#dialect ??= await this.#askForDialect();
+    await this.learnDialect();
     this.#open = await this.#keepsASavepoint();
     return this.#open;
+  }
+
+  async learnDialect(): Promise<void> {
+    this.#dialect ??= await this.#askForDialect();
   }
 
   async #askForDialect(): Promise<Dialect> {

@@ -130,6 +130,43 @@ test("a table that would let stale tokens pass is refused", async () => {
   }
 });
 
+test("a function that gives each statement a transaction records nothing", async () => {
+  async function run(statement) {
+    await db.query("BEGIN");
+    return db.query(statement).finally(() => db.query("COMMIT"));
+  }
+  await assert.rejects(holdfast.withLock("apart", (lease) => lease.fence(run)), /not in a transaction/);
+  assert.equal(await count("name = 'apart'"), 0);
+});
+
+if (dialect === "postgres") {
+  test("a function's table is examined at every fence", async (t) => {
+    const run = (statement) => db.query(statement);
+    await holdfast.withLock("again", async (lease) => {
+      await fenced(lease, undefined, run);
+      await db.query(`CREATE SCHEMA "a:b"; CREATE TABLE "a:b".holdfast_fence ()`);
+      t.after(() => db.query('ROLLBACK; DROP SCHEMA "a:b" CASCADE'));
+      await assert.rejects(fenced(lease, undefined, run), /another schema, "a:b"/);
+    });
+  });
+
+  test("a transaction whose reads go to another session is fenced", async () => {
+    const split = (statement) => (statement.startsWith("SELECT") ? pool : db).query(statement);
+    await holdfast.withLock("split", (lease) => fenced(lease, undefined, split));
+    assert.equal(await count("name = 'split'"), 1);
+  });
+
+  test("a clock that stands still is no proof of a transaction", async () => {
+    const frozen = (statement) => db.query(statement.replace(/clock_timestamp\(\)|CURRENT_TIMESTAMP/g, "to_timestamp(1)"));
+    await holdfast.withLock("frozen", async (lease) => {
+      await assert.rejects(lease.fence(frozen), /not in a transaction/);
+      assert.equal(await count("name = 'frozen'"), 0);
+      await fenced(lease, undefined, frozen);
+    });
+    assert.equal(await count("name = 'frozen'"), 1);
+  });
+}
+
 if (dialect === "mysql") {
   const elsewhere = async (lease) => {
     const other = await pool.getConnection();
