@@ -66,7 +66,8 @@ func TestPausedHolderCommitsNothingThroughItsLibrary(t *testing.T) {
 	for dialect, programs := range map[fence.Dialect][]string{
 		fence.Postgres: {
 			python + "SQLAlchemy", python + "AsyncSQLAlchemy", python + "asyncpg", python + "AsyncPsycopg",
-			node + "Prisma", node + "Drizzle", node + "Knex", node + "Kysely", node + "TypeORM", node + "Sequelize", node + "postgres.js",
+			node + "Prisma", node + "Prisma8", node + "Drizzle", node + "Knex",
+			node + "Kysely", node + "TypeORM", node + "Sequelize", node + "postgres.js",
 		},
 		fence.MySQL: {python + "SQLAlchemy", python + "AsyncSQLAlchemy", node + "Knex"},
 	} {
@@ -143,7 +144,12 @@ func TestExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 		const prisma = new PrismaClient({ adapter: new PrismaPg(process.env.DATABASE_URL) });
 		await addFee(prisma, 42);
 		await prisma.$disconnect();`)
-	servertest.WriteFile(t, s.dir, "pg.mjs", js[1], `import { withLock } from "holdfast";
+	servertest.WriteFile(t, s.dir, "prisma8.mjs", js[1], `import { withLock } from "holdfast";
+		import { prisma8Client } from "./libraries.mjs";
+		const db = await prisma8Client();
+		await withLock("invoice:42", (lease) => addFee(db, lease, 42)).catch((error) => console.log("invoice", error));
+		await db.close();`)
+	servertest.WriteFile(t, s.dir, "pg.mjs", js[2], `import { withLock } from "holdfast";
 		import pg from "pg";
 		const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 		await withLock("invoice:42", (lease) => markPaid(pool, lease, 42)).catch((error) => console.log("invoice", error.name));
@@ -163,12 +169,14 @@ func TestExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 	step("node pg.mjs", "", 0)
 	step("python3 guide_sqlalchemy.py", "", 105) // That program adds 100 behind the session's cache.
 	step("node prisma.mjs", "", 110)
+	step("node prisma8.mjs", "", 115)
 	_, err = db.Exec("UPDATE holdfast_fence SET token = token + 1e12")
 	servertest.Check(t, err)
-	step("python3 guide_django.py", "try again", 110)
-	step("node pg.mjs", "StaleError", 110)
-	step("python3 guide_sqlalchemy.py", "try again: stale", 210)
-	step("node prisma.mjs", "try again: stale", 210)
+	step("python3 guide_django.py", "try again", 115)
+	step("node pg.mjs", "StaleError", 115)
+	step("node prisma8.mjs", "StaleError", 115)
+	step("python3 guide_sqlalchemy.py", "try again: stale", 215)
+	step("node prisma.mjs", "try again: stale", 215)
 
 	tested := s.run("cat libraries.mjs")
 	lines := regexp.MustCompile("`(lease\\.fence\\(\\(sql\\).*)`").FindAllStringSubmatch(string(guide), -1)

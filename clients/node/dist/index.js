@@ -1562,6 +1562,7 @@ var Transaction = class {
   #open;
   #dialect;
   #nest;
+  #read;
   run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   connection;
@@ -1571,6 +1572,7 @@ var Transaction = class {
   selects = 0;
   constructor(run2, library = {}) {
     this.run = run2;
+    this.#read = library.read ?? run2;
     this.#dialect = library.dialect;
     this.#nest = library.nest;
     this.connection = library.connection;
@@ -1595,7 +1597,7 @@ var Transaction = class {
   }
   #fetch(statement) {
     if (statement.startsWith("SELECT")) this.selects++;
-    return this.run(statement);
+    return this.#read(statement);
   }
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
   async savepoint() {
@@ -1626,7 +1628,7 @@ var Transaction = class {
     this.#dialect ??= await this.#askForDialect();
   }
   async #askForDialect() {
-    const version = await this.query("SELECT version() AS version").catch((error) => {
+    const version = await this.query("SELECT version() AS value").catch((error) => {
       if (!String(error).includes("no such function")) throw error;
       throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
     });
@@ -1705,6 +1707,7 @@ function transactionOn(given) {
   if (has("query", "escapeIdentifier")) return pg(target);
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
   if (has("$queryRawUnsafe")) return prisma(target);
+  if (has("query", "execute", "transaction") && "sql" in Object(target.raw)) return prisma8(given);
   if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement));
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement));
   if (typeof given === "function" && !has("unsafe")) return new Transaction(given);
@@ -1713,6 +1716,18 @@ function transactionOn(given) {
 function prisma(client) {
   const nest = () => client.$transaction(() => Promise.resolve());
   return new Transaction((statement) => client.$queryRawUnsafe(statement), { nest });
+}
+function prisma8(client) {
+  const run2 = (statement) => client.execute(client.raw.sql([statement]).affectedCount().build());
+  const read = (statement) => {
+    const columns = Object.fromEntries(columnsOf(statement).map((name) => [name, "sql/text@1"]));
+    return client.query(client.raw.sql([statement]).returnsRow(columns).build());
+  };
+  return new Transaction(run2, { read, nest: () => client.transaction(() => Promise.resolve()) });
+}
+function columnsOf(statement) {
+  if (statement.startsWith("SHOW CREATE TABLE")) return ["Table", "Create Table"];
+  return statement.startsWith("SHOW") ? ["Variable_name", "Value"] : ["value"];
 }
 function pg(client) {
   const options2 = { rowMode: "array", types: { getTypeParser: () => String } };
@@ -1790,7 +1805,7 @@ async function tableDefect(transaction, table, state) {
   const mayRead = state === "unused" || state === "used";
   if (!mayRead || !transaction.sentSavepoint) return void 0;
   await transaction.savepoint();
-  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
+  const defect = await transaction.query(`SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`);
   await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
   return defect;
 }

@@ -93,7 +93,7 @@ export async function tableDefect(transaction: Transaction, table: string, state
   if (!mayRead || !transaction.sentSavepoint) return undefined;
   // On Oracle's MySQL this query takes a snapshot, which an unused transaction drops again.
   await transaction.savepoint();
-  const defect = await transaction.query(render("mysql", statements.mysql.defect, table));
+  const defect = await transaction.query(`SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`);
   await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
   return defect as string;
 }

@@ -10,6 +10,8 @@ type Run = (statement: string) => unknown;
 interface Library {
   dialect?: Dialect;
   connection?: object;
+  /** Runs a statement that returns rows, if the library has another call for that. */
+  read?: Run;
   /** Runs an empty nested transaction. */
   nest?: () => unknown;
 }
@@ -27,6 +29,7 @@ export class Transaction {
   #open?: boolean;
   #dialect?: Dialect;
   readonly #nest?: () => unknown;
+  readonly #read: Run;
   readonly run: Run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   readonly connection?: object;
@@ -37,6 +40,7 @@ export class Transaction {
 
   constructor(run: Run, library: Library = {}) {
     this.run = run;
+    this.#read = library.read ?? run;
     this.#dialect = library.dialect;
     this.#nest = library.nest;
     this.connection = library.connection;
@@ -65,7 +69,7 @@ export class Transaction {
 
   #fetch(statement: string): unknown {
     if (statement.startsWith("SELECT")) this.selects++;
-    return this.run(statement);
+    return this.#read(statement);
   }
 
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
@@ -100,7 +104,7 @@ export class Transaction {
   }
 
   async #askForDialect(): Promise<Dialect> {
-    const version = await this.query("SELECT version() AS version").catch((error: unknown) => {
+    const version = await this.query("SELECT version() AS value").catch((error: unknown) => {
       if (!String(error).includes("no such function")) throw error;
       throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
     });
@@ -192,6 +196,7 @@ export function transactionOn(given: unknown): Transaction {
   if (has("query", "escapeIdentifier")) return pg(target);
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
   if (has("$queryRawUnsafe")) return prisma(target);
+  if (has("query", "execute", "transaction") && "sql" in Object(target.raw)) return prisma8(given as Prisma8);
   if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement)); // Drizzle
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement)); // Knex
   // The function of postgres.js takes a string for an identifier.
@@ -202,6 +207,29 @@ export function transactionOn(given: unknown): Transaction {
 function prisma(client: Methods): Transaction {
   const nest = (): unknown => client.$transaction(() => Promise.resolve());
   return new Transaction((statement) => client.$queryRawUnsafe(statement), { nest });
+}
+
+interface Prisma8 {
+  raw: { sql(parts: string[]): Record<"affectedCount" | "returnsRow", (columns?: object) => { build(): unknown }> };
+  query(plan: unknown): unknown;
+  execute(plan: unknown): unknown;
+  transaction(work: () => Promise<void>): unknown;
+}
+
+/** Prisma 8 must be told the columns of a result. */
+function prisma8(client: Prisma8): Transaction {
+  const run: Run = (statement) => client.execute(client.raw.sql([statement]).affectedCount().build());
+  const read: Run = (statement) => {
+    const columns = Object.fromEntries(columnsOf(statement).map((name) => [name, "sql/text@1"]));
+    return client.query(client.raw.sql([statement]).returnsRow(columns).build());
+  };
+  return new Transaction(run, { read, nest: () => client.transaction(() => Promise.resolve()) });
+}
+
+/** The fence calls each column "value", except where MySQL chooses the names. */
+function columnsOf(statement: string): string[] {
+  if (statement.startsWith("SHOW CREATE TABLE")) return ["Table", "Create Table"];
+  return statement.startsWith("SHOW") ? ["Variable_name", "Value"] : ["value"];
 }
 
 // The next two ignore how the program has configured its results.

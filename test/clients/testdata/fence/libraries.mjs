@@ -16,6 +16,24 @@ async function prisma(transactionOptions) {
   };
 }
 
+export async function prisma8Client() {
+  const { defineContract, postgres15, postgresDriver } = await import("@prisma/orm-postgres/contract-builder");
+  const contract = defineContract({ requiredCapabilities: [...postgres15, ...postgresDriver] }, ({ field, model, type }) => {
+    const fields = { id: field.column(type.Int()).id(), amount: field.column(type.Int()) };
+    return { models: { Invoice: model("Invoice", { fields }).sql({ table: "invoices" }) } };
+  });
+  return (await import("@prisma/orm-postgres/runtime")).default({ contract, url, verifyContractSignature: false });
+}
+
+async function prisma8() {
+  const db = await prisma8Client();
+  return {
+    transaction: (work) => db.transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.execute(tx.raw.sql([sql]).affectedCount().build()))),
+    outside: (lease) => lease.fence(db),
+    close: () => db.close(),
+  };
+}
+
 async function drizzle(driver) {
   const db = (await import(`drizzle-orm/${driver}`)).drizzle(url);
   return {
@@ -85,5 +103,5 @@ export const libraries = {
   Kysely: kysely,
   TypeORM: typeorm,
   Sequelize: sequelize,
-  ...(mysql ? {} : { "postgres.js": postgresJS, DrizzleOnPostgresJS: () => drizzle("postgres-js") }),
+  ...(mysql ? {} : { Prisma8: prisma8, "postgres.js": postgresJS, DrizzleOnPostgresJS: () => drizzle("postgres-js") }),
 };
