@@ -1708,10 +1708,21 @@ function transactionOn(given) {
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
   if (has("$queryRawUnsafe")) return prisma(target);
   if (has("query", "execute", "transaction") && "sql" in Object(target.raw)) return prisma8(given);
-  if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement));
+  if (has("execute", "select", "transaction")) return drizzle(target);
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement));
   if (typeof given === "function" && !has("unsafe")) return new Transaction(given);
   throw new TypeError(usage);
+}
+function drizzle(client) {
+  return new Transaction(async (statement) => {
+    try {
+      return await client.execute(statement);
+    } catch (error) {
+      if (!(error instanceof TypeError && error.message.includes("getSQL"))) throw error;
+      const remedy2 = "with an older one, write lease.fence((text) => tx.execute(sql.raw(text)))";
+      throw new HoldfastError(`fence needs Drizzle 0.34 or later; ${remedy2}`, "invalid", { cause: error });
+    }
+  });
 }
 function prisma(client) {
   const nest = () => client.$transaction(() => Promise.resolve());

@@ -197,11 +197,23 @@ export function transactionOn(given: unknown): Transaction {
   if (has("query", "execute", "beginTransaction")) return mysql2(target);
   if (has("$queryRawUnsafe")) return prisma(target);
   if (has("query", "execute", "transaction") && "sql" in Object(target.raw)) return prisma8(given as Prisma8);
-  if (has("execute", "select", "transaction")) return new Transaction((statement) => target.execute(statement)); // Drizzle
+  if (has("execute", "select", "transaction")) return drizzle(target);
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement)); // Knex
   // The function of postgres.js takes a string for an identifier.
   if (typeof given === "function" && !has("unsafe")) return new Transaction(given as Run);
   throw new TypeError(usage);
+}
+
+function drizzle(client: Methods): Transaction {
+  return new Transaction(async (statement) => {
+    try {
+      return await client.execute(statement);
+    } catch (error) {
+      if (!(error instanceof TypeError && error.message.includes("getSQL"))) throw error;
+      const remedy = "with an older one, write lease.fence((text) => tx.execute(sql.raw(text)))";
+      throw new HoldfastError(`fence needs Drizzle 0.34 or later; ${remedy}`, "invalid", { cause: error });
+    }
+  });
 }
 
 function prisma(client: Methods): Transaction {

@@ -8,7 +8,7 @@ import * as holdfast from "holdfast";
 import mysql from "mysql2/promise";
 import pg from "pg";
 
-import { dialect, libraries, url } from "./libraries.mjs";
+import { dialect, libraries, oldDrizzle, url } from "./libraries.mjs";
 
 const write = "INSERT INTO item VALUES (1)";
 const waiters = {
@@ -34,6 +34,13 @@ async function commit(lease) {
   await lease.fence(other);
   await other.query("COMMIT");
 }
+
+test("a Drizzle that is too old is told what to write", async (t) => {
+  const library = await oldDrizzle({ direct: true });
+  t.after(library.close);
+  const fenced = holdfast.withLock("old", (lease) => library.transaction((fence) => fence(lease)));
+  await assert.rejects(fenced, { code: "invalid", message: /Drizzle 0\.34.*sql\.raw/ });
+});
 
 for (const [name, open] of Object.entries(libraries)) {
   describe(name, async () => {

@@ -5,6 +5,10 @@ export const url = process.env.DATABASE_URL.split("?")[0];
 export const dialect = url.startsWith("mysql") ? "mysql" : "postgres";
 const mysql = dialect === "mysql";
 
+async function newPool() {
+  return mysql ? (await import("mysql2")).createPool(url) : new (await import("pg")).Pool({ connectionString: url });
+}
+
 async function prisma(transactionOptions) {
   const { PrismaClient } = await import(`./prisma/${mysql ? "mysql" : "postgresql"}/client/index.js`);
   const adapter = mysql ? new (await import("@prisma/adapter-mariadb")).PrismaMariaDb(url) : new (await import("@prisma/adapter-pg")).PrismaPg(url);
@@ -43,6 +47,19 @@ async function drizzle(driver) {
   };
 }
 
+/** With direct, the fence gets the transaction itself, which this version does not support. */
+export async function oldDrizzle({ direct } = {}) {
+  const { sql } = await import("drizzle-orm-0.33");
+  const pool = await newPool();
+  const db = (await import(`drizzle-orm-0.33/${mysql ? "mysql2" : "node-postgres"}`)).drizzle(pool);
+  const fence = (tx) => (lease) => (direct ? lease.fence(tx) : lease.fence((text) => tx.execute(sql.raw(text))));
+  return {
+    transaction: (work) => db.transaction((tx) => work(fence(tx), (text) => tx.execute(sql.raw(text)))),
+    outside: fence(db),
+    close: () => pool.end(),
+  };
+}
+
 async function knex() {
   const db = (await import("knex")).default({ client: mysql ? "mysql2" : "pg", connection: url });
   return {
@@ -56,7 +73,7 @@ async function knex() {
 
 async function kysely() {
   const { CompiledQuery, Kysely, MysqlDialect, PostgresDialect } = await import("kysely");
-  const pool = mysql ? (await import("mysql2")).createPool(url) : new (await import("pg")).Pool({ connectionString: url });
+  const pool = await newPool();
   const db = new Kysely({ dialect: new (mysql ? MysqlDialect : PostgresDialect)({ pool }) });
   const fence = (trx) => (lease) => lease.fence((sql) => trx.executeQuery(CompiledQuery.raw(sql)));
   return {
@@ -99,6 +116,7 @@ async function postgresJS() {
 export const libraries = {
   Prisma: prisma,
   Drizzle: () => drizzle(mysql ? "mysql2" : "node-postgres"),
+  OldDrizzle: oldDrizzle,
   Knex: knex,
   Kysely: kysely,
   TypeORM: typeorm,
