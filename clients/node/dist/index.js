@@ -1566,6 +1566,7 @@ var Transaction = class {
   run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   connection;
+  source;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
   /** How many SELECTs the fence has sent. */
@@ -1576,6 +1577,7 @@ var Transaction = class {
     this.#dialect = library.dialect;
     this.#nest = library.nest;
     this.connection = library.connection;
+    this.source = library.source;
   }
   /** It is known once learnDialect has returned. */
   get dialect() {
@@ -1710,7 +1712,7 @@ function transactionOn(given) {
   if (has("query", "execute", "transaction") && "sql" in Object(target.raw)) return prisma8(given);
   if (has("execute", "select", "transaction")) return drizzle(target);
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement));
-  if (typeof given === "function" && !has("unsafe")) return new Transaction(given);
+  if (typeof given === "function" && !has("unsafe")) return new Transaction(given, { source: String(given) });
   throw new TypeError(usage);
 }
 function drizzle(client) {
@@ -1754,9 +1756,11 @@ function mysql2(given) {
 var maxSessions = 1e4;
 var denied = ["1142"];
 var noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
+var leak = "the function for fence leaves its statements prepared, which will use up the server's max_prepared_stmt_count; call query in place of execute, or pass the connection";
 var engineClause = /^\).*? ENGINE=(\w+)/m;
 var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 var sessions = /* @__PURE__ */ new Map();
+var tried = /* @__PURE__ */ new Set();
 var Probe = class {
   constructor(transaction) {
     this.transaction = transaction;
@@ -1783,6 +1787,23 @@ var Probe = class {
     if (!await transaction.savepoint()) return giveUp(noSavepoint);
     await this.#read();
     return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
+  }
+  /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
+  async warnOfLeak() {
+    const { source } = this.transaction;
+    if (source === void 0 || tried.has(source)) return;
+    tried.add(source);
+    try {
+      const before = await this.#countPrepared("'Com_stmt_prepare', 'Com_stmt_close'");
+      if (await this.#countPrepared("'Com_stmt_close', 'Com_stmt_prepare'") > before) warnOnce(leak);
+    } catch {
+    }
+  }
+  /** Each order of the names makes another statement, which counts too if it stays prepared. */
+  async #countPrepared(names) {
+    this.#counters.readings++;
+    const rows = await this.transaction.rows(`SHOW SESSION STATUS WHERE Variable_name IN (${names})`);
+    return rows.reduce((sum, [name, value]) => sum + (name === "Com_stmt_close" ? -Number(value) : Number(value)), 0);
   }
   /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
   remember() {
@@ -1924,6 +1945,7 @@ var Check = class {
     await this.requireTransaction();
     const probe = new Probe(this.transaction);
     const state = await probe.ask();
+    await probe.warnOfLeak();
     const outdated = state === "used" ? await this.outdatedName(names) : void 0;
     await this.examine(state);
     const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];

@@ -103,6 +103,7 @@ class Check {
     await this.requireTransaction();
     const probe = new Probe(this.transaction);
     const state = await probe.ask();
+    await probe.warnOfLeak();
     const outdated = state === "used" ? await this.outdatedName(names) : undefined;
     await this.examine(state);
     const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];

@@ -20,11 +20,17 @@ interface Counters {
 const maxSessions = 10_000;
 const denied = ["1142"];
 const noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
+const leak =
+  "the function for fence leaves its statements prepared, which will use up the server's max_prepared_stmt_count; " +
+  "call query in place of execute, or pass the connection";
 const engineClause = /^\).*? ENGINE=(\w+)/m;
 const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 
 /** The counters of each session whose last fence has left no snapshot, oldest first. */
 const sessions = new Map<string, Counters>();
+
+/** The source texts of the functions that warnOfLeak has tried. */
+const tried = new Set<string>();
 
 /** What one fence knows of its transaction. */
 export class Probe {
@@ -54,6 +60,26 @@ export class Probe {
     if (!(await transaction.savepoint())) return giveUp(noSavepoint);
     await this.#read();
     return this.#counters.savepoints === now.savepoints ? "unused" : "used";
+  }
+
+  /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
+  async warnOfLeak(): Promise<void> {
+    const { source } = this.transaction;
+    if (source === undefined || tried.has(source)) return;
+    tried.add(source);
+    try {
+      const before = await this.#countPrepared("'Com_stmt_prepare', 'Com_stmt_close'");
+      if ((await this.#countPrepared("'Com_stmt_close', 'Com_stmt_prepare'")) > before) warnOnce(leak);
+    } catch {
+      // The function may refuse several rows. A broken transaction fails its next statement too.
+    }
+  }
+
+  /** Each order of the names makes another statement, which counts too if it stays prepared. */
+  async #countPrepared(names: string): Promise<number> {
+    this.#counters.readings++;
+    const rows = await this.transaction.rows(`SHOW SESSION STATUS WHERE Variable_name IN (${names})`);
+    return rows.reduce((sum, [name, value]) => sum + (name === "Com_stmt_close" ? -Number(value) : Number(value)), 0);
   }
 
   /** Tells the session's next fence that this one, which has ended, has left no snapshot. */

@@ -14,6 +14,8 @@ interface Library {
   read?: Run;
   /** Runs an empty nested transaction. */
   nest?: () => unknown;
+  /** The source text of the function, if the program has written it. */
+  source?: string;
 }
 
 const noTransaction = ["25P01", "3B001", "1305"];
@@ -33,6 +35,7 @@ export class Transaction {
   readonly run: Run;
   /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   readonly connection?: object;
+  readonly source?: string;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
   /** How many SELECTs the fence has sent. */
@@ -44,6 +47,7 @@ export class Transaction {
     this.#dialect = library.dialect;
     this.#nest = library.nest;
     this.connection = library.connection;
+    this.source = library.source;
   }
 
   /** It is known once learnDialect has returned. */
@@ -200,7 +204,7 @@ export function transactionOn(given: unknown): Transaction {
   if (has("execute", "select", "transaction")) return drizzle(target);
   if (has("raw", "select", "transaction")) return new Transaction((statement) => target.raw(statement)); // Knex
   // The function of postgres.js takes a string for an identifier.
-  if (typeof given === "function" && !has("unsafe")) return new Transaction(given as Run);
+  if (typeof given === "function" && !has("unsafe")) return new Transaction(given as Run, { source: String(given) });
   throw new TypeError(usage);
 }
 

@@ -228,6 +228,19 @@ if (dialect === "mysql") {
     assert.match(warn.mock.calls[0].arguments[0], /cannot detect an old snapshot/);
   });
 
+  test("only a function that leaves its statements prepared is warned of that", async (t) => {
+    const warn = t.mock.method(process, "emitWarning", () => {});
+    const warned = () => warn.mock.calls.some((call) => call.arguments[0].includes("max_prepared_stmt_count"));
+    await holdfast.withLock("leak", async (lease) => {
+      await db.execute("SELECT 'the program may prepare its own statements'");
+      await fenced(lease, undefined, (text) => db.query(text));
+      await fenced(lease, undefined, (text) => db.execute(text).finally(() => db.unprepare(text)));
+      assert(!warned());
+      await fenced(lease, undefined, (text) => db.execute(text));
+      assert(warned());
+    });
+  });
+
   test("mysql2's connection with callbacks works, also without autocommit", async () => {
     await db.query("SET autocommit = 0");
     await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));

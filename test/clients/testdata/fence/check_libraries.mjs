@@ -27,6 +27,9 @@ async function column(query) {
   return (result.rows ?? result[0]).map((row) => String(Object.values(row)[0]));
 }
 
+const [version] = await column("SELECT version()");
+const sessionStatus = `${version.includes("MariaDB") ? "information_schema" : "performance_schema"}.session_status`;
+
 const record = (token, db = admin) => db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('k', ${token})`);
 
 async function commit(lease) {
@@ -109,6 +112,20 @@ for (const [name, open] of Object.entries(libraries)) {
       await assert.rejects(library.outside(lease), /not in a transaction/);
       assert.deepEqual(await column("SELECT token FROM holdfast_fence"), []);
       await fencedWrite();
+    });
+
+    test("prepared statements do not pile up", async () => {
+      const prepared = {
+        postgres: "SELECT count(*) FROM pg_prepared_statements",
+        mysql: `SELECT SUM(IF(variable_name = 'Com_stmt_close', -1, 1) * variable_value) FROM ${sessionStatus}
+          WHERE variable_name IN ('Com_stmt_prepare', 'Com_stmt_close')`,
+      }[dialect];
+      await library.transaction(async (fence, execute) => {
+        for (let i = 0; i < 10; i++) await holdfast.withLock("many", fence);
+        await execute(`INSERT INTO item ${prepared}`);
+      });
+      const [count] = await column("SELECT n FROM item");
+      assert(Number(count) < 10, `${count} statements are prepared after 10 leases`);
     });
 
     test("a lease that ends during the wait for its row is refused", { timeout: 30_000 }, async (t) => {

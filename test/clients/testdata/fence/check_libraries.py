@@ -134,6 +134,15 @@ class Library:
             await self.outside(self.lease)
         self.assertEqual(sql("SELECT token FROM holdfast_fence"), [])
 
+    @unittest.skipUnless(DIALECT == "postgres", "the drivers for MySQL prepare nothing by themselves")
+    async def test_prepared_statements_do_not_pile_up(self):
+        async with self.transaction() as (fence, execute):
+            for _ in range(180):  # asyncpg keeps up to 100, and SQLAlchemy up to 150.
+                with holdfast.lock("many") as lease:
+                    await fence(lease)
+            await execute("INSERT INTO item SELECT count(*) FROM pg_prepared_statements")
+        self.assertLess(sql("SELECT n FROM item")[0], 160)
+
     @needs_a_server
     async def test_lease_that_ends_during_the_wait_for_its_row_is_refused(self):
         with busy_row(self.lease.release):
