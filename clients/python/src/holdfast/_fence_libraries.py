@@ -35,7 +35,7 @@ def transaction_of(target: Any) -> Transaction:
     if _is(target, "sqlalchemy", "scoped_session"):
         target = target()
     if _is(target, "sqlalchemy", "Session"):
-        target = target.connection()
+        target = _connection_of(target)
     if _is(target, "sqlalchemy", "Connection"):
         return _sqlalchemy(target)
     if _is_function(target):
@@ -88,6 +88,16 @@ def _async_psycopg(connection: Any) -> Transaction:
             return await cursor.fetchall() if cursor.description else None
 
     return Transaction(run, awaits=True, dialect="postgres", connection=connection)
+
+
+def _connection_of(session: Any) -> Any:
+    try:
+        return session.connection()
+    except Exception as error:
+        if not _is(error, "sqlalchemy", "UnboundExecutionError"):
+            raise
+        remedy = 'pass session.connection(bind_arguments={"mapper": Model}), and await that under asyncio'
+        raise Error(f"this Session has no default database; {remedy}", "invalid") from error
 
 
 def _sqlalchemy(connection: Any) -> Transaction:

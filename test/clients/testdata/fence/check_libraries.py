@@ -24,6 +24,11 @@ admin, others = libraries.engine(isolation_level="AUTOCOMMIT"), libraries.engine
 needs_a_server = unittest.skipIf(DIALECT == "sqlite", "SQLite does not show who waits")
 
 
+class Item(orm.declarative_base()):
+    __tablename__ = "item"
+    n = sqlalchemy.Column(sqlalchemy.Integer, primary_key=True)
+
+
 def sql(statement):
     with admin.connect() as connection:
         result = connection.exec_driver_sql(statement)
@@ -199,13 +204,6 @@ class AsyncLibrary(Library):
 
 class SQLAlchemyObjects(WithLease):
     def test_pending_object_is_not_committed(self):
-        class Item:
-            pass
-
-        table = sqlalchemy.Table(
-            "item", sqlalchemy.MetaData(), sqlalchemy.Column("n", sqlalchemy.Integer, primary_key=True)
-        )
-        orm.registry().map_imperatively(Item, table)
         record(self.lease.token + 1)
         with (
             self.assertRaises(sqlalchemy.exc.SQLAlchemyError),
@@ -216,6 +214,27 @@ class SQLAlchemyObjects(WithLease):
             item.n = 1
             self.assertRaises(holdfast.StaleError, self.lease.fence, session)
         self.assertEqual(sql("SELECT n FROM item"), [])
+
+    async def test_session_with_only_binds_is_told_to_pass_its_connection(self):
+        remedy = r'session.connection\(bind_arguments={"mapper": Model}\)'
+        with orm.Session(binds={Item: others}) as session, session.begin():
+            self.assertRaisesRegex(holdfast.Error, remedy, self.lease.fence, session)
+            self.lease.fence(session.connection(bind_arguments={"mapper": Item}))
+            session.add(Item(n=1))
+        self.assertEqual(sql("SELECT token FROM holdfast_fence"), [self.lease.token])
+
+        sql("UPDATE holdfast_fence SET token = token + 1")
+        pool = libraries.engine(libraries.ASYNC_DRIVER)
+        self.addAsyncCleanup(pool.dispose)
+        async with sqlalchemy_asyncio.AsyncSession(binds={Item: pool}) as session:
+            with self.assertRaisesRegex(holdfast.Error, remedy):
+                await self.lease.fence_async(session)
+            with self.assertRaises(holdfast.StaleError):
+                await self.lease.fence_async(await session.connection(bind_arguments={"mapper": Item}))
+            session.add(Item(n=2))
+            with self.assertRaises(sqlalchemy.exc.SQLAlchemyError):
+                await session.commit()
+        self.assertEqual(sql("SELECT n FROM item"), [1])
 
     async def test_scoped_sessions_are_accepted(self):
         session = orm.scoped_session(orm.sessionmaker(others))
