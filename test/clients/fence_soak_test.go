@@ -114,6 +114,10 @@ func TestEachLibraryFences(t *testing.T) {
 			s, _ := newFenceSite(t, dialect)
 			s.run("python3 check_libraries.py")
 		})
+		t.Run("old-sqlalchemy/"+string(dialect), func(t *testing.T) {
+			s, _ := newFenceSite(t, dialect)
+			s.run(`PYTHONPATH="$LIBRARIES/old:$PYTHONPATH" python3 check_old_sqlalchemy.py`)
+		})
 		if dialect != fence.SQLite {
 			t.Run("node/"+string(dialect), func(t *testing.T) {
 				s, _ := newFenceSite(t, dialect)

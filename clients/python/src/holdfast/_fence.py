@@ -11,7 +11,7 @@ from ._errors import Error, LostError
 from ._fence_libraries import sqlalchemy_async, transaction_of, transaction_of_async
 from ._fence_mysql import Probe, State, table_defect
 from ._fence_sql import STATEMENTS, render
-from ._fence_transaction import Transaction, has_code
+from ._fence_transaction import OUTSIDE, Transaction, has_code
 from ._session import complete
 from ._stale import stale_error
 
@@ -69,7 +69,7 @@ class Fence:
         if self.kind == "permit":
             raise Error("a fence would reject valid holders of a semaphore; use a lock", "invalid")
         if not await transaction.is_open(self.table):
-            raise Error("this statement would commit by itself; call fence inside a transaction", "invalid")
+            raise Error(OUTSIDE, "invalid")
         try:
             self.check_lease()
         except LostError:
@@ -79,8 +79,9 @@ class Fence:
         state = await probe.ask() if transaction.dialect == "mysql" else "unknown"
         outdated = await self._outdated_names(transaction) if state == "used" else []
         await self._examine(transaction, state)
-        for name in self.tokens:
-            self._compare(name, await self._record(transaction, name))
+        async with transaction.writing():
+            for name in self.tokens:
+                self._compare(name, await self._record(transaction, name))
         self.check_lease()  # The wait for a row may have been long.
         if outdated:
             raise Error(

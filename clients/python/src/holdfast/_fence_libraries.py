@@ -2,11 +2,13 @@
 
 import contextlib
 import inspect
+import sys
+from collections.abc import AsyncIterator
 from typing import Any
 
 from ._errors import Error
 from ._fence_sql import render
-from ._fence_transaction import ABORT, Transaction
+from ._fence_transaction import ABORT, OUTSIDE, SAVEPOINT, Transaction
 
 _DRIVERS = {  # the dialect, by the package that defines the connection's class
     "psycopg": "postgres",
@@ -39,7 +41,7 @@ def transaction_of(target: Any) -> Transaction:
     if _is(target, "sqlalchemy", "Connection"):
         return _sqlalchemy(target)
     if _is_function(target):
-        return Transaction(target)
+        return _Function(target)
     return _Cursor(target)
 
 
@@ -105,8 +107,33 @@ def _sqlalchemy(connection: Any) -> Transaction:
         raise Error(f"fence needs PostgreSQL, MySQL or SQLite, and not {connection.dialect.name}", "invalid")
     if dialect == "sqlite":
         return _SQLAlchemyOnSQLite(connection)
-    driver = connection.connection.driver_connection
-    return Transaction(connection.exec_driver_sql, dialect=dialect, connection=driver)
+    return _SQLAlchemy(connection, dialect)
+
+
+class _SQLAlchemy(Transaction):
+    def __init__(self, connection: Any, dialect: str) -> None:
+        driver = connection.connection.driver_connection
+        super().__init__(connection.exec_driver_sql, dialect=dialect, connection=driver)
+        self._owner = connection
+
+    async def is_open(self, table: str) -> bool:
+        # Outside its own transactions, version 1.4 keeps a savepoint, but commits after each write.
+        manual = self._owner.get_execution_options().get("autocommit") is False
+        self._open = await super().is_open(table) and (manual or self._owner.in_transaction())
+        return self._open
+
+
+class _Function(Transaction):
+    @contextlib.asynccontextmanager
+    async def writing(self) -> AsyncIterator[None]:
+        """The function may hide a connection of SQLAlchemy 1, whose commit would end this savepoint."""
+        if not getattr(sys.modules.get("sqlalchemy"), "__version__", "").startswith("1."):
+            yield
+            return
+        await self.run(SAVEPOINT)
+        yield
+        if not await self._succeeds(f"RELEASE {SAVEPOINT}"):
+            raise Error(OUTSIDE, "invalid")
 
 
 class _SQLAlchemyOnSQLite(Transaction):

@@ -9,6 +9,7 @@ from typing import Any
 from ._errors import Error
 
 ABORT = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
+OUTSIDE = "this statement would commit by itself; call fence inside a transaction"
 SAVEPOINT = "SAVEPOINT holdfast_fence"
 
 _NO_TRANSACTION = ("25P01", "3B001", 1305)
@@ -53,6 +54,10 @@ class Transaction:
 
     def library_errors(self) -> contextlib.AbstractContextManager[object]:
         """Return a block that turns the driver's errors into those that the program expects."""
+        return contextlib.nullcontext()
+
+    def writing(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """Return a block for the fence's writes, which fails if they have committed."""
         return contextlib.nullcontext()
 
     async def run(self, statement: str) -> Any:
@@ -109,14 +114,17 @@ class Transaction:
 
     async def _keeps_a_savepoint(self) -> bool:
         """This takes no snapshot, and also exposes a function that gives each statement a transaction."""
+        self.sent_savepoint = await self._succeeds(SAVEPOINT) and await self._succeeds(f"RELEASE {SAVEPOINT}")
+        return self.sent_savepoint
+
+    async def _succeeds(self, statement: str) -> bool:
+        """Run a statement about a savepoint, and report whether its transaction was there."""
         try:
-            await self.run(SAVEPOINT)
-            await self.run(f"RELEASE {SAVEPOINT}")
+            await self.run(statement)
         except Exception as error:
             if has_code(error, _NO_TRANSACTION):
                 return False
             raise
-        self.sent_savepoint = True
         return True
 
     async def fail(self) -> None:

@@ -9,6 +9,7 @@ cat "${inputs[@]}" | cmp -s - installed && exit
 
 python3 -m venv venv
 venv/bin/pip install --quiet --disable-pip-version-check -r "$here/requirements.txt"
+venv/bin/pip install --quiet --disable-pip-version-check --no-deps --upgrade --target old SQLAlchemy==1.4.54
 cp "$here"/package{,-lock}.json .
 npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 
