@@ -26,7 +26,7 @@ export interface Hold {
    * Records the token in a transaction, as its first statement. Commit even if it only reads. Pass the
    * transaction of Prisma, Drizzle or Knex, a pg client, a mysql2 connection, or a function that runs a
    * statement and returns its rows. It throws StaleError if a later holder has been there, and else
-   * LostError if the lease has ended. Any error undoes the transaction.
+   * LostError if the lease has ended. After any error, write nothing more, and roll back.
    */
   fence(transaction: object | ((statement: string) => unknown), options?: FenceOptions): Promise<void>;
 }

@@ -101,7 +101,8 @@ class Lease:
 
         Pass a Session or Connection of SQLAlchemy, a DB-API cursor, or a function that runs a statement
         and returns its rows. This raises StaleError if a later holder has been there, and else LostError
-        if the lease has ended. Any error undoes the transaction. The table must exist; see fence_schema.
+        if the lease has ended. After any error, write nothing more, and roll back.
+        The table must exist; see fence_schema.
         """
         Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
 
