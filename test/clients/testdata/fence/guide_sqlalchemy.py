@@ -22,9 +22,8 @@ async def main():
     example.Invoice = Invoice
     engine = libraries.engine(libraries.ASYNC_DRIVER)
     async with AsyncSession(engine, expire_on_commit=False) as session:
-        async with session.begin():
-            cached = await session.get(Invoice, 42)
-            await session.execute(text("UPDATE invoices SET amount = amount + 100"))
+        cached = await session.get(Invoice, 42)  # This leaves a transaction open, as a login does.
+        await session.execute(text("UPDATE invoices SET amount = amount + 100"))
         await example.add_fee(session, cached.id)
     await engine.dispose()
 
