@@ -182,10 +182,11 @@ func TestExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 	step("python3 guide_sqlalchemy.py", "try again: stale", 215)
 	step("node prisma.mjs", "try again: stale", 215)
 
-	tested := s.run("cat libraries.mjs")
-	lines := regexp.MustCompile("`(lease\\.fence\\(\\(sql\\).*)`").FindAllStringSubmatch(string(guide), -1)
-	if len(lines) != 4 {
-		t.Errorf("the guide has %d lines for other libraries, want 4", len(lines))
+	tested := s.run("cat libraries.mjs") + js[2]
+	_, node, _ := strings.Cut(string(guide), "\n## Node\n")
+	lines := regexp.MustCompile("`(lease\\.fence\\(.*)` \\|").FindAllStringSubmatch(node, -1)
+	if len(lines) != 10 {
+		t.Errorf("the guide has %d lines for Node's libraries, want 10", len(lines))
 	}
 	for _, line := range lines {
 		if !strings.Contains(tested, line[1]) {
