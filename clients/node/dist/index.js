@@ -1844,10 +1844,10 @@ async function tableDefect(transaction, table, state) {
 
 // src/fence_postgres.ts
 init_define_FENCE_STATEMENTS();
-var transactionID = "pg_backend_pid()::text || '-' || (extract(epoch FROM CURRENT_TIMESTAMP) * 1000000)::bigint::text";
+var transactionID = "concat(pg_backend_pid(), '-', (date_part('epoch', CURRENT_TIMESTAMP) * float8 '1e6')::bigint)";
 async function survey(transaction, namesake = "''") {
-  const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} ELSE '' END`;
-  const value = await transaction.query(`SELECT ${id} || ':' || (${namesake}) AS value`);
+  const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} END`;
+  const value = await transaction.query(`SELECT concat(${id}, ':', (${namesake})) AS value`);
   const match = /^(\d+-\d+)?:([^]*)$/.exec(String(value));
   if (!match) throw new TypeError("the function for fence must run its statement, and return the rows");
   return { id: match[1], schema: match[2] };
@@ -1925,7 +1925,7 @@ var Check = class {
   async runOnPostgres(names) {
     const { transaction, table } = this;
     const namesake = table.includes(".") || this.passed.has(table) ? void 0 : this.statement("namesake");
-    const { id, schema } = await survey(transaction, namesake);
+    const { id, schema } = transaction.connection && !namesake ? {} : await survey(transaction, namesake);
     if (schema) {
       throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }

@@ -2,7 +2,7 @@
 
 import { HoldfastError } from "./errors";
 import { Probe, type State, tableDefect } from "./fence_mysql";
-import { onlyIn, survey } from "./fence_postgres";
+import { onlyIn, type Survey, survey } from "./fence_postgres";
 import { invalid, render, statements } from "./fence_sql";
 import type { Kind } from "./protocol";
 import { staleError } from "./stale";
@@ -81,7 +81,8 @@ class Check {
   private async runOnPostgres(names: string[]): Promise<void> {
     const { transaction, table } = this;
     const namesake = table.includes(".") || this.passed.has(table) ? undefined : this.statement("namesake");
-    const { id, schema } = await survey(transaction, namesake);
+    // With pg's own client and nothing to search for, a savepoint is the cheaper proof.
+    const { id, schema }: Partial<Survey> = transaction.connection && !namesake ? {} : await survey(transaction, namesake);
     if (schema) {
       throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }

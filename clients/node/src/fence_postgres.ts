@@ -4,9 +4,9 @@ import type { Transaction } from "./transaction";
 
 // This names a transaction by its session and its start. The number from txid_current would fail on
 // a replica behind a proxy, and a local setting can make a proxy pin its connection.
-const transactionID = "pg_backend_pid()::text || '-' || (extract(epoch FROM CURRENT_TIMESTAMP) * 1000000)::bigint::text";
+const transactionID = "concat(pg_backend_pid(), '-', (date_part('epoch', CURRENT_TIMESTAMP) * float8 '1e6')::bigint)";
 
-interface Survey {
+export interface Survey {
   /** It is missing until the clock has moved, because the next transaction could have the same start. */
   id?: string;
   /** The result of the query for a namesake. */
@@ -15,8 +15,8 @@ interface Survey {
 
 /** Identifies the transaction. The same statement runs the query for a namesake, if there is one. */
 export async function survey(transaction: Transaction, namesake = "''"): Promise<Survey> {
-  const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} ELSE '' END`;
-  const value = await transaction.query(`SELECT ${id} || ':' || (${namesake}) AS value`);
+  const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} END`;
+  const value = await transaction.query(`SELECT concat(${id}, ':', (${namesake})) AS value`);
   const match = /^(\d+-\d+)?:([^]*)$/.exec(String(value));
   if (!match) throw new TypeError("the function for fence must run its statement, and return the rows");
   return { id: match[1], schema: match[2] };
