@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, beforeEach, describe, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { inspect } from "node:util";
 
 import * as holdfast from "holdfast";
 import mysql from "mysql2/promise";
@@ -27,8 +28,14 @@ async function column(query) {
   return (result.rows ?? result[0]).map((row) => String(Object.values(row)[0]));
 }
 
-const [version] = await column("SELECT version()");
-const sessionStatus = `${version.includes("MariaDB") ? "information_schema" : "performance_schema"}.session_status`;
+// Returns the number of statements that are prepared in a library's session.
+async function countPrepared(execute) {
+  const number = async (query) => Number(/'(\d+)'/.exec(inspect(await execute(query), { depth: 3 }))[1]); // The results differ in shape.
+  if (dialect === "postgres") return number("SELECT count(*)::text AS value FROM pg_prepared_statements");
+  const counter = (name) => number(`SHOW STATUS LIKE 'Com_stmt_${name}'`);
+  // The first counter includes the statements that the server has refused to prepare.
+  return Math.min(await counter("prepare"), await counter("execute")) - (await counter("close"));
+}
 
 const record = (token, db = admin) => db.query(`INSERT INTO holdfast_fence (name, token) VALUES ('k', ${token})`);
 
@@ -115,17 +122,11 @@ for (const [name, open] of Object.entries(libraries)) {
     });
 
     test("prepared statements do not pile up", async () => {
-      const prepared = {
-        postgres: "SELECT count(*) FROM pg_prepared_statements",
-        mysql: `SELECT SUM(IF(variable_name = 'Com_stmt_close', -1, 1) * variable_value) FROM ${sessionStatus}
-          WHERE variable_name IN ('Com_stmt_prepare', 'Com_stmt_close')`,
-      }[dialect];
-      await library.transaction(async (fence, execute) => {
+      const count = await library.transaction(async (fence, execute) => {
         for (let i = 0; i < 10; i++) await holdfast.withLock("many", fence);
-        await execute(`INSERT INTO item ${prepared}`);
+        return countPrepared(execute);
       });
-      const [count] = await column("SELECT n FROM item");
-      assert(Number(count) < 10, `${count} statements are prepared after 10 leases`);
+      assert(count < 10, `${count} statements are prepared after 10 leases`);
     });
 
     test("a lease that ends during the wait for its row is refused", { timeout: 30_000 }, async (t) => {

@@ -14,7 +14,7 @@ async function prisma(transactionOptions) {
   const adapter = mysql ? new (await import("@prisma/adapter-mariadb")).PrismaMariaDb(url) : new (await import("@prisma/adapter-pg")).PrismaPg(url);
   const client = new PrismaClient({ adapter, transactionOptions });
   return {
-    transaction: (work) => client.$transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.$executeRawUnsafe(sql))),
+    transaction: (work) => client.$transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.$queryRawUnsafe(sql))),
     outside: (lease) => lease.fence(client),
     close: () => client.$disconnect(),
   };
@@ -32,7 +32,7 @@ export async function prisma8Client() {
 async function prisma8() {
   const db = await prisma8Client();
   return {
-    transaction: (work) => db.transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.execute(tx.raw.sql([sql]).affectedCount().build()))),
+    transaction: (work) => db.transaction((tx) => work((lease) => lease.fence(tx), (sql) => tx.query(tx.raw.sql([sql]).returnsRow({ value: "pg/text@1" }).build()).toArray())),
     outside: (lease) => lease.fence(db),
     close: () => db.close(),
   };

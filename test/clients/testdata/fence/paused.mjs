@@ -7,7 +7,7 @@ import * as holdfast from "holdfast";
 import { libraries } from "./libraries.mjs";
 
 const library = await libraries[process.argv[2]]();
-await library.transaction((_, execute) => execute("SELECT 1")); // This connects.
+await library.transaction((_, execute) => execute("SELECT version() AS value")); // This connects.
 
 async function work(lease) {
   writeFileSync("started", "");
