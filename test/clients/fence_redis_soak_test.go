@@ -298,7 +298,9 @@ func TestThreeLanguagesRaiseOneCounterInRedisDespitePauses(t *testing.T) {
 
 func TestRedisExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 	section := redisSectionOfTheGuide(t)
-	s, rdb := newRedisSite(t, "server", redistest.Start(t, redistest.Spec{}).Addr())
+	server := redistest.Start(t, redistest.Spec{})
+	s, rdb := newRedisSite(t, "server", server.Addr())
+	s.env = append(s.env, "HOLDFAST_STORE="+server.URL()) // Most users keep the locks beside the data.
 	servertest.WriteFile(t, s.dir, "example.py", fencedBlocks(section, "python")[0],
 		"import libraries\nprint('took', take_item(libraries.connect(), 42))")
 	servertest.WriteFile(t, s.dir, "example.mjs", fencedBlocks(section, "js")[0], `import { close, connect } from "./libraries.mjs";
@@ -315,7 +317,7 @@ func TestRedisExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 		step("took false", "")
 		servertest.Check(t, rdb.Set(t.Context(), "stock:42", 2, 0).Err())
 		step("took true", "1")
-		servertest.Check(t, redisfence.Do(t.Context(), rdb, fence.Token("stock:42", math.MaxInt64), "GET", "stock:42").Err())
+		servertest.Check(t, redisfence.Do(t.Context(), rdb, fence.Token("lock:stock:42", math.MaxInt64), "GET", "stock:42").Err())
 		step("staleerror", "1")
 	}
 }
