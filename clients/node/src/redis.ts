@@ -1,5 +1,6 @@
 // Fencing one Redis command, with the keys and the script of Go's redisfence.
 
+import { HoldfastError } from "./errors";
 import { invalid } from "./fence_sql";
 import type { Kind } from "./protocol";
 import { redisOn } from "./redis_libraries";
@@ -47,11 +48,16 @@ export async function fenceRedis(
   fencer.lease.check(); // There is no check afterwards, because the command has then run.
   try {
     // The whole script is never unknown to a server, and concurrent commands keep their order.
-    return await redis.eval(REDIS_SCRIPT, keys, command, rest);
+    return exact(await redis.eval(REDIS_SCRIPT, keys, command, rest));
   } catch (error) {
     const newest = /^HFSTALE (\d+)/.exec(String((error as Error | undefined)?.message))?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
+}
+
+function exact(reply: unknown): unknown {
+  if (typeof reply !== "number" || Math.abs(reply) <= Number.MAX_SAFE_INTEGER) return reply;
+  throw new HoldfastError("the command has run, but Redis rounds a script's integers from 2^53 on; read the value as text", "inexact");
 }
 
 /** The libraries disagree about other values: ioredis sends undefined as "", and node-redis refuses a number. */

@@ -51,6 +51,13 @@ test("a refused call writes nothing", async () => {
   assert.deepEqual(await redis.keys("*refused*"), []);
 });
 
+test("a rounded integer is not returned", () =>
+  holdfast.withLock("k", async (lease) => {
+    assert.equal(await fenceRedis(lease, redis, "INCRBY", "large", 2n ** 52n), 2 ** 52);
+    await assert.rejects(fenceRedis(lease, redis, "INCRBY", "large", 2n ** 52n + 1n), { code: "inexact", message: /has run/ });
+    assert.equal(await fenceRedis(lease, redis, "GET", "large"), String(2n ** 53n + 1n));
+  }));
+
 test("the reply is returned although the lease has ended meanwhile", async () => {
   const lease = await holdfast.acquire("late");
   const [reply] = await Promise.all([fenceRedis(lease, redis, "INCR", "late"), store.lose("late")]);
