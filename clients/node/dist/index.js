@@ -1861,7 +1861,7 @@ init_define_FENCE_STATEMENTS();
 var epochShift = 53n;
 function staleError(name, token, newest, record = "the table") {
   const epoch = newest >> epochShift;
-  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : `acquire the lock again. If new leases are stale too, ${record} has another store's tokens: empty it in a test, and raise the epoch after a change of store`;
+  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : `acquire the lock again. If new leases are stale too, ${record} has another counter's tokens: empty it in a test, raise the epoch after a change of store, or repair a counter that Redisson shares`;
   return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
 }
 
