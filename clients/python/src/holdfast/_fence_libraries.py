@@ -119,7 +119,9 @@ class _SQLAlchemy(Transaction):
     async def is_open(self, table: str) -> bool:
         # Outside its own transactions, version 1.4 keeps a savepoint, but commits after each write.
         manual = self._owner.get_execution_options().get("autocommit") is False
-        self._open = await super().is_open(table) and (manual or self._owner.in_transaction())
+        ignores_commits = _is(self.connection, "psycopg2", "connection") and self.connection.autocommit
+        stays_open = manual or ignores_commits
+        self._open = await super().is_open(table) and (stays_open or self._owner.in_transaction())
         return self._open
 
 

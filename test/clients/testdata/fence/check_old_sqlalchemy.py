@@ -66,6 +66,15 @@ class OldSQLAlchemy(unittest.TestCase):
             connection.connection.commit()
         self.assertEqual(column("SELECT token FROM holdfast_fence"), [self.lease.token])
 
+    @unittest.skipUnless(DIALECT == "postgres", "the other drivers send SQLAlchemy's commits")
+    def test_transaction_from_a_statement_is_fenced(self):
+        with engine.connect().execution_options(isolation_level="AUTOCOMMIT") as connection:
+            connection.exec_driver_sql("BEGIN")
+            self.lease.fence(connection)
+            self.assertEqual(column("SELECT token FROM holdfast_fence"), [])
+            connection.exec_driver_sql("COMMIT")
+        self.assertEqual(column("SELECT token FROM holdfast_fence"), [self.lease.token])
+
     def test_bare_connection_is_refused(self):
         for options in ({}, {"autocommit": True}, {"isolation_level": "AUTOCOMMIT"}):
             with self.subTest(options), engine.connect() as connection:
