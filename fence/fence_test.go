@@ -130,3 +130,7 @@ func TestLinksNoOtherModule(t *testing.T) {
 	out := must(exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", ".").Output())
 	equal(t, "other modules", strings.TrimSpace(string(out)), "")
 }
+
+func TestTokenWithAnEpochEqualsThatToken(t *testing.T) {
+	equal(t, "the lease", fence.WithEpoch(token(1), 1), token(1<<53+1))
+}

@@ -29,13 +29,13 @@ type fixed struct {
 func (f fixed) Name() string { return f.name }
 func (f fixed) Token() int64 { return f.token }
 
-// raised is a lease with an epoch.
+// raised is a live lease with an epoch.
 type raised struct {
 	fixed
 	origin Lease
 }
 
-// Origin returns the lease that WithEpoch has made l from, and otherwise l.
+// Origin returns the live lease that WithEpoch has made l from, and otherwise l.
 func Origin(l Lease) Lease {
 	if r, ok := l.(raised); ok {
 		return Origin(r.origin)
@@ -54,7 +54,11 @@ func WithEpoch(l Lease, n uint8) Lease {
 	if epoch.Of(l.Token()) != 0 {
 		return fixed{err: lockerr.Invalid("fencing token %d already has an epoch; call WithEpoch once, and not at all if the client or its URL sets the epoch", l.Token())}
 	}
-	return raised{fixed{name: l.Name(), token: epoch.Add(l.Token(), n)}, l}
+	result := fixed{name: l.Name(), token: epoch.Add(l.Token(), n)}
+	if _, ok := Origin(l).(live); !ok {
+		return result
+	}
+	return raised{result, l}
 }
 
 // Validate checks that l has a lock name and a positive token.
