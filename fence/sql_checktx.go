@@ -22,7 +22,7 @@ import (
 //   - holdfast.ErrInvalid if tx is not a transaction, or if the lease is a semaphore's or a
 //     reader's.
 //
-// After any error, the transaction has been rolled back, and no write through tx can commit.
+// After any error, such a transaction has been rolled back, and no write through tx can commit.
 // In a nested transaction, that includes the outer ones.
 func (g *SQL) CheckTx(ctx context.Context, tx any, lease Lease) error {
 	return g.checkLibrary(ctx, tx, true, lease)

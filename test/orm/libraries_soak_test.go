@@ -51,9 +51,14 @@ func insertSeat(number int) string {
 var libraries = map[string]func(database) library{
 	"gorm":          func(d database) library { return openGORM(d, false) },
 	"gorm-prepared": func(d database) library { return openGORM(d, true) },
-	"go-zero":       openGoZero,
-	"sqlx":          openSQLX,
-	"bun":           openBun,
+	"go-zero": func(d database) library {
+		return openGoZero(d, func(s zerosqlx.Session) zerosqlx.Session { return s })
+	},
+	"go-zero-model": func(d database) library { // Its generated models wrap the session.
+		return openGoZero(d, func(s zerosqlx.Session) zerosqlx.Session { return zerosqlx.NewSqlConnFromSession(s) })
+	},
+	"sqlx": openSQLX,
+	"bun":  openBun,
 }
 
 func openGORM(d database, prepare bool) library {
@@ -83,12 +88,12 @@ func inGORM(db *gorm.DB, fn func(transaction) error) error {
 	})
 }
 
-func openGoZero(d database) library {
+func openGoZero(d database, wrap func(zerosqlx.Session) zerosqlx.Session) library {
 	logx.Disable()
-	// Its circuit breaker would open after the errors that the tests provoke.
-	conn := zerosqlx.NewSqlConnFromDB(d.DB, zerosqlx.WithAcceptable(func(error) bool { return true }))
+	conn := zerosqlx.NewSqlConnFromDB(d.DB)
 	return library{pool: conn, transact: func(ctx context.Context, fn func(transaction) error) error {
 		return conn.TransactCtx(ctx, func(ctx context.Context, session zerosqlx.Session) error {
+			session = wrap(session)
 			return fn(transaction{
 				value: session,
 				exec:  func(query string) error { return errorOf(session.ExecCtx(ctx, query)) },

@@ -44,8 +44,10 @@ func wrapped(v reflect.Value) reflect.Value {
 	if pool, _ := field(v, "Statement", "ConnPool"); pool.IsValid() { // GORM
 		return pool
 	}
-	if tx, embedded := field(v, "Tx"); embedded {
-		return tx
+	for _, name := range []string{"Tx", "Session"} { // The second is in go-zero's models.
+		if inner, embedded := field(v, name); embedded {
+			return inner
+		}
 	}
 	return reflect.Value{}
 }
@@ -77,7 +79,7 @@ func refuse(ctx context.Context, value any) error {
 	switch tx := value.(type) {
 	case interface{ Rollback() error }:
 		tx.Rollback()
-		return lockerr.Invalid("the fence cannot run statements in a %T; pass its *sql.Tx, or generate ent with the feature sql/execquery", value)
+		return lockerr.Invalid("the fence cannot run statements in a %T; pass the *sql.Tx or *gorm.DB that it wraps, or if it is from ent, turn on the feature sql/execquery", value)
 	case interface{ Rollback(context.Context) error }:
 		tx.Rollback(context.WithoutCancel(ctx))
 		return lockerr.Invalid("a %T is not a transaction of database/sql; for pgx, use package pgxfence", value)
@@ -86,7 +88,7 @@ func refuse(ctx context.Context, value any) error {
 }
 
 func noTransaction(value any) error {
-	return lockerr.Invalid("this %T is not a transaction; begin one, and pass the value that your library gives you for it", value)
+	return lockerr.Invalid("this %T is not a transaction that the fence can use; check that one has begun, and pass it as a *sql.Tx, a *gorm.DB or another type that CheckTx lists", value)
 }
 
 // A goZeroSession belongs to go-zero, which rolls back after an error. If that fails because the
