@@ -2078,14 +2078,16 @@ async function fenceRedis(lease, client, command, key, ...args) {
   const rest = [...args.map(encode), name, String(token), fencer.kind === "read" ? "r" : "w"];
   fencer.lease.check();
   try {
-    return exact(await redis.eval("local function run() -- Runs command ARGV[1] on KEYS[1] with the remaining arguments.\nreturn redis.pcall(ARGV[1], KEYS[1], unpack(ARGV, 2))\n\nend\n-- Checks a token and calls run, the user's script, which is defined before this text.\n-- KEYS: the user's keys, then the token hash of each.\n-- ARGV: the user's arguments, then the lock name, the token, and 'w' or 'r'.\n--\n-- In a token hash, field w:NAME is the greatest token of a writer of lock NAME, and r:NAME\n-- that of a reader.\nlocal form = table.remove(ARGV)\nlocal token = table.remove(ARGV)\nlocal name = table.remove(ARGV)\nlocal hashes = {}\nfor i = 1, #KEYS / 2 do\n  hashes[i] = table.remove(KEYS)\nend\n\n-- Tokens are compared as text, because Lua's numbers are exact only up to 2^53.\nlocal function below(seen)\n  return seen and (#token < #seen or (#token == #seen and token < seen))\nend\n\nlocal raised = {}\nfor _, hash in ipairs(hashes) do\n  local written, read = unpack(redis.call('HMGET', hash, 'w:' .. name, 'r:' .. name))\n  if below(written) then\n    return redis.error_reply('HFSTALE ' .. written)\n  elseif not below(read) then\n    table.insert(raised, hash)\n  elseif form == 'w' then\n    return redis.error_reply('HFSTALE ' .. read)\n  end\nend\nfor _, hash in ipairs(raised) do\n  redis.call('HSET', hash, form .. ':' .. name, token)\nend\nreturn run()\n", keys, command, rest));
+    return exact(command, await redis.eval("local function run() -- Runs command ARGV[1] on KEYS[1] with the remaining arguments.\nreturn redis.pcall(ARGV[1], KEYS[1], unpack(ARGV, 2))\n\nend\n-- Checks a token and calls run, the user's script, which is defined before this text.\n-- KEYS: the user's keys, then the token hash of each.\n-- ARGV: the user's arguments, then the lock name, the token, and 'w' or 'r'.\n--\n-- In a token hash, field w:NAME is the greatest token of a writer of lock NAME, and r:NAME\n-- that of a reader.\nlocal form = table.remove(ARGV)\nlocal token = table.remove(ARGV)\nlocal name = table.remove(ARGV)\nlocal hashes = {}\nfor i = 1, #KEYS / 2 do\n  hashes[i] = table.remove(KEYS)\nend\n\n-- Tokens are compared as text, because Lua's numbers are exact only up to 2^53.\nlocal function below(seen)\n  return seen and (#token < #seen or (#token == #seen and token < seen))\nend\n\nlocal raised = {}\nfor _, hash in ipairs(hashes) do\n  local written, read = unpack(redis.call('HMGET', hash, 'w:' .. name, 'r:' .. name))\n  if below(written) then\n    return redis.error_reply('HFSTALE ' .. written)\n  elseif not below(read) then\n    table.insert(raised, hash)\n  elseif form == 'w' then\n    return redis.error_reply('HFSTALE ' .. read)\n  end\nend\nfor _, hash in ipairs(raised) do\n  redis.call('HSET', hash, form .. ':' .. name, token)\nend\nreturn run()\n", keys, command, rest));
   } catch (error) {
     const newest = /^HFSTALE (\d+)/.exec(String(error?.message))?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
 }
-function exact(reply) {
-  if (typeof reply !== "number" || Math.abs(reply) <= Number.MAX_SAFE_INTEGER) return reply;
+function exact(command, reply) {
+  const counts = /^(INCR|INCRBY|DECR|DECRBY|HINCRBY|BITFIELD|BITFIELD_RO)(Buffer)?$/i.test(command);
+  const integers = [reply].flat().filter((value) => counts || typeof value === "number");
+  if (!integers.some((value) => Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER)) return reply;
   throw new HoldfastError("the command has run, but Redis rounds a script's integers from 2^53 on; read the value as text", "inexact");
 }
 function encode(value) {

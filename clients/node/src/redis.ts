@@ -48,15 +48,18 @@ export async function fenceRedis(
   fencer.lease.check(); // There is no check afterwards, because the command has then run.
   try {
     // The whole script is never unknown to a server, and concurrent commands keep their order.
-    return exact(await redis.eval(REDIS_SCRIPT, keys, command, rest));
+    return exact(command, await redis.eval(REDIS_SCRIPT, keys, command, rest));
   } catch (error) {
     const newest = /^HFSTALE (\d+)/.exec(String((error as Error | undefined)?.message))?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
 }
 
-function exact(reply: unknown): unknown {
-  if (typeof reply !== "number" || Math.abs(reply) <= Number.MAX_SAFE_INTEGER) return reply;
+/** A client may be set to return integers as text, so only the command tells them from stored text. */
+function exact(command: string, reply: unknown): unknown {
+  const counts = /^(INCR|INCRBY|DECR|DECRBY|HINCRBY|BITFIELD|BITFIELD_RO)(Buffer)?$/i.test(command);
+  const integers = [reply].flat().filter((value) => counts || typeof value === "number");
+  if (!integers.some((value) => Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER)) return reply;
   throw new HoldfastError("the command has run, but Redis rounds a script's integers from 2^53 on; read the value as text", "inexact");
 }
 

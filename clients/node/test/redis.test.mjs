@@ -11,7 +11,8 @@ import * as holdfast from "../dist/index.js";
 const { fenceRedis } = holdfast;
 const store = holdfast.testStore();
 const redis = new Redis(process.env.REDIS_URL);
-after(() => Promise.all([redis.quit(), store.close()]));
+const textual = redis.duplicate({ stringNumbers: true });
+after(() => Promise.all([redis.quit(), textual.quit(), store.close()]));
 
 test("each form of a lease records its token", async () => {
   const explicit = await holdfast.acquire("explicit");
@@ -56,6 +57,9 @@ test("a rounded integer is not returned", () =>
     assert.equal(await fenceRedis(lease, redis, "INCRBY", "large", 2n ** 52n), 2 ** 52);
     await assert.rejects(fenceRedis(lease, redis, "INCRBY", "large", 2n ** 52n + 1n), { code: "inexact", message: /has run/ });
     assert.equal(await fenceRedis(lease, redis, "GET", "large"), String(2n ** 53n + 1n));
+    await assert.rejects(fenceRedis(lease, redis, "BITFIELD", "large", "GET", "i64", 0), { code: "inexact" });
+    await assert.rejects(fenceRedis(lease, textual, "incrby", "large", 2), { code: "inexact" });
+    assert.equal(await fenceRedis(lease, textual, "GET", "large"), String(2n ** 53n + 3n));
   }));
 
 test("the reply is returned although the lease has ended meanwhile", async () => {

@@ -75,7 +75,8 @@ def token_key(key: bytes) -> bytes:
 
 
 def _exact(reply: Any) -> Any:
-    if isinstance(reply, int) and abs(reply) >= _EXACT_LIMIT:
+    values = reply if isinstance(reply, list) else [reply]
+    if any(isinstance(value, int) and abs(value) >= _EXACT_LIMIT for value in values):
         raise Error(
             "the command has run, but Redis rounds a script's integers from 2^53 on; read the value as text",
             "inexact",

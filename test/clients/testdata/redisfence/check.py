@@ -75,6 +75,8 @@ class Library(unittest.IsolatedAsyncioTestCase):
             await fenced(self.lease, self.client, "INCRBY", self.key, 2)
         self.assertEqual(caught.exception.code, "inexact")
         self.assertEqual(await fenced(self.lease, self.client, "GET", self.key), b"%d" % (2**53 + 1))
+        with self.assertRaisesRegex(holdfast.Error, "has run"):
+            await fenced(self.lease, self.client, "BITFIELD", self.key, "GET", "i64", 0)
 
     async def test_client_that_reads_from_replicas(self):
         client = self.connect(read_from_replicas=True) if TOPOLOGY == "cluster" else self.client
