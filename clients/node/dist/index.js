@@ -1756,7 +1756,7 @@ function mysql2(given) {
 var maxSessions = 1e4;
 var denied = ["1142"];
 var noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
-var leak = "the function for fence leaves its statements prepared, which will use up the server's max_prepared_stmt_count; call query in place of execute, or pass the connection";
+var leak = "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; call query in place of execute, or pass the connection";
 var engineClause = /^\).*? ENGINE=(\w+)/m;
 var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 var sessions = /* @__PURE__ */ new Map();

@@ -21,7 +21,7 @@ const maxSessions = 10_000;
 const denied = ["1142"];
 const noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
 const leak =
-  "the function for fence leaves its statements prepared, which will use up the server's max_prepared_stmt_count; " +
+  "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; " +
   "call query in place of execute, or pass the connection";
 const engineClause = /^\).*? ENGINE=(\w+)/m;
 const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
