@@ -22,7 +22,8 @@ import (
 // the store lost the lock or an operator freed it.
 //
 // A lease that is garbage collected without Unlock ends too, and its lock expires. Keep
-// a reference to the lease or its context; a Done channel is not enough.
+// a reference to the lease or its context; a Done channel is not enough. The client warns
+// of such a lease unless NoRenew is set; see Options.Observer.
 //
 // The nil lease that a failed call returns holds nothing. Its contexts are canceled, its
 // errors match [ErrNotHeld], and its other methods return zero values.

@@ -53,6 +53,7 @@ func (m *Mutex) Name() string {
 //     failing or has never replied; see MutexOptions.Patience.
 //
 // After an error the caller holds nothing. A late grant is released in the background.
+// Keep the lease until you unlock it, because one that is garbage collected is not renewed.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		limits := m.opts.waitLimits()

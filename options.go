@@ -35,6 +35,9 @@ type Options struct {
 
 	// Observer receives the client's events. It is called synchronously from several
 	// goroutines. It must not block or call the client.
+	//
+	// A client with neither an Observer nor Monitors logs only the program's own mistakes, such
+	// as a dropped lease. It logs each sort once, as a warning of [log/slog.Default].
 	Observer func(context.Context, Event)
 
 	// Monitors receive the events after Observer, in order and under the same rules.

@@ -45,6 +45,13 @@ func (e *Engine) emit(ctx context.Context, ev Event) {
 	}
 }
 
+// warn calls Config.Warn. The caller must not hold a mutex.
+func (e *Engine) warn(ctx context.Context, ev Event) {
+	if e.onWarn != nil {
+		e.onWarn(ctx, ev)
+	}
+}
+
 func (h *hold) emit(kind EventKind, err error) {
 	if h.engine.observer == nil {
 		return
@@ -59,6 +66,12 @@ func (h *hold) emit(kind EventKind, err error) {
 func (h *hold) emitLaterLocked(kind EventKind, err error) callbacks {
 	values, ev := h.values, h.eventLocked(kind, err)
 	return callbacks{func() { h.engine.emit(values, ev) }}
+}
+
+// warnLaterLocked is like emitLaterLocked, for Config.Warn.
+func (h *hold) warnLaterLocked(kind EventKind, err error) callbacks {
+	values, ev := h.values, h.eventLocked(kind, err)
+	return callbacks{func() { h.engine.warn(values, ev) }}
 }
 
 // eventLocked returns an event that the caller must emit.

@@ -149,6 +149,9 @@ func (h *hold) checkLeaksLocked() (after callbacks) {
 	if all && !h.leaked {
 		h.leaked = true
 		after = append(after, h.emitLaterLocked(Leaked, nil)...)
+		if h.cause == nil && !h.cfg.NoRenew {
+			after = append(after, h.warnLaterLocked(Leaked, nil)...)
+		}
 	}
 	return after
 }
