@@ -2,9 +2,7 @@ package holdfast
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
@@ -68,14 +66,6 @@ func (c *leaseContext) Value(key any) any {
 		collector.Add(c.lease.client.id, c.lease.handle)
 	}
 	return c.Context.Value(key)
-}
-
-// outlastsLease reports whether context.WithoutCancel lies between ctx and the context of its
-// lease. Work under ctx may then go on after the lease, and wait for its permits. Only the name
-// of a context shows that once it has a cancellation of its own.
-func outlastsLease(ctx context.Context) bool {
-	name, ok := ctx.(fmt.Stringer)
-	return ctx.Done() == nil || ok && strings.Contains(name.String(), ".WithoutCancel")
 }
 
 // FromContext returns the lease on the named lock that ctx carries, if it is still held.

@@ -16,11 +16,16 @@ type mistake uint8
 
 const (
 	droppedLease mistake = iota
+	sharedHold
 	mistakeCount
 )
 
-var errDroppedLease = errors.New("a lease was garbage collected without Unlock, so its lock will expire and admit another holder; " +
-	"keep the lease until you unlock it, or use Do")
+var (
+	errDroppedLease = errors.New("a lease was garbage collected without Unlock, so its lock will expire and admit another holder; " +
+		"keep the lease until you unlock it, or use Do")
+	errSharedHold = errors.New("a call shares the lock with its holder through context.WithoutCancel, so the two do not exclude each other; " +
+		"start background work with holdfast.WithoutLeases, or pass Lease.Context if the holder waits for the call")
+)
 
 // misusedInterval is the least time between a client's events for one sort of mistake, which
 // a program may make in every request.

@@ -48,7 +48,7 @@ func (m *Mutex) Name() string {
 //
 //   - a [*HeldError] that also matches the context's error if ctx is done, or
 //     context.DeadlineExceeded if MutexOptions.Wait has passed;
-//   - [ErrDeadlock], at once, if ctx already holds the lock;
+//   - [ErrDeadlock], at once, if ctx already holds the lock; see [WithoutLeases];
 //   - the store's last error, such as [ErrUnavailable] or [ErrRefused], if it keeps
 //     failing or has never replied; see MutexOptions.Patience.
 //
@@ -174,14 +174,16 @@ func (m *Mutex) checkReentry(outer *Lease) error {
 		// could queue behind a writer that waits for outer.
 		return nil
 	case outer.handle.Kind() == driver.Read:
-		return selfDeadlock(outer, "this context holds it for reading, and a read lock cannot be upgraded; unlock it first")
+		return selfDeadlock(outer, "this context holds it for reading, and a read lock cannot be upgraded; unlock it first, "+backgroundRemedy)
 	case m.neverReentrant:
-		return selfDeadlock(outer, "this context already holds it; unlock it first, or use another name")
+		return selfDeadlock(outer, "this context already holds it; unlock it first, use another name, "+backgroundRemedy)
 	case !m.opts.Reentrant:
-		return selfDeadlock(outer, "this context already holds it; set Reentrant to lock it again")
+		return selfDeadlock(outer, "this context already holds it; set Reentrant to lock it again from the same work, "+backgroundRemedy)
 	}
 	return m.opts.checkReentry(outer.handle.Config())
 }
+
+const backgroundRemedy = "or start background work with holdfast.WithoutLeases"
 
 // selfDeadlock returns the error of a call that would wait for a lease of its own context.
 func selfDeadlock(outer *Lease, reason string) error {
@@ -199,5 +201,11 @@ func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.client.newLease(context.WithoutCancel(ctx), h), nil
+	l := m.client.newLease(context.WithoutCancel(ctx), h)
+	if outer.handle.Kind() != driver.Read && outlasts(ctx, outer) {
+		m.client.reportMistake(ctx, sharedHold, Event{
+			Kind: Misused, Name: m.name, LockKind: outer.Kind(), Owner: h.Record().Owner, Token: l.Token(), Err: errSharedHold,
+		})
+	}
+	return l, nil
 }

@@ -67,12 +67,13 @@ const (
 	Requested                             // for monitors only: a call began; one Acquired or Waited follows
 	StandingBy                            // a call of a Once has begun to wait for another client's attempt
 	StayingOut                            // the store lost a lock that this client waited for; Err is a HeldError with Erased
+	Misused                               // the program made the mistake that Err explains; each sort at most once a minute
 )
 
 var eventNames = [...]string{
 	"unknown", "acquired", "acquire failed", "waited", "released", "renewed late", "renewal failed",
 	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down", "deadlocked", "requested",
-	"standing by", "staying out",
+	"standing by", "staying out", "misused",
 }
 
 // String returns the event's name in lower case.

@@ -106,6 +106,11 @@ type MutexOptions struct {
 	// Reentrant lets a context that holds the lock acquire it again through the same
 	// client, which otherwise returns ErrDeadlock. No request is sent, the leases share
 	// one token, and the last Unlock releases the lock.
+	//
+	// The holder is the context, and not the goroutine. A nested call therefore needs the
+	// context of Do or of [Lease.Context], and waits for its own caller with any other.
+	// Goroutines that share such a context do not exclude each other, even after
+	// context.WithoutCancel. Start them with [WithoutLeases].
 	Reentrant bool
 
 	// Fair grants the lock to fair calls in the order in which they reach the store, across

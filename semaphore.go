@@ -80,7 +80,7 @@ func (s *Semaphore) permits(n int) *Mutex {
 
 // checkPermits returns an error if the permits that ctx holds leave too few for the call.
 func (m *Mutex) checkPermits(ctx context.Context) error {
-	if m.client.leaseFrom(ctx, m.name) == nil || outlastsLease(ctx) {
+	if outer := m.client.leaseFrom(ctx, m.name); outer == nil || outlasts(ctx, outer) {
 		return nil
 	}
 	own := &permitsKey{leaseKey: leaseKey{client: m.client, name: m.name}}
@@ -95,7 +95,7 @@ func (m *Mutex) checkPermits(ctx context.Context) error {
 		return nil
 	}
 	return selfDeadlock(own.leases[0], fmt.Sprintf("this context already holds %d of %d permits, which leaves too few for %d more; "+
-		"ask for all of them in one call, or raise the limit", held, m.limit, m.permits))
+		"ask for all of them in one call, raise the limit, "+backgroundRemedy, held, m.limit, m.permits))
 }
 
 // Name returns the semaphore's name.

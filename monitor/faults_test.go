@@ -124,3 +124,14 @@ func TestDeadlock(t *testing.T) {
 		e.expectLog("ERROR deadlocked")
 	})
 }
+
+func TestMistakeIsCountedAndLogged(t *testing.T) {
+	run(t, nil, func(e *env) {
+		options := &holdfast.MutexOptions{Reentrant: true}
+		outer := e.lock("a", options)
+		inner := e.lease(e.c.Mutex("a", options).Lock(context.WithoutCancel(outer.Context())))
+		e.check(errors.Join(inner.Unlock(), outer.Unlock()))
+		e.expect(samples{"wait acquired": 2, "hold": 1, "misuses": 1})
+		e.expectLog("WARN misused")
+	})
+}

@@ -18,6 +18,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} dropped a lease; find the missing Unlock."
 
+      - alert: HoldfastLockMisused
+        expr: increase(holdfast_misuses_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} wrote to a lock's key, or shared a lock with background work; slogmonitor logs which."
+
       - alert: HoldfastDeadlock
         expr: increase(holdfast_deadlocks_total[10m]) > 0
         labels:

@@ -17,7 +17,7 @@ type series struct {
 	held, waiting prometheus.Gauge
 	losses        [len(classify.Causes)]prometheus.Counter
 
-	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks prometheus.Counter
+	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks, misuses prometheus.Counter
 }
 
 // A collector has all metrics, so that they are registered in one step and the monitors of
@@ -50,9 +50,10 @@ func newCollector(buckets []float64) *collector {
 		renewals  = counter("holdfast_renewal_failures_total", "Renewals that failed.")
 		late      = counter("holdfast_late_renewals_total", "Renewals that were confirmed more than a third of the TTL late.")
 		deadlocks = counter("holdfast_deadlocks_total", "Waiting calls that were found in a deadlock.")
+		misuses   = counter("holdfast_misuses_total", "Reports of a mistake in the program's use of a lock.")
 	)
 	return &collector{
-		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks},
+		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks, misuses},
 		groups: group.NewTable(func(label string) *series {
 			s := &series{
 				hold:            hold.WithLabelValues(label),
@@ -63,6 +64,7 @@ func newCollector(buckets []float64) *collector {
 				renewalFailures: renewals.WithLabelValues(label),
 				lateRenewals:    late.WithLabelValues(label),
 				deadlocks:       deadlocks.WithLabelValues(label),
+				misuses:         misuses.WithLabelValues(label),
 			}
 			for i, outcome := range classify.Outcomes {
 				s.wait[i] = wait.WithLabelValues(outcome, label)

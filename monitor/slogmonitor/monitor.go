@@ -65,7 +65,7 @@ func describe(e holdfast.Event) (slog.Level, string) {
 		return outcomeLevels[classify.OutcomeOf(e.Err)], "not acquired"
 	case holdfast.SubscriptionUp:
 		level = slog.LevelInfo
-	case holdfast.AcquireFailed, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.SubscriptionDown, holdfast.StayingOut:
+	case holdfast.AcquireFailed, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.SubscriptionDown, holdfast.StayingOut, holdfast.Misused:
 		level = slog.LevelWarn
 	case holdfast.Deadlocked:
 		level = slog.LevelError

@@ -14,6 +14,7 @@ tests:
       - {series: 'holdfast_losses_total{cause="max_hold"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="closed"}', values: 0 0 1x30}
       - {series: holdfast_deadlocks_total, values: 0 0 1x30}
+      - {series: holdfast_misuses_total, values: 0 0 1x30}
     promql_expr_test:
       - expr: &firing count without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 3m
@@ -22,6 +23,7 @@ tests:
           - {labels: '{alertname="HoldfastLockLost", cause="gone"}', value: 1}
           - {labels: '{alertname="HoldfastLeaseLeaked", cause="leaked"}', value: 1}
           - {labels: '{alertname="HoldfastDeadlock"}', value: 1}
+          - {labels: '{alertname="HoldfastLockMisused"}', value: 1}
       - {expr: *firing, eval_time: 15m}
 
   - name: a wait alerts if nothing is acquired

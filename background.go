@@ -1,0 +1,81 @@
+package holdfast
+
+import (
+	"context"
+	"reflect"
+	"sync"
+
+	"github.com/holdfast-go/holdfast/internal/deadlock"
+)
+
+// WithoutLeases returns a context for work that a holder starts but does not wait for. Like
+// [context.WithoutCancel], it has the values of parent and is never canceled. It carries none of
+// parent's leases, so a call with it waits for those locks like any other caller.
+//
+// A holder that does wait for such a call waits for itself, and no deadlock is reported.
+func WithoutLeases(parent context.Context) context.Context {
+	return leaselessContext{context.WithoutCancel(parent)}
+}
+
+type leaselessContext struct{ context.Context }
+
+func (c leaselessContext) Value(key any) any {
+	switch key.(type) {
+	case leaseKey, *permitsKey, *deadlock.Collector:
+		return nil
+	}
+	return c.Context.Value(key)
+}
+
+// outlasts reports whether context.WithoutCancel lies between ctx and the context of l, which
+// ctx carries. Work under ctx may then go on after its holder has finished.
+func outlasts(ctx context.Context, l *Lease) bool {
+	for ; ctx != nil; ctx = parentOf(ctx) {
+		// The result of a Context method has a WithoutCancel of ours above it.
+		switch c := ctx.(type) {
+		case *leaseContext:
+			if c.lease == l || c == c.lease.ctx.Load() {
+				return false
+			}
+		case *multiContext:
+			if c.lease.Lease(l.Name()) == l || c == c.lease.ctx.Load() {
+				return false
+			}
+		default:
+			if ctx.Done() == nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// parentFields caches the index of each context type's field Context, or nil if it has none.
+var parentFields sync.Map
+
+// parentOf returns the context that ctx embeds, or nil. No method reveals a parent, and the String
+// of a context would call the String of each of the program's values.
+func parentOf(ctx context.Context) context.Context {
+	v := reflect.Indirect(reflect.ValueOf(ctx))
+	if v.Kind() != reflect.Struct {
+		return nil
+	}
+	cached, ok := parentFields.Load(v.Type())
+	if !ok {
+		var index []int
+		if f, _ := v.Type().FieldByName("Context"); f.Type == reflect.TypeFor[context.Context]() {
+			index = f.Index
+		}
+		cached, _ = parentFields.LoadOrStore(v.Type(), index)
+	}
+	index := cached.([]int)
+	if index == nil {
+		return nil
+	}
+	field, err := v.FieldByIndexErr(index)
+	if err != nil || !field.CanInterface() {
+		return nil
+	}
+	parent, _ := field.Interface().(context.Context)
+	return parent
+}

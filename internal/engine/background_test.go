@@ -1,0 +1,174 @@
+package engine_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil"
+)
+
+type requestID struct{}
+
+// unprintable is a value whose String method must not be called.
+type unprintable struct{}
+
+func (unprintable) String() string { panic("a context's value was printed") }
+
+// frameworkContext is a context of another library.
+type frameworkContext struct{ context.Context }
+
+var reentrantOptions = &holdfast.MutexOptions{Reentrant: true}
+
+func TestBackgroundWorkWithoutLeasesWaitsForItsStarter(t *testing.T) {
+	type lockFunc func(context.Context, func(context.Context)) error
+	plain := func(do func(context.Context, func(context.Context, *holdfast.Lease) error) error) lockFunc {
+		return func(ctx context.Context, f func(context.Context)) error {
+			return do(ctx, func(ctx context.Context, _ *holdfast.Lease) error { f(ctx); return nil })
+		}
+	}
+	for name, lockOf := range map[string]func(*client) lockFunc{
+		"mutex":     func(c *client) lockFunc { return plain(c.Mutex("k", nil).Do) },
+		"reentrant": func(c *client) lockFunc { return plain(c.Mutex("k", reentrantOptions).Do) },
+		"writer":    func(c *client) lockFunc { return plain(c.RWMutex("k", nil).Do) },
+		"permit": func(c *client) lockFunc {
+			return plain(func(ctx context.Context, f func(context.Context, *holdfast.Lease) error) error {
+				return c.Semaphore("k", 1, nil).Do(ctx, 1, f)
+			})
+		},
+		"multi": func(c *client) lockFunc {
+			return func(ctx context.Context, f func(context.Context)) error {
+				m := c.Multi([]string{"j", "k"}, &holdfast.MultiOptions{Reentrant: true})
+				return m.Do(ctx, func(ctx context.Context, _ *holdfast.MultiLease) error { f(ctx); return nil })
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(e *env) {
+				c := e.open(&holdfast.Options{Deadlocks: holdfast.BreakDeadlocks})
+				do, n, done := lockOf(c), 0, make(chan error)
+				e.noErr(do(context.WithValue(e.Context(), requestID{}, 7), func(ctx context.Context) {
+					read, background := n, holdfast.WithoutLeases(ctx)
+					if _, ok := holdfast.FromContext(background, "k"); ok || background.Value(requestID{}) != 7 {
+						e.Error("the context has the lease, or lacks the other values")
+					}
+					go func() { done <- do(background, func(context.Context) { n++ }) }()
+					time.Sleep(time.Minute) // long enough for the report of a deadlock
+					n = read + 1
+				}))
+				e.noErr(<-done)
+				if reports := append(c.events.of(holdfast.Misused), c.events.of(holdfast.Deadlocked)...); n != 2 || len(reports) > 0 {
+					e.Errorf("two increments added %d, with the reports %+v", n, reports)
+				}
+			})
+		})
+	}
+}
+
+func TestSharingALockThroughWithoutCancelIsReported(t *testing.T) {
+	wrapped := func(e *env, ctx context.Context) context.Context {
+		ctx, cancel := context.WithTimeout(context.WithValue(ctx, requestID{}, unprintable{}), time.Minute)
+		e.Cleanup(cancel)
+		return frameworkContext{ctx}
+	}
+	other := func(e *env, c *client, ctx context.Context) *holdfast.Lease {
+		l, err := c.Mutex("other", nil).Lock(ctx)
+		e.noErr(err)
+		e.Cleanup(func() { l.Unlock() })
+		return l
+	}
+	type derivation func(e *env, c *client, ctx context.Context, l *holdfast.Lease) context.Context
+	check := func(name string, reports int, derive derivation) {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(e *env) {
+				c := e.open(nil)
+				m := c.Mutex("k", reentrantOptions)
+				e.noErr(m.Do(context.WithoutCancel(e.Context()), func(ctx context.Context, l *holdfast.Lease) error {
+					return m.Do(derive(e, c, ctx, l), noop)
+				}))
+				events := c.events.of(holdfast.Misused)
+				if len(events) != reports {
+					e.Fatalf("the observer got %+v, want %d events", events, reports)
+				}
+				for _, event := range events {
+					e.wantMessage(event.Err, "holdfast.WithoutLeases")
+				}
+			})
+		})
+	}
+	check("directly", 1, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return context.WithoutCancel(ctx)
+	})
+	check("below other contexts", 1, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return wrapped(e, context.WithoutCancel(ctx))
+	})
+	check("below another lock", 1, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		ctx = context.WithoutCancel(ctx)
+		return other(e, c, ctx).Bind(ctx)
+	})
+	check("not in a nested call", 0, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return wrapped(e, ctx)
+	})
+	check("not with the lease's context", 0, func(_ *env, _ *client, _ context.Context, l *holdfast.Lease) context.Context {
+		return l.Context()
+	})
+	check("not after Bind", 0, func(_ *env, _ *client, ctx context.Context, l *holdfast.Lease) context.Context {
+		return l.Bind(context.WithoutCancel(ctx))
+	})
+	check("not with an inner lease's context", 0, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return other(e, c, ctx).Context()
+	})
+	check("not with an inner Multi's context", 0, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		l, err := c.Multi([]string{"a", "b"}, nil).Lock(ctx)
+		e.noErr(err)
+		e.Cleanup(func() { l.Unlock() })
+		return l.Context()
+	})
+}
+
+func TestBackgroundReaderIsReportedOnlyBesideAWriter(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		m := c.RWMutex("k", nil)
+		read := func(ctx context.Context, _ *holdfast.Lease) error { return m.RDo(context.WithoutCancel(ctx), noop) }
+		e.noErr(m.RDo(e.Context(), read))
+		beside := len(c.events.of(holdfast.Misused))
+		e.noErr(m.Do(e.Context(), read))
+		if all := len(c.events.of(holdfast.Misused)); beside != 0 || all != 1 {
+			e.Errorf("%d reports beside a reader and %d beside a writer, want 0 and 1", beside, all-beside)
+		}
+	})
+}
+
+func TestRepeatedMistakeIsLoggedOnceAndObservedOnceAMinute(t *testing.T) {
+	inBubble(t, func(e *env) {
+		ctx, log := testutil.CaptureLog(e.Context())
+		observed := e.open(nil)
+		for _, c := range []*client{observed, e.openUnobserved()} {
+			m := c.Multi([]string{"k"}, &holdfast.MultiOptions{Reentrant: true})
+			for range 150 {
+				e.noErr(m.Do(ctx, func(ctx context.Context, _ *holdfast.MultiLease) error {
+					return m.Do(context.WithoutCancel(ctx), func(context.Context, *holdfast.MultiLease) error { return nil })
+				}))
+				time.Sleep(time.Second)
+			}
+		}
+		e.wantWarnings(log, "context.WithoutCancel")
+		if n := len(observed.events.of(holdfast.Misused)); n != 3 {
+			e.Errorf("%d events in 150 s, want 3", n)
+		}
+	})
+}
+
+func TestDeadlockOfAContextNamesTheRemedyForBackgroundWork(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		e.noErr(c.Do(e.Context(), "k", func(ctx context.Context, _ *holdfast.Lease) error {
+			err := c.Do(context.WithoutCancel(ctx), "k", noop)
+			e.wantErr(err, holdfast.ErrDeadlock)
+			e.wantMessage(err, "holdfast.WithoutLeases")
+			return nil
+		}))
+	})
+}
