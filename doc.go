@@ -7,7 +7,7 @@
 //	}
 //	defer locks.Close(context.WithoutCancel(ctx))
 //
-//	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
+//	err = locks.Do(ctx, "lock:invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
 //		return charge(ctx, lease.Token()) // ctx is canceled if the lock is lost
 //	})
 //

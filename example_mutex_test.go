@@ -80,7 +80,7 @@ func ExampleMutex_Lock() {
 	}
 	defer locks.Close(context.Background())
 
-	m := locks.Mutex("invoice:42", &holdfast.MutexOptions{TTL: 10 * time.Second})
+	m := locks.Mutex("lock:invoice:42", &holdfast.MutexOptions{TTL: 10 * time.Second})
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	lease, err := m.Lock(ctx)
@@ -91,7 +91,7 @@ func ExampleMutex_Lock() {
 	if err := lease.Unlock(); err != nil {
 		log.Fatal(err) // ErrLost: the work may have run without the lock
 	}
-	// Output: holding invoice:42
+	// Output: holding lock:invoice:42
 }
 
 // A bound context is canceled when the lock is lost. Call Check just before an

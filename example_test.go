@@ -22,7 +22,7 @@ func Example() {
 	}
 	defer locks.Close(ctx)
 
-	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
+	err = locks.Do(ctx, "lock:invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
 		return charge(ctx, lease.Token()) // ctx is canceled if the lock is lost
 	})
 	if err != nil {

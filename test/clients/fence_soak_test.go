@@ -151,12 +151,12 @@ func TestExamplesOfTheClientsFencingGuideRun(t *testing.T) {
 	servertest.WriteFile(t, s.dir, "prisma8.mjs", js[1], `import { withLock } from "holdfast";
 		import { prisma8Client } from "./libraries.mjs";
 		const db = await prisma8Client();
-		await withLock("invoice:42", (lease) => addFee(db, lease, 42)).catch((error) => console.log("invoice", error));
+		await withLock("lock:invoice:42", (lease) => addFee(db, lease, 42)).catch((error) => console.log("invoice", error));
 		await db.close();`)
 	servertest.WriteFile(t, s.dir, "pg.mjs", js[2], `import { withLock } from "holdfast";
 		import pg from "pg";
 		const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
-		await withLock("invoice:42", (lease) => markPaid(pool, lease, 42)).catch((error) => console.log("invoice", error.name));
+		await withLock("lock:invoice:42", (lease) => markPaid(pool, lease, 42)).catch((error) => console.log("invoice", error.name));
 		await pool.end();`)
 	_, err = db.Exec("CREATE TABLE invoices AS SELECT 42 AS id, 0 AS amount")
 	servertest.Check(t, err)

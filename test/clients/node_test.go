@@ -109,7 +109,7 @@ func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	if out := s.run("node guide.mjs; node readme.mjs"); strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
 		t.Errorf("want three tokens and an event in:\n%s", out)
 	}
-	if got := pgtest.Exec(t, database, "SELECT count(*) FROM invoices, holdfast_fence WHERE paid AND name = 'invoice:42'"); got != "1" {
+	if got := pgtest.Exec(t, database, "SELECT count(*) FROM invoices, holdfast_fence WHERE paid AND name = 'lock:invoice:42'"); got != "1" {
 		t.Errorf("got %s fenced invoices, want 1", got)
 	}
 }

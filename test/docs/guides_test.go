@@ -29,7 +29,7 @@ func withOwnClient(addr string) (*holdfast.Client, error) {
 }
 
 func work(ctx context.Context, locks *holdfast.Client, steps []func(context.Context) error) error {
-	err := locks.Do(ctx, "steps", func(ctx context.Context, lease *holdfast.Lease) error {
+	err := locks.Do(ctx, "lock:steps", func(ctx context.Context, lease *holdfast.Lease) error {
 		for _, step := range steps {
 			if err := lease.Check(); err != nil {
 				return err
@@ -67,7 +67,7 @@ func TestWorkStopsWhenTheNetworkFails(t *testing.T) {
 		if started != 2 {
 			t.Errorf("%d steps started, want 2", started)
 		}
-		if _, err := rival.Mutex("steps", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
+		if _, err := rival.Mutex("lock:steps", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrHeld) {
 			t.Errorf("TryLock within the margin returned %v, want ErrHeld", err)
 		}
 	})

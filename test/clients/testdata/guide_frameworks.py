@@ -37,10 +37,10 @@ class FastAPI(unittest.IsolatedAsyncioTestCase):
 
     async def test_busy_and_lost_locks_have_their_statuses(self):
         with holdfast.testing.store() as store:
-            api.charge = lambda number, token: store.lose("invoice:42")
+            api.charge = lambda number, token: store.lose("lock:invoice:42")
             self.assertEqual(await self.pay(), 503)
             with mock.patch.object(api.locks, "lock", lambda name, wait: store.lock(name, wait=0)):
-                with store.busy("invoice:42"):
+                with store.busy("lock:invoice:42"):
                     self.assertEqual(await self.pay(), 409)
 
 

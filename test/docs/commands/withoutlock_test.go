@@ -118,7 +118,7 @@ func sellUnderLock(s sale) {
 			_, err := tx.Exec("UPDATE items SET stock = ?", stock-1)
 			return err
 		}
-		err := locks.Do(ctx, "item:1", func(ctx context.Context, lease *holdfast.Lease) error {
+		err := locks.Do(ctx, "lock:item:1", func(ctx context.Context, lease *holdfast.Lease) error {
 			return guard.Do(ctx, lease, sellOne) // reads the stock and writes it back, in one transaction
 		})
 		return err == nil && stock > 0

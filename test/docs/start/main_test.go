@@ -17,7 +17,7 @@ func main() {
 	}
 	defer locks.Close(context.WithoutCancel(ctx))
 
-	err = locks.Do(ctx, "invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
+	err = locks.Do(ctx, "lock:invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
 		// Do the work here. ctx is canceled if the lock is lost.
 		log.Print("fencing token: ", lease.Token())
 		return ctx.Err()

@@ -30,7 +30,7 @@ func TestProgram(t *testing.T) {
 	if !regexp.MustCompile(`^fencing token: [1-9]\d*\n$`).MatchString(logged.String()) {
 		t.Errorf("the program logged %q, want only a fencing token", &logged)
 	}
-	if n := server.Do("EXISTS", "invoice:42"); n != int64(0) {
+	if n := server.Do("EXISTS", "lock:invoice:42"); n != int64(0) {
 		t.Errorf("EXISTS returned %v, want 0 for a released lock", n)
 	}
 }

@@ -3,7 +3,7 @@
 ::
 
     locks = holdfast.connect("redis://localhost")
-    with locks.lock("invoice:42") as lease:
+    with locks.lock("lock:invoice:42") as lease:
         charge(lease.token)
 
 The module's own functions use the agent in HOLDFAST_AGENT, or else the store in HOLDFAST_STORE.

@@ -2,7 +2,7 @@
 
 ::
 
-    with holdfast.testing.store() as locks, locks.busy("invoice:42"):
+    with holdfast.testing.store() as locks, locks.busy("lock:invoice:42"):
         assert send_invoice(42) == "try again later"
 """
 
