@@ -113,9 +113,12 @@ var engineEventKinds = [...]EventKind{
 	engine.SubscriptionUp:       SubscriptionUp,
 	engine.SubscriptionDown:     SubscriptionDown,
 	engine.StayingOut:           StayingOut,
+	engine.Misused:              Misused,
 }
 
-func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
+func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) { c.emit(ctx, c.newEvent(e)) }
+
+func (c *Client) newEvent(e engine.Event) Event {
 	event := Event{Kind: engineEventKinds[e.Kind], Name: e.Name, Owner: e.Owner, Token: epoch.Add(e.Token, c.opts.Epoch), Err: e.Err, Held: e.Held, Ends: e.Ends}
 	if e.Name != "" {
 		event.LockKind = e.LockKind.String()
@@ -123,5 +126,5 @@ func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) {
 	if held, ok := e.Err.(*engine.HeldError); ok {
 		event.Err, event.Until = wrap("", e.Name, held), held.Until
 	}
-	c.emit(ctx, event)
+	return event
 }

@@ -19,7 +19,7 @@ func (e *LostError) Unwrap() []error { return []error{lockerr.ErrLost, e.reason}
 
 var (
 	errLeaked = &LostError{errors.New("the lease was garbage collected without Unlock")}
-	errGone   = &LostError{lockerr.Matching(errors.New("the store no longer has this hold; it was removed, or the data was flushed or lost"), driver.ErrGone)}
+	errGone   = &LostError{lockerr.Matching(errors.New("the store no longer has this hold; it was removed or overwritten, or the data was flushed or lost"), driver.ErrGone)}
 )
 
 // lostInStore returns the error for a loss that the store reported. The report may be nil.

@@ -6,11 +6,10 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// handleEvent forwards a node's event to the engine. Subscription events always pass.
-// The end of a hold passes only once a majority has reported it, because a hold
-// survives its loss on one node.
+// handleEvent forwards a node's event to the engine. Only the end of a hold is held back.
+// It passes once a majority has reported it, because a hold survives its loss on one node.
 func (s *Store) handleEvent(n *node, e driver.Event) {
-	if e.Kind == driver.SubscriptionUp || e.Kind == driver.SubscriptionDown {
+	if e.Kind != driver.Lost && e.Kind != driver.Revoked {
 		if e.Err != nil {
 			e.Err = fmt.Errorf("%s: %w", n.name, e.Err)
 		}

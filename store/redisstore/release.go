@@ -52,10 +52,14 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	default:
 		op.Millis = -int64(s.queue.HeadStart(own.AwaitedAt()))
 	}
+	now := time.Now()
 	if op.Shared = s.sharedScripts(h.Kind) != nil; op.Shared {
 		op.Code = releaseCode(h.Kind)
-	} else if h.TTL > script.LongTTL || time.Until(expires) > script.LongTTL { // Extend does not change h.TTL
+	} else if h.TTL > script.LongTTL || expires.Sub(now) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
+	}
+	if h.Token != 0 && s.dataChecks.take(now) {
+		op.Code = "?" + op.Code
 	}
 	own.AddDoubt() // The reaper and Unlock may send their releases at once.
 	reply, err := s.sendRelease(ctx, n, &op)
@@ -64,6 +68,10 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 			own.RemoveDoubt()
 		}
 		return driver.Released{}, err
+	}
+	misuse := s.takeMisuse(&reply)
+	if misuse != nil {
+		s.emit(driver.Event{Kind: driver.Misused, Name: h.Name, Owner: h.Owner, Err: misuse, LockKind: h.Kind})
 	}
 	var r driver.Released
 	token, notFound := reply.Field(0).(string)
@@ -86,6 +94,9 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	} else {
 		r.Waiters = s.otherWaiters(0, false)
 		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
+		if misuse == errOverwritten {
+			r.Cause = misuse
+		}
 	}
 	switch {
 	case r.Freed && reply.Len() > 2:

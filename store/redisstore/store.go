@@ -47,6 +47,8 @@ type Store struct {
 	queue      *queue.Client
 	registry   *registry.Registry
 
+	dataChecks sampler
+
 	pinned   atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
 	inQuorum atomic.Bool                   // the store has been used as a quorum node
 }
@@ -111,7 +113,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		notify:  func(driver.Event) {},
 		tasks:   task.NewGroup(),
 	}
-	s.profile = s.Profile()
+	s.profile, s.dataChecks.start = s.Profile(), time.Now()
 	markKey := s.keys.Mark()
 	if o.Tokens == RedissonTokens || source == rediserr.FromQuorumURL {
 		markKey = ""

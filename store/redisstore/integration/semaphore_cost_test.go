@@ -48,6 +48,9 @@ func TestCommandsPerPermit(t *testing.T) {
 		t.Errorf("a cycle sent %q, want one script call each way", got)
 	}
 	cycle()
+	checkCheap(t, "a cycle that looks for data", m.Commands(), 16)
+	testhook.PauseDataChecks(store)
+	cycle()
 	checkCheap(t, "a cycle", m.Commands(), 15)
 }
 

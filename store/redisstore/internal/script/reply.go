@@ -52,6 +52,12 @@ func (r *Reply) Len() int { return len(r.all()) }
 // From returns the fields from index i on. Errors in them do not affect r.
 func (r *Reply) From(i int) Reply { return Reply{fields: r.all()[min(i, r.Len()):]} }
 
+// Descend makes field i the whole result.
+func (r *Reply) Descend(i int) {
+	inner := NewReply(r.Field(i))
+	r.fields, r.scalar, r.isScalar = inner.fields, inner.scalar, inner.isScalar
+}
+
 // Field returns field i.
 func (r *Reply) Field(i int) any {
 	if i >= r.Len() {

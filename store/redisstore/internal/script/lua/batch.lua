@@ -20,7 +20,8 @@
 --        An operation on a read-write lock has the lock's stem (see rw/holds.lua) in place of
 --        its queue. Its first argument is "R" or "W" to acquire for reading or writing, "U"
 --        to release, or "D" to downgrade, which has the arguments of a release. So does an operation
---        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them.
+--        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them. With "?" before its
+--        first argument, a release also looks for the application's data; see inline/data.lua.
 -- Reply  {time or 0, result of each series...}. That of a longer series is a table of its
 --        operations' results, or one integer if they all have that result.
 --        A table is slow to build, so a single release returns an
@@ -42,6 +43,7 @@
 --           {receivers, those that take no tickets}, and then 1 if the lock has no key left
 --           -2 if only tickets had to be notified
 --           the value of the counter as a string, or "", if there was no hold
+--           {"data", one of those, the fields of inline/data.lua...} if it has found data
 --        The result of a downgrade is "ok", "gone" or "revoked".
 --        The queue extends "busy" and "other" by the latest token or 0, the position, and why there is none. If
 --        only tickets keep a request from a held lock, the first one's remaining ms follow.
@@ -81,7 +83,12 @@ while k <= keyCount do
     count, a = ARGV[a + 1] + 0, a + 2
   end
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
-  local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
+  local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV?]')
+  local looks = shared and #code == 2 and string.byte(code) == 63 -- "?"
+  if looks then
+    code = string.sub(code, 2)
+    shared = code == 'U' or code == 'V'
+  end
   local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
   local channel, deadline, floor, nextArg, vanished
   if releases then
@@ -113,7 +120,10 @@ while k <= keyCount do
     local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
     number = number + 1
 
-    local loss = vanished and vanished[at]
+    local loss, data = vanished and vanished[at], false
+    if looks then
+      --include inline/data
+    end
     if not loss then
       --include inline/usual
     end
@@ -131,7 +141,7 @@ while k <= keyCount do
         --include lib/operation
       end
       local fatal
-      result, fatal = runOperation(releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed, loss)
+      result, fatal = runOperation(code, releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed, loss)
       if fatal then
         return fatal
       end
@@ -143,7 +153,7 @@ while k <= keyCount do
         if queueTTL == -2 and members ~= 0 and try('PTTL', counter) == -2 then
           result[3] = 1
         end
-      elseif single then
+      elseif single and not data then
         return result
       end
     elseif not releases and type(result) == 'table' and ARGV[a + 5] ~= '' and keyCount > 1 then
@@ -155,6 +165,9 @@ while k <= keyCount do
       if type(latest) == 'string' and #latest <= 16 and string.find(latest, '^%d+$') then
         result[field] = latest + 0
       end
+    end
+    if data and not (type(result) == 'table' and result[1] == 'error') then
+      result = { 'data', result, data[1], data[2] }
     end
 
     if i == 1 then

@@ -102,7 +102,7 @@ local readWriteOperations, semaphoreOperation
 
 -- runOperation runs an operation of the series that starts at ARGV[i]. It returns the result,
 -- and an error reply if the whole call must fail.
-function runOperation(releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed, loss)
+function runOperation(code, releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed, loss)
   local stem = shared and queue
   if shared then
     queue = stem .. 'queue'
@@ -116,9 +116,9 @@ function runOperation(releases, shared, i, owner, channel, lock, counter, queue,
     if op.rest < 0 then
       op.rest, op.headStart = 0, -op.rest
     end
-    run, argument = release, ARGV[i] == 't'
+    run, argument = release, code == 't'
   else
-    op.block, op.ttl, op.floor, op.ticket = tonumber(ARGV[i]), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
+    op.block, op.ttl, op.floor, op.ticket = tonumber(code), tonumber(ARGV[i + 2]), tonumber(ARGV[i + 4]), ARGV[i + 5]
     run, argument = op.ticket == '+' and refill or acquire, tonumber(ARGV[i + 3])
     if loss then
       local ok, out = pcall(staysOut, op, loss)
@@ -131,7 +131,6 @@ function runOperation(releases, shared, i, owner, channel, lock, counter, queue,
     if queueErr and not releases then -- it must not pass tickets that it cannot see
       return { 'error', queueTTL.err }
     end
-    local code = ARGV[i]
     op.stem, op.block, op.ttlText = stem, 1, ARGV[i + 2]
     if string.find(code, '^[PV]') then
       semaphoreOperation = semaphoreOperation or loadSemaphore()
