@@ -108,7 +108,10 @@ func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, er
 		return "", err
 	}
 	s.newAgent()
-	options := holdfast.Options{Agent: &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls}}
+	options := holdfast.Options{
+		Monitors: []holdfast.Monitor{s.agent.Monitor(nil)},
+		Agent:    &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls},
+	}
 	if err := s.open(ctx, options); err != nil {
 		server.Close()
 		return "", err

@@ -1,0 +1,27 @@
+//go:build unix
+
+package clients
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+func TestProgramIsWarnedOfItsDataAtALocksKey(t *testing.T) {
+	s := newSite(t, "redis")
+	servertest.WriteFile(t, s.dir, "write.sh", `url=${HOLDFAST_STORE%%\?*}
+		redis-cli -u "$url" hset "$(redis-cli -u "$url" keys "*$1" | head -1)" hat 2`)
+	servertest.WriteFile(t, s.dir, "program.py", `import holdfast, subprocess
+with holdfast.lock("python-cart"):
+    subprocess.run(["sh", "write.sh", "python-cart"], check=True)`)
+	servertest.WriteFile(t, s.dir, "program.cjs", `const { execFileSync } = require("node:child_process");
+		require(process.env.ROOT + "/clients/node").withLock("node-cart", () => void execFileSync("sh", ["write.sh", "node-cart"]));`)
+	out := s.run("python3 program.py 2>&1; node program.cjs 2>&1")
+	for _, name := range []string{"python-cart", "node-cart"} {
+		if want := `lock "` + name + `": the application has added data`; strings.Count(out, want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, out)
+		}
+	}
+}
