@@ -106,6 +106,8 @@ type HeldError struct {
 	cause  error
 	reason string // replaces the description of the holder, as when the call would wait for its own context
 	limit  string // the setting that ended the wait, if any
+	own    bool   // the holder is the caller's client
+	remedy string
 }
 
 // Error names the lock and its holder.
@@ -144,6 +146,9 @@ func (e *HeldError) Error() string {
 	default:
 		fmt.Fprintf(&b, "held by %s", e.Owner)
 	}
+	if e.own {
+		b.WriteString(" (this client)")
+	}
 	// A past expiry may have been renewed, and one holder's permits may not be enough.
 	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && !e.Reserved && !e.Erased && e.Kind != driver.Permit.String() {
 		fmt.Fprintf(&b, " for up to %v", left)
@@ -159,6 +164,9 @@ func (e *HeldError) Error() string {
 	}
 	if e.cause != nil && e.cause != context.DeadlineExceeded { // Wait may have passed, not a context
 		fmt.Fprintf(&b, ": %v", e.cause)
+	}
+	if e.remedy != "" {
+		b.WriteString("; " + e.remedy)
 	}
 	return b.String()
 }

@@ -130,9 +130,27 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 	}
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
-		return nil, false, explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)
+		err = explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)
+		return nil, false, m.explainOwnHold(err)
 	}
 	return c.newLease(h.Values(), h), false, nil
+}
+
+// explainOwnHold notes in a HeldError that the holder is the caller's own client, and so may be
+// the caller. An agent is left out, because it holds locks for others.
+func (m *Mutex) explainOwnHold(err error) error {
+	if _, ok := err.(*engine.HeldError); ok {
+		err = wrap("", m.name, err)
+	}
+	held, ok := err.(*HeldError)
+	if !ok || held.Owner != m.client.id[:8] || m.client.opts.Agent != nil {
+		return err
+	}
+	held.own = !held.Resting && !held.Reserved && !held.Erased && m.kind != driver.Permit
+	if held.own && m.opts.Reentrant {
+		held.remedy = "a nested call needs the context of its lease, as from Lease.Context"
+	}
+	return held
 }
 
 // holdConfig validates the lock's name, kind and options.
