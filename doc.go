@@ -11,28 +11,40 @@
 //		return charge(ctx, lease.Token()) // ctx is canceled if the lock is lost
 //	})
 //
-// Open one [Client] per store and keep it open. A lock name is 1 to 1,024 bytes of UTF-8
-// without control characters. Braces must form a non-empty {tag}; see [driver.CheckName].
+// # Where to start
+//
+// Most programs need only these names:
+//
+//   - [Open] returns a [Client] for a store's URL. Open one, share it, and end it with [Client.Close].
+//   - [Client.Do] waits for a lock, runs a function and releases the lock.
+//   - [Client.TryDo] returns [ErrHeld] instead of waiting.
+//   - [Client.Mutex] takes [MutexOptions], such as a limit for the wait, and has its own [Mutex.Do].
+//   - A [Lease] is the function's hold on the lock. Do returns [ErrLost] if that hold was lost.
+//   - A guard from package [fence] makes a database reject the writes of a former holder.
+//
+// The [guide] takes a service to production. A lock name is 1 to 1,024 bytes of UTF-8 without
+// control characters. Braces must form a non-empty {tag}; see [driver.CheckName]. On Redis a
+// name is a key, so it must differ from the keys of your data.
 //
 // # Stores
 //
-//   - memstore excludes the goroutines of one process that share a client ("memory:")
+//   - [memstore] excludes the goroutines of one process that share a client ("memory:")
 //     or a store name ("memory:jobs"). It suits tests and single-process programs.
-//   - sqlitestore ("sqlite:") excludes the processes of one machine and needs no server.
-//   - redisstore ("redis://HOST") excludes all clients of a Redis server, Sentinel group,
+//   - [sqlitestore] ("sqlite:") excludes the processes of one machine and needs no server.
+//   - [redisstore] ("redis://HOST") excludes all clients of a Redis server, Sentinel group,
 //     Cluster or Redlock quorum. It can share locks with Redisson, redsync, redis-py and
 //     other libraries.
-//   - postgresstore ("postgres://HOST/DATABASE") and mysqlstore ("mysql://USER@HOST/DATABASE")
+//   - [postgresstore] ("postgres://HOST/DATABASE") and [mysqlstore] ("mysql://USER@HOST/DATABASE")
 //     keep locks in a table. A held lock needs no connection.
-//   - zkstore ("zookeeper://HOST/PATH") can share locks with Curator, kazoo and zk.Lock.
-//   - etcdstore ("etcd://HOST") can share locks with concurrency.Mutex and etcdctl lock.
-//   - k8sstore ("kubernetes://NAMESPACE") can share Leases with client-go's leader election.
-//   - s3store ("s3://BUCKET/PREFIX") and mongostore ("mongodb://HOST/DATABASE") keep locks in a
+//   - [zkstore] ("zookeeper://HOST/PATH") can share locks with Curator, kazoo and zk.Lock.
+//   - [etcdstore] ("etcd://HOST") can share locks with concurrency.Mutex and etcdctl lock.
+//   - [k8sstore] ("kubernetes://NAMESPACE") can share Leases with client-go's leader election.
+//   - [s3store] ("s3://BUCKET/PREFIX") and [mongostore] ("mongodb://HOST/DATABASE") keep locks in a
 //     bucket or a collection.
 //
 // Each store package has New, which takes options, and Open, which takes a URL. [Open]
-// selects an imported store by the URL's scheme. To write a store, see packages kvstore
-// and driver.
+// selects an imported store by the URL's scheme. To write a store, see packages [kvstore]
+// and [driver].
 //
 // # Leases
 //
@@ -58,7 +70,7 @@
 //
 // An [Election] chooses a leader and publishes its address. A [Once] runs a job once per
 // [Tick] or period. A [Latch] waits for a number of events. [Lease.Detach] and [Client.Adopt] hand
-// a mutex to another process. docs/guides/kinds.md lists the kinds that each store supports.
+// a mutex to another process. The [guide to kinds] lists those that each store supports.
 //
 // # Losing a lock
 //
@@ -85,10 +97,10 @@
 // [Lease.Token] grows with each acquisition of a lock. The protected resource stores the
 // greatest token that it has seen and rejects smaller ones. It must do so for reads as
 // well as writes, or a former holder can write between the new holder's read and write.
-// Package [github.com/holdfast-go/holdfast/fence] has guards for SQL, Redis and HTTP.
+// Package [fence] has guards for SQL, Redis and HTTP.
 //
 // Tokens of different locks are not comparable.
-// docs/reference/guarantees.md lists the faults that each store's tokens survive.
+// The [guarantees] list the faults that each store's tokens survive.
 //
 // # Waiting
 //
@@ -112,8 +124,9 @@
 //
 // Locking the same name again with such a context returns [ErrDeadlock] instead of
 // waiting forever. MutexOptions.Reentrant allows the nested call. Goroutines that share
-// the context then share the lock and no longer exclude each other. Calls that wait for
-// each other's locks under such contexts are reported; see [Client.Deadlocks].
+// the context then share the lock and no longer exclude each other, so start background
+// work with [WithoutLeases]. Calls that wait for each other's locks under such contexts
+// are reported; see [Client.Deadlocks].
 //
 // # Errors
 //
@@ -147,4 +160,26 @@
 // as does each waiting call of an RWMutex on ZooKeeper. On Kubernetes, S3 and MongoDB, each of
 // those adds one or two. So does each election that it leads or observes, and each latch that
 // it awaits. One more looks for deadlocks while nested calls wait. [Client.Close] stops them all.
+//
+// # Other packages
+//
+// Package [github.com/holdfast-go/holdfast/holdfasttest] has clients with injectable faults for
+// your tests. The packages below test, scripts and examples, and those named cases or integration,
+// are Holdfast's own tests and tools. They are no API, and may change in any release.
+//
+// [fence]: https://pkg.go.dev/github.com/holdfast-go/holdfast/fence
+// [memstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/memstore
+// [sqlitestore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/sqlitestore
+// [redisstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/redisstore
+// [postgresstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/postgresstore
+// [mysqlstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/mysqlstore
+// [zkstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/zkstore
+// [etcdstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/etcdstore
+// [k8sstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/k8sstore
+// [s3store]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/s3store
+// [mongostore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/mongostore
+// [kvstore]: https://pkg.go.dev/github.com/holdfast-go/holdfast/store/kvstore
+// [guide]: https://github.com/holdfast-go/holdfast/blob/main/docs/guides/library.md
+// [guide to kinds]: https://github.com/holdfast-go/holdfast/blob/main/docs/guides/kinds.md
+// [guarantees]: https://github.com/holdfast-go/holdfast/blob/main/docs/reference/guarantees.md
 package holdfast
