@@ -18,8 +18,12 @@ import (
 // ended already. An unconfirmed release is reported only to the observer, because an error
 // might make the caller repeat finished work.
 //
-// Whatever the reason, the error also matches ErrLost if fn ran past the time for which
-// the store had confirmed the lock, or if the release finds the lock gone.
+// Do waits for the release even if ctx is done, because only the release can find a late loss.
+// If the store stalls, Do therefore returns up to three seconds after fn. A call whose ctx ends
+// before the store replies may return only the context's error, so let fn record that it has run.
+//
+// Whatever the reason for the end of a lease, the error also matches ErrLost if fn ran past
+// the time for which the store had confirmed the lock, or if the release finds the lock gone.
 func (m *Mutex) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := m.Lock(ctx)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"sync"
 	"testing"
@@ -28,9 +29,12 @@ import (
 
 // This file runs the service of guides/library.md on Redis.
 
-func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item string) (sold bool, err error) {
-	mutex := locks.Mutex("item:"+item, &holdfast.MutexOptions{Wait: 5 * time.Second, MaxHold: time.Minute})
+func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item string) (started, sold bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // limits the work
+	defer cancel()
+	mutex := locks.Mutex("lock:item:"+item, &holdfast.MutexOptions{Wait: 5 * time.Second})
 	err = mutex.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		started = true
 		stock, err := redisfence.Do(ctx, rdb, lease, "GET", "stock:"+item).Int()
 		if err != nil && !errors.Is(err, redis.Nil) { // a missing key counts as 0
 			return err
@@ -42,19 +46,19 @@ func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item s
 		sold = err == nil
 		return err
 	})
-	return sold, err
+	return started, sold, err
 }
 
 func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		sold, err := sell(r.Context(), locks, rdb, r.PathValue("item"))
+		started, sold, err := sell(r.Context(), locks, rdb, r.PathValue("item"))
 		switch {
 		case sold: // the guard accepted the write, so it stands even after ErrLost
 			fmt.Fprintln(w, "sold")
+		case !started: // nothing was written
+			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
 		case err == nil:
 			http.Error(w, "sold out", http.StatusConflict)
-		case errors.Is(err, holdfast.ErrHeld), errors.Is(err, holdfast.ErrUnavailable): // nothing has run
-			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
 		default:
 			slog.Error("sell", "error", err)
 			http.Error(w, "the sale was not confirmed", http.StatusInternalServerError)
@@ -133,16 +137,41 @@ func TestServiceRejectsAPausedHolder(t *testing.T) {
 	locksA, dataA := replica()
 	locksB, dataB := replica()
 	dataA.AddHook(beforeWrite(sync.OnceFunc(func() {
-		server.Do("PEXPIRE", "item:hat", 0)
-		if sold, err := sell(t.Context(), locksB, dataB, "hat"); !sold || err != nil {
+		server.Do("PEXPIRE", "lock:item:hat", 0)
+		if _, sold, err := sell(t.Context(), locksB, dataB, "hat"); !sold || err != nil {
 			t.Errorf("the next holder got %v, %v, want a sale", sold, err)
 		}
 	})))
 
-	sold, err := sell(t.Context(), locksA, dataA, "hat")
+	_, sold, err := sell(t.Context(), locksA, dataA, "hat")
 
 	if sold || !errors.Is(err, fence.ErrStale) || !errors.Is(err, holdfast.ErrLost) {
 		t.Errorf("the paused holder got %v, %v, want no sale, ErrStale and ErrLost", sold, err)
+	}
+}
+
+func TestServiceTellsASaleThatNeverStartedFromAnUnconfirmedOne(t *testing.T) {
+	server := redistest.Start(t, redistest.Spec{})
+	server.Do("SET", "stock:hat", "not a number")
+	locks, err := holdfast.Open(t.Context(), "redis://"+server.Addr(), nil)
+	servertest.Check(t, err)
+	defer locks.Close(context.Background())
+	handler := sellHandler(locks, dataClient(t, server.Addr()))
+	status := func(ctx context.Context) int {
+		request, reply := httptest.NewRequestWithContext(ctx, "POST", "/sell/hat", nil), httptest.NewRecorder()
+		request.SetPathValue("item", "hat")
+		handler(reply, request)
+		return reply.Code
+	}
+	if got := status(t.Context()); got != http.StatusInternalServerError {
+		t.Errorf("a sale that failed under the lock got the status %d", got)
+	}
+
+	server.Do("CLIENT", "PAUSE", 300)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	if got := status(ctx); got != http.StatusServiceUnavailable {
+		t.Errorf("a call whose deadline passed while the store stalled got the status %d", got)
 	}
 }
 

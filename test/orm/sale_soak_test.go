@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	mysqldriver "github.com/go-sql-driver/mysql"
 	"gorm.io/driver/mysql"
@@ -54,6 +55,8 @@ func newGuard(ctx context.Context, db *gorm.DB) (*fence.SQL, error) {
 }
 
 func sell(ctx context.Context, locks *holdfast.Client, guard *fence.SQL, db *gorm.DB, id string) (sold bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // limits the wait and the work
+	defer cancel()
 	err = locks.Do(ctx, "lock:item:"+id, func(ctx context.Context, lease *holdfast.Lease) error {
 		err := db.WithContext(ctx).Transaction(func(tx *gorm.DB) error {
 			if err := guard.CheckTx(ctx, tx, lease); err != nil {
