@@ -2,6 +2,7 @@ package holdfast_test
 
 import (
 	"go/build"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -61,6 +62,19 @@ func TestStoresLinkOnlyTheirClient(t *testing.T) {
 					t.Errorf("%s links %s: %v, want %v", pkg, prefix, got, want)
 				}
 			}
+		}
+	}
+}
+
+// Go applies this requirement to every program, even one that imports only the Redis store.
+func TestEtcdClientKeepsItsMinorVersion(t *testing.T) {
+	mod, err := os.ReadFile("go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"api", "client", "client/pkg"} {
+		if want := "go.etcd.io/etcd/" + name + "/v3 v3.6."; !strings.Contains(string(mod), want) {
+			t.Errorf("go.mod lacks %sx; a later minor version breaks other programs, as CONTRIBUTING.md explains", want)
 		}
 	}
 }
