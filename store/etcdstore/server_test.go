@@ -1,6 +1,7 @@
 package etcdstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,9 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -131,4 +135,22 @@ func TestDoctor(t *testing.T) {
 	wantEqual(t, "old cluster", checkVersion("3.5.12", 3).Severity, driver.Warning)
 	wantEqual(t, "old single member", checkVersion("3.5.12", 1).Severity, driver.Fine)
 	wantEqual(t, "fixed cluster", checkVersion("3.5.13", 3).Severity, driver.Fine)
+}
+
+// Client 3.6 honors grpc.WithBlock, also in the connections that the doctor makes to each member.
+func TestDoctorLeavesABlockingDialToADeadMember(t *testing.T) {
+	t.Parallel()
+	dead := servertest.Addr(t)
+	cli := must(clientv3.New(clientv3.Config{
+		Endpoints: []string{dead, etcdtest.Shared(t).Addr()}, Logger: zap.NewNop(),
+		//lint:ignore SA1019 Many programs still set this option.
+		DialOptions: []grpc.DialOption{grpc.WithBlock()},
+	}))(t)
+	defer cli.Close()
+	s := must(NewStore(cli, nil))(t)
+	defer s.etcd.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	done := background(func() error { return s.etcd.Members(ctx)[0].Err })
+	wantError(t, testutil.Receive(t, "the state of the members", done), driver.ErrUnavailable, "")
 }

@@ -34,7 +34,7 @@ func Same(a, b *mvccpb.KeyValue) bool {
 }
 
 // OrZero returns kv, or an empty one for a missing key. The getters that do this need etcd's
-// module v3.7, which would raise the version of gRPC in every program that uses Holdfast.
+// module v3.7.
 func OrZero(kv *mvccpb.KeyValue) *mvccpb.KeyValue {
 	if kv == nil {
 		return new(mvccpb.KeyValue)

@@ -73,7 +73,7 @@ func (c *Client) member(ctx context.Context, host string, index int) Member {
 	var conn *grpc.ClientConn
 	var err error
 	if c.borrowed != nil {
-		conn, err = c.borrowed.Dial(host)
+		conn, err = c.dialBorrowed(ctx, host)
 	} else {
 		r := manual.NewBuilderWithScheme(scheme)
 		r.InitialState(resolver.State{Addresses: []resolver.Address{memberAddress(host, index)}})
@@ -87,6 +87,31 @@ func (c *Client) member(ctx context.Context, host string, index int) Member {
 		m.Err = c.classify(err, false)
 	}
 	return m
+}
+
+// dialBorrowed connects to one member with the borrowed client's settings. If those include
+// grpc.WithBlock, Dial of client 3.6 waits for the member, and only its DialTimeout or the end
+// of that client interrupts it. The goroutine can therefore outlast c.
+func (c *Client) dialBorrowed(ctx context.Context, host string) (*grpc.ClientConn, error) {
+	var conn *grpc.ClientConn
+	done := make(chan error)
+	go func() {
+		var err error
+		conn, err = c.borrowed.Dial(host)
+		select {
+		case done <- err:
+		case <-ctx.Done():
+			if err == nil {
+				_ = conn.Close()
+			}
+		}
+	}()
+	select {
+	case err := <-done:
+		return conn, err
+	case <-ctx.Done():
+		return nil, errNoReply
+	}
 }
 
 func (m *Member) read(ctx context.Context, conn *grpc.ClientConn, _ grpc.CallOption) (err error) {
