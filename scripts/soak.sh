@@ -87,7 +87,10 @@ test_store() {
       soak gotest_race -skip="$many_names_tests" ./store/sqlitestore/... && gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
       ;;
     # The proxies and the other versions are in release-check.sh.
-    redis) "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./test/testutil/{server,redis}test ./store/redisstore/... ;;
+    redis)
+      "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./test/testutil/{server,redis}test ./store/redisstore/... &&
+        (cd test/orm && gotest_race "${flags[@]}" ./miniredis)
+      ;;
     redlock) "${own[@]}" -parallel=4 "$(unless_full ^TestSimulation)" ./store/quorum/... ;;
     postgres) try_install psql pgbouncer pgpool && "${own[@]}" ./test/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ;;
     mysql) try_install galera-4 && "${own[@]}" ./test/testutil/mysqltest ./store/mysqlstore/... ;;
