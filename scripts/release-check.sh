@@ -10,7 +10,7 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:950 interop:700 versions:460 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
+areas=(compat:950 interop:700 versions:460 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 30m)
 ! full || flags+=(-timeout 3h)
@@ -22,6 +22,8 @@ for server in $servers; do
   [[ $server =~ ^(redis|valkey|postgres|mysql|etcd)- ]] ||
     die "unknown server \"$server\" in SERVERS: expected redis-, valkey-, postgres-, mysql- or etcd- and a version"
 done
+# The etcd client that the programs of v0.6.0 have. go.mod requires the previous minor version.
+etcd_client=v3.7.4
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
 # On other versions of a server, these tests check conformance and the errors that it reports.
@@ -40,6 +42,7 @@ run_area() {
         (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...) && test_java_on_mysql
       ;;
     versions) test_versions ;;
+    dependencies) try_install etcd etcdctl && gotest "${flags[@]}" ./test/modules && test_etcd_client ;;
     proxies)
       try_install haproxy pip3 && try_use_servers "$envoy" &&
         PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
@@ -62,6 +65,13 @@ test_java_on_mysql() (
   program=$(scripts/install-server.sh mysql-9.6.0) && cd interop &&
     HOLDFAST_MYSQL_SERVER=$program gotest "${flags[@]}" -run '^Test(SharedFence|JavaCommits|.*OnMySQL$)/redisson4/mysql' .
 )
+
+# test_etcd_client runs all tests of the etcd store with a copy of go.mod that has the other client.
+test_etcd_client() {
+  local modfile=-modfile=$TMPDIR/etcd.mod
+  cp go.mod "$TMPDIR/etcd.mod" && cp go.sum "$TMPDIR/etcd.sum" && go get "$modfile" "go.etcd.io/etcd/client/v3@$etcd_client" &&
+    gotest "${flags[@]}" "$modfile" -parallel 6 ./store/etcdstore/...
+}
 
 test_versions() {
   local server program status=0
