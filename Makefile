@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test test-all soak release-check chaos lint vuln fuzz cover bench bench-peers bench-stores release clients clean
+.PHONY: help build test test-all soak release-check chaos lint vuln newest fuzz cover bench bench-peers bench-stores release clients clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -34,6 +34,9 @@ lint: ## run gofumpt, vet, staticcheck, apidiff, shellcheck, ruff, mypy, tsc and
 
 vuln: ## look up the dependencies in the Go vulnerability database
 	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
+
+newest: ## run vet and the gate on the last commit, with the newest version of each Go dependency (*)
+	@scripts/newest.sh
 
 fuzz: ## run each fuzz target for FUZZTIME, 10s unless set
 	@scripts/fuzz.sh

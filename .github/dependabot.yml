@@ -1,12 +1,15 @@
 version: 2
 updates:
-  # Three of the development modules require the root, so all are updated together.
+  # Each Go requirement applies to every user, so only an advisory raises one: the limit of 0
+  # turns off the other updates. Four development modules require the root, so all go together.
   - package-ecosystem: gomod
     directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser, /test/orm]
     schedule:
       interval: weekly
+    open-pull-requests-limit: 0
     groups:
       go:
+        applies-to: security-updates
         patterns: ["*"]
   - package-ecosystem: npm
     directory: /clients/node
