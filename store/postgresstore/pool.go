@@ -32,7 +32,7 @@ type database interface {
 	OwnsPool() bool
 	PoolSize() int
 	CloseIdle(keep int)
-	// Close closes the pool if the store has created it.
+	// Close closes the connections that the store has opened.
 	Close()
 }
 
@@ -43,6 +43,12 @@ type poolDatabase struct {
 	silent     silentHosts
 	replies    atomic.Uint64
 	disconnect context.CancelFunc // closes all sockets; nil if the pool is the user's
+	borrower   *borrower          // nil if the pool is the store's
+}
+
+// borrowPool returns a database on the application's pool.
+func borrowPool(pool *pgxpool.Pool) *poolDatabase {
+	return &poolDatabase{pool: pool, borrower: &borrower{pool: pool}}
 }
 
 // idleTestTimeout is long, because the server may only be slow, and no request waits for the test.
@@ -121,20 +127,25 @@ func (d *poolDatabase) PoolSize() int { return int(d.pool.Stat().MaxConns()) }
 func (d *poolDatabase) OwnsPool() bool { return d.disconnect != nil }
 
 func (d *poolDatabase) Close() {
-	if d.OwnsPool() {
-		defer time.AfterFunc(100*time.Millisecond, d.disconnect).Stop() // for a silent server
-		d.pool.Close()
-		d.disconnect()
+	if !d.OwnsPool() {
+		d.borrower.close()
+		return
 	}
+	defer time.AfterFunc(100*time.Millisecond, d.disconnect).Stop() // for a silent server
+	d.pool.Close()
+	d.disconnect()
 }
 
-func (d *poolDatabase) acquire(ctx context.Context) (*pgxpool.Conn, error) {
+func (d *poolDatabase) acquire(ctx context.Context) (loan, error) {
+	if !d.OwnsPool() {
+		return d.borrower.acquire(ctx)
+	}
 	c, err := d.pool.Acquire(ctx)
 	if errors.Is(err, errSkipped) && sqlState(err) != tooManyConnections {
 		d.silent.addrs.Clear()
-		return d.pool.Acquire(ctx)
+		c, err = d.pool.Acquire(ctx)
 	}
-	return c, err
+	return loan{conn: c}, err
 }
 
 func (d *poolDatabase) connect(ctx context.Context) error {

@@ -48,9 +48,14 @@ type Options struct {
 // closing the client leaves db open. A sql.DB may use any PostgreSQL driver, but only
 // with that of pgx are waiters notified; otherwise they poll.
 //
-// Each request borrows a connection, so a lock is lost if the application keeps the whole
-// pool busy for most of a TTL. While it waits for locks, the client opens one connection
-// outside the pool.
+// Give the client a sql.DB of its own, or use [Open]. Each request borrows a connection, so
+// locks are lost if the application keeps a whole sql.DB busy for most of a TTL.
+//
+// A pgxpool.Pool can be shared. While the application exhausts it, its clients use a
+// temporary pool of two connections, with the same configuration and hooks. Locks can still
+// be lost if the server refuses those, or a pooler has no connection for them.
+//
+// While it waits for locks, the client opens one more connection outside the pool.
 func New[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (*holdfast.Client, error) {
 	o = cmp.Or(o, &Options{})
 	s, err := NewStore(db, o)
@@ -72,7 +77,7 @@ func NewStore[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (driver.Store, erro
 		return nil, err
 	}
 	if pool, ok := any(db).(*pgxpool.Pool); ok {
-		return newStore(&poolDatabase{pool: pool}, t, o.Client.Timeout, false), nil
+		return newStore(borrowPool(pool), t, o.Client.Timeout, false), nil
 	}
 	return newStore(&sqlDatabase{db: any(db).(*sql.DB)}, t, o.Client.Timeout, false), nil
 }

@@ -21,7 +21,7 @@ func (p place) backend() *backend {
 	check(p, p.open().Init(p.Context(), driver.InitOptions{}))
 	t, err := parseTable(p.table(), "")
 	check(p, err)
-	b := &backend{database: &poolDatabase{pool: p.pool()}, table: t, id: "1"}
+	b := &backend{database: borrowPool(p.pool()), table: t, id: "1"}
 	_, err = b.Check(p.Context())
 	check(p, err)
 	return b
@@ -283,7 +283,7 @@ func TestUserPool(t *testing.T) {
 	check(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = (&poolDatabase{pool: pool}).query(ctx, load("status"))
+	_, err = borrowPool(pool).query(ctx, load("status"))
 	wantError(t, err, driver.ErrUnavailable, "a pool of its own")
 	check(t, conn.Conn().DeallocateAll(t.Context()))
 	conn.Release()

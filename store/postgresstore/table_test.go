@@ -42,7 +42,7 @@ func TestSearchPaths(t *testing.T) {
 		openURL(t, admin+param+a.role).busy("a")
 		wantError(t, openURL(t, admin+param+b.role).try("a"), driver.ErrRefused, "table=SCHEMA.")
 	}
-	late := &backend{database: &poolDatabase{pool: b.pool()}, table: table{name: a.role}}
+	late := &backend{database: borrowPool(b.pool()), table: table{name: a.role}}
 	wantError(t, late.Create(t.Context(), false), driver.ErrRefused, "another client has created")
 
 	openURL(t, b.base+"&table="+b.role+"."+a.role).acquire("a")
@@ -122,7 +122,7 @@ func TestMissingPartsAreRecreated(t *testing.T) {
 // A running client locks without the meta row, but cannot clean up.
 func TestSweepRecreatesMetaRow(t *testing.T) {
 	p := shared(t)
-	b := &backend{database: &poolDatabase{pool: p.pool()}, table: table{name: p.role}}
+	b := &backend{database: borrowPool(p.pool()), table: table{name: p.role}}
 	check(t, b.Create(t.Context(), false))
 	_, err := b.Check(t.Context())
 	check(t, err)

@@ -1,0 +1,212 @@
+package postgresstore
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	// A pool keeps up if a request gets a connection in a quarter of its time, within these limits.
+	minWait, maxWait = 50 * time.Millisecond, 250 * time.Millisecond
+	// hurryTime is how long requests skip that wait after one has sat through it.
+	hurryTime = time.Second
+	// connectWait is how much longer a request waits if the pool is opening a connection.
+	connectWait = 2 * time.Second
+	// recheckInterval is how often an overdue request looks at a pool that was not exhausted.
+	recheckInterval = 25 * time.Millisecond
+)
+
+// A borrower gets a client's connections from the application's pool. While the application
+// exhausts that, a request also waits for a spare pool, and takes the connection that comes first.
+// It keeps its place in the application's pool meanwhile, so a refusal costs it nothing.
+type borrower struct {
+	pool     *pgxpool.Pool
+	borrowed atomic.Int32 // connections of pool that this client has
+
+	mu      sync.Mutex // guards the fields below
+	pending []*borrowing
+	// One timer serves all requests and is left running, because setting one can wake a thread.
+	timer      *time.Timer
+	timerAt    time.Time // zero unless timer is running
+	hurryUntil time.Time
+	spare      *sparePool // the latest one that this client has joined
+}
+
+// A borrowing is a request's wait for a connection.
+type borrowing struct {
+	ctx    context.Context // ends with the wait
+	cancel context.CancelFunc
+	due    time.Time
+
+	// These are guarded by borrower.mu.
+	racing bool // race has been started
+	spare  loan
+}
+
+// A loan is a connection and the way back to its pool.
+type loan struct {
+	conn     *pgxpool.Conn
+	borrower *borrower  // set if it is from the application's pool
+	spare    *sparePool // set if it is from a spare pool
+}
+
+func (l loan) Conn() *pgx.Conn { return l.conn.Conn() }
+
+func (l loan) Release() {
+	l.conn.Release()
+	if l.borrower != nil {
+		l.borrower.borrowed.Add(-1)
+	} else if l.spare != nil {
+		l.spare.turns <- 0
+	}
+}
+
+func (b *borrower) acquire(ctx context.Context) (loan, error) {
+	w := b.begin(ctx)
+	c, err := b.pool.Acquire(w.ctx)
+	spare := b.end(w)
+	if err != nil {
+		if spare.conn != nil {
+			return spare, nil
+		}
+		return loan{}, err
+	}
+	if spare.conn != nil {
+		spare.Release()
+	}
+	b.borrowed.Add(1)
+	return loan{conn: c, borrower: b}, nil
+}
+
+func (b *borrower) begin(ctx context.Context) *borrowing {
+	now, wait := time.Now(), maxWait
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(max(deadline.Sub(now)/4, minWait), maxWait)
+	}
+	w := &borrowing{due: now.Add(wait)}
+	w.ctx, w.cancel = context.WithCancel(ctx)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.pending = append(b.pending, w)
+	if now.Before(b.hurryUntil) && b.exhausted(0) {
+		w.racing = true
+		go b.race(w)
+	} else {
+		b.wakeAt(w.due)
+	}
+	return w
+}
+
+// end returns the spare connection that w has got, if any.
+func (b *borrower) end(w *borrowing) loan {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	w.cancel()
+	i := slices.Index(b.pending, w)
+	b.pending = slices.Delete(b.pending, i, i+1)
+	return w.spare
+}
+
+// wakeAt makes the timer fire no later than at t. The caller holds b.mu.
+func (b *borrower) wakeAt(t time.Time) {
+	if !b.timerAt.IsZero() && !t.Before(b.timerAt) {
+		return
+	}
+	b.timerAt = t
+	if b.timer == nil {
+		b.timer = time.AfterFunc(time.Until(t), b.raceOverdue)
+	} else {
+		b.timer.Reset(time.Until(t))
+	}
+}
+
+func (b *borrower) raceOverdue() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := time.Now()
+	b.timerAt = time.Time{}
+	for _, w := range b.pending {
+		switch {
+		case w.racing:
+		case now.Before(w.due):
+			b.wakeAt(w.due)
+		default:
+			w.racing = true
+			go b.race(w)
+		}
+	}
+}
+
+// exhausted reports whether the application is why a request that is overdue by the given time has
+// no connection. More connections would not help against a slow server, and a pool that has been
+// closed loses each connection that comes back.
+func (b *borrower) exhausted(overdue time.Duration) bool {
+	s := b.pool.Stat()
+	switch {
+	case s.AcquiredConns() <= b.borrowed.Load():
+		return false
+	case overdue <= 0:
+		return s.AcquiredConns() == s.MaxConns()
+	}
+	// In a long queue of short statements, some connection is usually idle between two of them.
+	return s.TotalConns() == s.MaxConns() && (s.ConstructingConns() == 0 || overdue > connectWait)
+}
+
+// race tries to get a spare connection for w, until its wait ends.
+func (b *borrower) race(w *borrowing) {
+	for ; w.ctx.Err() == nil; backoff.Sleep(w.ctx, recheckInterval) {
+		if spare := b.spareFor(w); spare != nil {
+			if c := spare.acquire(w.ctx); c.conn != nil && !b.deliver(w, c) {
+				c.Release()
+			}
+		}
+	}
+}
+
+// spareFor returns nil if w needs no spare pool.
+func (b *borrower) spareFor(w *borrowing) *sparePool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := time.Now()
+	if w.ctx.Err() != nil || !b.exhausted(now.Sub(w.due)) {
+		return nil
+	}
+	if now.After(w.due) { // Otherwise a pool that has recovered but is busy would keep its spare one.
+		b.hurryUntil, b.spare = now.Add(hurryTime), joinSpare(b.pool, b.spare)
+	}
+	return b.spare
+}
+
+// deliver ends the wait of w with c, and reports false if it had already ended.
+func (b *borrower) deliver(w *borrowing, c loan) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if w.ctx.Err() != nil {
+		return false
+	}
+	w.spare = c
+	w.cancel()
+	return true
+}
+
+// close must follow the last request.
+func (b *borrower) close() {
+	b.mu.Lock()
+	if b.timer != nil {
+		b.timer.Stop()
+	}
+	spare := b.spare
+	b.spare = nil
+	b.mu.Unlock() // A late call of deliver must be able to return its connection.
+	if spare != nil {
+		spare.leave()
+	}
+}

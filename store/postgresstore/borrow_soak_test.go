@@ -1,0 +1,157 @@
+//go:build soak
+
+package postgresstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+)
+
+// Each of 200 calls runs a transaction of a second. The last ones wait for a connection for longer
+// than the TTL.
+func TestLongBatchOnTheApplicationsPoolLosesNoLock(t *testing.T) {
+	t.Parallel()
+	var wg sync.WaitGroup // The cases mostly sleep, so the limit of parallel tests is not for them.
+	defer wg.Wait()
+	for name, tt := range map[string]struct{ hook, clientPerCall bool }{
+		"default": {}, "schema from a hook": {hook: true}, "a client for each call": {hook: true, clientPerCall: true},
+	} {
+		wg.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				p, hook := withSchema(t)
+				schema := "tenant"
+				if !tt.hook {
+					schema, hook = "public", func(*pgxpool.Config) {}
+				}
+				pool := p.appPool(4, hook) // pgx's default on up to four cores
+				locks, err := New(pool.Pool, nil)
+				check(t, err)
+				defer locks.Close(t.Context())
+				transaction := func(ctx context.Context, _ *holdfast.Lease) error {
+					return pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error {
+						_, err := tx.Exec(ctx, "SELECT pg_sleep(1)")
+						return err
+					})
+				}
+				errs := make([]error, 200)
+				var calls sync.WaitGroup
+				for i := range errs {
+					if tt.clientPerCall { // Most of the clients then start on an exhausted pool.
+						time.Sleep(50 * time.Millisecond)
+					}
+					calls.Go(func() {
+						locks := locks
+						if tt.clientPerCall {
+							if locks, errs[i] = New(pool.Pool, nil); errs[i] != nil {
+								return
+							}
+							defer locks.Close(t.Context())
+						}
+						errs[i] = locks.Do(t.Context(), fmt.Sprint("order:", i), transaction)
+					})
+				}
+				calls.Wait()
+				check(t, errors.Join(errs...))
+				p.wantLocksIn(schema)
+			})
+		})
+	}
+}
+
+func TestBusyPoolGetsNoSparePoolAndLosesOne(t *testing.T) {
+	p := shared(t)
+	pool := p.appPool(2)
+	s := p.borrow(pool)
+	s.release(s.acquire("first"))
+	// busy keeps the pool full of short statements while cond holds.
+	busy := func(cond func() bool) {
+		var wg sync.WaitGroup
+		for i := range 4 {
+			wg.Go(func() {
+				for cond() {
+					if _, err := pool.Exec(t.Context(), "SELECT pg_sleep(0.005)"); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+			wg.Go(func() {
+				for ; cond(); time.Sleep(10 * time.Millisecond) {
+					s.release(s.acquire(fmt.Sprint(i)))
+				}
+			})
+		}
+		wg.Wait()
+	}
+	start := time.Now()
+	busy(func() bool { return time.Since(start) < 2*time.Second })
+	if n := pool.attempts.Load(); n != 2 {
+		t.Fatalf("a pool of two that keeps up has led to %d connections", n)
+	}
+
+	release := pool.exhaust()
+	check(t, s.trySoon("exhausted"))
+	release()
+	start = time.Now()
+	busy(func() bool { return spareOf(pool) != nil && time.Since(start) < 2*spareLinger })
+	if spareOf(pool) != nil {
+		t.Error("the pool has recovered, but keeps its spare one")
+	}
+}
+
+func TestRequestPassesASpareConnectionThatAPoolerQueues(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Start(t, pgtest.Options{})
+	for _, mode := range []string{"session", "transaction"} {
+		t.Run(mode, func(t *testing.T) {
+			p := newPlace(t, server).via(server.StartBouncer(t, "default_pool_size=1", "pool_mode="+mode).Addr())
+			pool := p.appPool(1)
+			s := p.borrow(pool)
+			s.acquire("first")
+			tx, err := pool.Begin(t.Context())
+			check(t, err)
+			defer tx.Rollback(t.Context())
+			granted := async(func() error { return s.trySoon("a") })
+			testutil.Eventually(t, "a spare connection", func() bool { return pool.spare() > 0 })
+			time.Sleep(time.Second) // A client that trusts the login has sent its statement by now.
+			check(t, tx.Commit(t.Context()))
+			check(t, testutil.Receive(t, "the grant", granted))
+			check(t, s.Close(t.Context()))
+			testutil.Eventually(t, "the end of the spare connections", func() bool { return pool.spare() == 0 })
+		})
+	}
+}
+
+func TestSparePoolReconnectsAndClosesWithSilentServer(t *testing.T) {
+	t.Parallel()
+	p, link := linked(t)
+	pool := p.appPool(1)
+	s := p.borrow(pool)
+	pool.exhaust()
+	check(t, s.trySoon("a"))
+	link.Reset()
+	check(t, s.trySoon("b"))
+
+	link.Stall()
+	defer link.Heal()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if _, err := s.Try(ctx, request("c")); err == nil {
+		t.Error("a silent server has granted a lock")
+	}
+	start := time.Now()
+	check(t, s.Close(t.Context()))
+	if d := time.Since(start); d > 3*spareCloseWait {
+		t.Errorf("Close took %v", d)
+	}
+}

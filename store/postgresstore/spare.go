@@ -1,0 +1,143 @@
+package postgresstore
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/internal/task"
+)
+
+const (
+	spareSize = 2
+	// spareLinger lets a spare pool outlast the time between two renewals with the default TTL.
+	spareLinger = 15 * time.Second
+	// spareCheckInterval is how often a spare pool checks that it is still needed.
+	spareCheckInterval = 250 * time.Millisecond
+	// spareTimeout limits the attempt to get a connection that replies.
+	spareTimeout = 20 * time.Second
+	// After a failed attempt, each of the connections has a pause, which doubles.
+	minSparePause, maxSparePause = time.Second, 8 * time.Second
+	// spareCloseWait limits a client's Close, because pgx gives a silent server 15 seconds.
+	spareCloseWait = time.Second
+)
+
+// spares has the spare pool of each application's pool that has one. Clients share it, because a
+// program may create a client for each call.
+var spares = struct {
+	sync.Mutex
+	of map[*pgxpool.Pool]*sparePool
+}{of: make(map[*pgxpool.Pool]*sparePool)}
+
+// A sparePool is a small, temporary copy of an application's pool. It has the same hooks, which may
+// choose the role or the schema.
+type sparePool struct {
+	original, pool *pgxpool.Pool
+	// turns has an element for each connection that is neither in use nor pausing. That is the
+	// length of its last pause, or 0 after a success.
+	turns  chan time.Duration
+	open   context.Context
+	stop   context.CancelFunc // called with spares locked
+	closed chan struct{}
+
+	// These are guarded by spares.
+	clients int
+	needed  time.Time
+}
+
+// joinSpare notes that a client needs the spare pool of original, and returns that. Joined is the
+// client's last result.
+func joinSpare(original *pgxpool.Pool, joined *sparePool) *sparePool {
+	spares.Lock()
+	defer spares.Unlock()
+	s := spares.of[original]
+	if s == nil {
+		config := original.Config()
+		config.MaxConns, config.MinConns, config.MinIdleConns = spareSize, 0, 0
+		pool, err := pgxpool.NewWithConfig(context.Background(), config)
+		if err != nil { // Only a size below 1 causes that.
+			return nil
+		}
+		s = &sparePool{original: original, pool: pool, turns: make(chan time.Duration, spareSize), closed: make(chan struct{})}
+		s.open, s.stop = context.WithCancel(context.Background())
+		for range spareSize {
+			s.turns <- 0
+		}
+		spares.of[original] = s
+		go s.run()
+	}
+	if s.needed = time.Now(); s != joined {
+		s.clients++
+	}
+	return s
+}
+
+// leave closes the pool if the caller was its last client.
+func (s *sparePool) leave() {
+	if s.stopIf(func() bool { s.clients--; return s.clients == 0 }) {
+		task.AwaitBriefly(context.Background(), s.closed, spareCloseWait)
+	}
+}
+
+// run closes the pool when it has been stopped, or is not needed.
+func (s *sparePool) run() {
+	defer close(s.closed)
+	defer s.pool.Close()
+	tick := time.NewTicker(spareCheckInterval)
+	defer tick.Stop()
+	for !s.stopIf(s.unneeded) {
+		select {
+		case <-tick.C:
+		case <-s.open.Done():
+		}
+	}
+}
+
+// unneeded also holds if the original lacks a connection. It may have been closed, which pgx does
+// not reveal, or a full server may be refusing it the one that this pool has.
+func (s *sparePool) unneeded() bool {
+	stat := s.original.Stat()
+	return time.Since(s.needed) > spareLinger || stat.TotalConns() < stat.MaxConns()
+}
+
+// stopIf calls cond with spares locked, and reports whether the pool is stopped afterwards.
+func (s *sparePool) stopIf(cond func() bool) bool {
+	spares.Lock()
+	defer spares.Unlock()
+	if s.open.Err() == nil && cond() {
+		delete(spares.of, s.original)
+		s.stop()
+	}
+	return s.open.Err() != nil
+}
+
+// acquire returns a connection that reaches the server, or none. An attempt outlasts ctx, so that a
+// refusal is noticed, and a connection that comes late serves the next request.
+func (s *sparePool) acquire(ctx context.Context) loan {
+	var pause time.Duration
+	select {
+	case pause = <-s.turns:
+	case <-ctx.Done():
+		return loan{}
+	case <-s.open.Done():
+		return loan{}
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spareTimeout)
+	defer cancel()
+	defer context.AfterFunc(s.open, cancel)()
+	c, err := s.pool.Acquire(ctx)
+	if err == nil {
+		// A pooler accepts a login although it has no connection to the server, and queues the statement.
+		info, _ := c.Conn().PgConn().CustomData()[connInfoKey].(*connInfo)
+		if info != nil && info.direct || c.Ping(ctx) == nil {
+			return loan{conn: c, spare: s}
+		}
+		c.Conn().Close(ctx)
+		c.Release()
+	}
+	pause = min(max(2*pause, minSparePause), maxSparePause)
+	time.AfterFunc(pause, func() { s.turns <- pause })
+	return loan{}
+}
