@@ -30,7 +30,7 @@ var (
 	errNoConnection = lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrNoConnection)
 	errConflict     = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
 	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
-	errPoolFull     = errors.New("all connections of the sql.DB are in use; raise SetMaxOpenConns or give locks their own pool")
+	errPoolFull     = errors.New("all connections of the sql.DB (SetMaxOpenConns) are in use; give Holdfast a pool of its own")
 	errReadOnly     = storeutil.Temporary("the server is read-only; connect to the primary")
 )
 

@@ -45,9 +45,11 @@ type Options struct {
 // New returns a lock client that uses db, whose driver must be go-sql-driver/mysql or a
 // wrapper of it. It sends no request, and closing the client does not close db.
 //
-// The DSN must name a database and needs no particular parameters. The client borrows up
-// to three connections, each for one statement. If the application occupies the whole
-// pool for most of a TTL, locks cannot be renewed and are lost.
+// Give it a sql.DB of its own, or use [Open]. The client borrows up to three connections,
+// each for one statement, so locks are lost if the application keeps the whole pool busy
+// for most of a TTL.
+//
+// The DSN must name a database and needs no particular parameters.
 func New(db *sql.DB, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(db, o)
 	if err != nil {
