@@ -54,6 +54,9 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 // New returns a lock client that uses the connections and credentials of db. It sends no
 // request, and closing the lock client does not disconnect db.
 //
+// Give it a mongo.Client of its own, or use [Open]. Each request borrows a connection, so
+// locks are lost if the application keeps the whole pool busy for most of a TTL.
+//
 // The codecs, concerns and read preference of db do not apply to locks. Neither does a
 // session or transaction in the context of a call.
 func New(db *mongo.Database, o *Options) (*holdfast.Client, error) {

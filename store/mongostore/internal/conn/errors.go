@@ -111,6 +111,8 @@ func (c *Client) classify(ctx context.Context, err error, writes bool) error {
 		return fmt.Errorf("%w: MongoDB did not accept the login; check the user, the password and authSource, which is often admin", driver.ErrRefused)
 	case noServer:
 		return fmt.Errorf("%w: %s", driver.ErrUnavailable, c.whyNoPrimary(ctx, selection.Desc.Servers))
+	case c.Borrowed() && is[topology.WaitQueueTimeoutError](err) && errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w: %w; if the application keeps that pool busy, give Holdfast a client of its own", driver.ErrUnavailable, err)
 	case is[notSent](err), is[topology.WaitQueueTimeoutError](err), poolCleared(err), inHandshake(err), errors.Is(err, mongo.ErrClientDisconnected):
 		return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
