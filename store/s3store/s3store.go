@@ -66,6 +66,10 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 // New returns a lock client that uses the credentials, region, endpoint and HTTP client of cfg,
 // but not its retries or middleware. It sends no request.
+//
+// With the SDK's own kind of HTTP client, it has separate connections. Any other that has
+// MaxConnsPerHost should serve only Holdfast, because locks are lost if the application keeps
+// all connections busy for most of a TTL.
 func New(cfg aws.Config, bucket string, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(cfg, bucket, o)
 	if err != nil {

@@ -32,6 +32,7 @@ type Doer interface {
 type Client struct {
 	lanes    lanes
 	settings Settings
+	own      bool // see Own
 }
 
 // New returns a client that sends through d. If that is an *http.Client, it uses a copy that
@@ -43,6 +44,7 @@ func New(d Doer, s Settings) *Client {
 // Own is like [New] for a result of [NewTransport], which nothing else may use.
 func Own(t *http.Transport, s Settings) *Client {
 	c := New(&http.Client{Transport: t}, s)
+	c.own = true
 	c.lanes.doers = append(c.lanes.doers, withoutRedirects(&http.Client{Transport: t.Clone()}))
 	return c
 }
@@ -82,8 +84,11 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 			c.lanes.addPatient(info.Conn, n)
 		}
 	}
+	var connecting atomic.Bool
 	resp, err := c.lanes.doers[lane].Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { dialed.Store(true) },
+		GetConn:      func(string) { dialed.Store(true) },
+		DNSStart:     func(httptrace.DNSStartInfo) { connecting.Store(true) },
+		ConnectStart: func(string, string) { connecting.Store(true) },
 		GotConn: func(info httptrace.GotConnInfo) {
 			count(&info, 1)
 			count(conn.Swap(&info), -1)
@@ -106,6 +111,9 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 		err = ctx.Err() // net/http returns the context's cause instead
 	}
 	if used == nil && dialed.Load() {
+		if !c.own && !connecting.Load() && errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("the HTTP client's pool gave no connection: %w; if MaxConnsPerHost limits it, give Holdfast a client of its own", err)
+		}
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	if waited := time.Since(start); used != nil && (waited >= silence || errors.Is(err, context.DeadlineExceeded)) {
