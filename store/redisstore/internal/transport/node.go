@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // A Node is a server that stores locks: one master of a cluster, or whatever is behind
@@ -14,6 +15,7 @@ type Node struct {
 	Clock ServerClock
 
 	rdb         dial.Client
+	borrowed    bool // rdb belongs to the user
 	batcher     *batcher
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
 	sharded     atomic.Bool // see Sharded
@@ -40,6 +42,7 @@ type Node struct {
 
 func (t *Transport) newNode(rdb dial.Client) *Node {
 	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
+	n.borrowed = t.config.Source == rediserr.FromClient
 	n.batcher = newBatcher(t, n, replication{})
 	if t.config.Replicas > 0 {
 		n.waitBatcher = newBatcher(t, n, t.replication())

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
@@ -29,12 +31,25 @@ const (
 )
 
 // observe marks the pool of n as stale if err, a converted error, shows that a connection
-// has failed. It returns err.
+// has failed. It returns the result of blamePool.
 func (n *Node) observe(ctx context.Context, err error) error {
 	if err != nil && errors.Is(err, driver.ErrUnknown) && !errors.Is(ctx.Err(), context.Canceled) {
 		n.stalePool.Store(true)
 	}
-	return err
+	return n.blamePool(err)
+}
+
+// blamePool adds to a timeout that the user's pool is exhausted, if it is. go-redis says so only
+// after its PoolTimeout, which by default is longer than a request lasts.
+func (n *Node) blamePool(err error) error {
+	if err == nil || !n.borrowed || !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	o, stats := dial.OptionsOf(n.rdb), n.poolStats(false)
+	if o == nil || int(stats.TotalConns)-int(stats.IdleConns) < o.PoolSize {
+		return err
+	}
+	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; give Holdfast a client of its own", err, o.PoolSize)
 }
 
 // onMaster calls send, which reports whether its request reached a replica. Such a request

@@ -182,6 +182,9 @@ func (t *Transport) runPipeline(ctx context.Context, n *Node, calls []Call) []Re
 		results[i].Err = t.retryIfReplaced(ctx, n, cmp.Or(err, t.handleError(results[i].Err)))
 	}
 	_ = n.observe(ctx, results[0].Err)
+	for i := range results {
+		results[i].Err = n.blamePool(results[i].Err)
+	}
 	return results
 }
 
