@@ -72,6 +72,10 @@ var (
 // New returns a lock client that uses rdb. It sends no request, and closing the lock
 // client does not close rdb.
 //
+// Give it a Redis client of its own, or use [Open]. Each request borrows a connection, so
+// locks are lost if the application keeps the whole pool busy for most of a TTL, as blocking
+// commands can.
+//
 // Requests meet their deadlines regardless of the timeouts of rdb, but each needs a
 // goroutine unless rdb has ContextTimeoutEnabled set. Retries by rdb are safe.
 func New(rdb redis.UniversalClient, o *Options) (*holdfast.Client, error) {
