@@ -190,13 +190,17 @@ func TestClientsShareOneSparePoolUntilTheLastCloses(t *testing.T) {
 	}
 	wg.Wait()
 	check(t, errors.Join(errs[:]...))
+	if n := pool.attempts.Load() - 1; n > spareSize {
+		t.Errorf("the clients have opened %d connections", n)
+	}
+	spare := spareOf(pool)
 	for _, s := range others {
-		check(t, s.Close(t.Context()))
+		check(t, s.Close(t.Context())) // That closes a connection if it interrupts a cleanup.
 	}
 	check(t, first.renew(h))
 	first.release(h)
-	if n := pool.attempts.Load() - 1; n > spareSize {
-		t.Errorf("the clients have opened %d connections", n)
+	if spareOf(pool) != spare {
+		t.Error("the spare pool was closed before its last client")
 	}
 	check(t, first.Close(t.Context()))
 	if spareOf(pool) != nil {
@@ -303,20 +307,17 @@ func TestSparePoolEndsWhenIdleAndReturns(t *testing.T) {
 
 func TestOwnStatementsOpenNoSparePool(t *testing.T) {
 	t.Parallel()
-	p, link := linked(t)
-	pool := p.appPool(1)
-	s, r := p.borrow(pool), request("slow")
-	h := s.acquire("a")
-	link.HoldReplies(r.Owner)
-	slow := async(func() error { _, err := s.Try(t.Context(), r); return err })
-	link.WaitReply(t, r.Owner)
+	pool := shared(t).appPool(1)
+	d := borrowPool(pool.Pool)
+	defer d.Close()
+	own, err := d.acquire(t.Context())
+	check(t, err)
+	defer own.Release()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*minWait)
 	defer cancel()
-	_, err := s.Release(ctx, h)
+	_, err = d.query(ctx, load("status"))
 	wantError(t, err, driver.ErrUnavailable, "")
 	if n := pool.attempts.Load(); n != 1 {
 		t.Errorf("the pool has %d connections", n)
 	}
-	link.Resume()
-	check(t, testutil.Receive(t, "the grant", slow))
 }
