@@ -1,6 +1,7 @@
 // Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
-// compares Holdfast's stores instead, and with -sentinel two versions on Sentinel. It starts its
-// own servers on free loopback ports. README.md describes the workloads.
+// compares Holdfast's stores instead, with -turns the libraries on one busy name, and with
+// -sentinel two versions. It starts its own servers on free loopback ports. README.md describes
+// the workloads.
 //
 //	go run . -quick
 //	go run . -quick -run redis-1ms/serial -without Redisson -profile p
@@ -44,7 +45,8 @@ func exit(err error) {
 type options struct {
 	run, without                string
 	json, merge, into, profiles string
-	stores, sentinel, quick     bool
+	stores, sentinel, turns     bool
+	quick                       bool
 	rounds                      int
 	duration                    time.Duration
 	method                      []string // the flags that affect the figures
@@ -54,6 +56,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags := flag.NewFlagSet("bench", flag.ExitOnError)
 	flags.BoolVar(&o.stores, "stores", false, "compare Holdfast's stores instead of libraries")
 	flags.BoolVar(&o.sentinel, "sentinel", false, "compare Holdfast on Sentinel with the latest release, instead of libraries")
+	flags.BoolVar(&o.turns, "turns", false, "compare the libraries on one busy name, with work under the lock")
 	flags.BoolVar(&o.quick, "quick", false, "measure briefly, with fewer names, and by default only what has a target")
 	flags.StringVar(&o.run, "run", "", "comma-separated `benchmarks`, each as STORE/WORKLOAD, STORE or WORKLOAD (default all but go/build)")
 	flags.StringVar(&o.without, "without", "", "comma-separated `contestants` to leave out, such as Redisson")
@@ -61,7 +64,7 @@ func parseOptions(args []string) (o options, err error) {
 	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
 	flags.StringVar(&o.merge, "merge", "", "take the benchmarks that -run leaves out from this `file` of -json")
 	flags.StringVar(&o.into, "into", "", "rewrite the tables and the chart in the repository at this `directory`")
-	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 350ms; 700ms with -stores, 300ms with -quick)")
+	flags.DurationVar(&o.duration, "for", 0, "duration of a round (default 350ms; 700ms with -stores, 1s with -turns, 300ms with -quick)")
 	flags.IntVar(&o.rounds, "rounds", 0, "number of rounds (default depends on the workload)")
 	flags.Parse(args)
 	flags.Visit(func(f *flag.Flag) {
@@ -72,8 +75,8 @@ func parseOptions(args []string) (o options, err error) {
 	switch {
 	case flags.NArg() > 0:
 		err = fmt.Errorf("unexpected argument %q; select benchmarks with -run", flags.Arg(0))
-	case o.stores && o.sentinel:
-		err = errors.New("-stores and -sentinel are separate runs; choose one")
+	case len(slices.DeleteFunc([]bool{o.stores, o.sentinel, o.turns}, func(set bool) bool { return !set })) > 1:
+		err = errors.New("-stores, -sentinel and -turns are separate runs; choose one")
 	case o.rounds < 0 || o.duration < 0:
 		err = errors.New("-rounds and -for must be positive")
 	case o.merge != "" && o.run == "":
@@ -136,6 +139,8 @@ func newPlan(o options) (p workloads.Plan, s reports.Suite, err error) {
 		p.Rounds, p.Duration = 9, 700*time.Millisecond // a hand-off can take 250 ms
 	} else if o.sentinel {
 		p.Rounds = 61 // fewer vary by more than the targets allow
+	} else if o.turns {
+		p.Rounds, p.Duration = 5, time.Second // a short round would cut the longest waits
 	}
 	p.Duration = cmp.Or(o.duration, p.Duration)
 	p.Rounds, p.ColdRounds = cmp.Or(o.rounds, p.Rounds), cmp.Or(o.rounds, p.ColdRounds)
@@ -143,6 +148,8 @@ func newPlan(o options) (p workloads.Plan, s reports.Suite, err error) {
 		s = reports.StoreSuite()
 	} else if o.sentinel {
 		s = reports.SentinelSuite()
+	} else if o.turns {
+		s = reports.TurnSuite()
 	}
 	run, without := splitList(o.run), splitList(o.without)
 	var benchmarks, names []string

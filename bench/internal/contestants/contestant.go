@@ -45,18 +45,18 @@ func NamesOf(contestants []Contestant) (names []string) {
 
 // Adapters has the libraries that a Go worker can use.
 var Adapters = map[string]func(context.Context, Settings) (Locker, error){
-	"Holdfast":           openHoldfast,
-	"Holdfast 5 s":       openHoldfastShortTTL,
-	"Holdfast NoHandoff": openHoldfastNoHandoff,
-	"redislock":          openRedislock,
-	"redsync":            openRedsync,
-	"rueidislock":        openRueidislock,
-	"bare PostgreSQL":    openBarePostgres,
-	"pg_advisory_lock":   openAdvisory,
-	"bare MySQL":         openBareMySQL,
-	"bare MongoDB":       openBareMongo,
-	"zk.Lock":            openZKLock,
-	"concurrency.Mutex":  openEtcdMutex,
+	"Holdfast":          openHoldfast,
+	"Holdfast 5 s":      openHoldfastShortTTL,
+	"Holdfast MaxHold":  openHoldfastMaxHold,
+	"redislock":         openRedislock,
+	"redsync":           openRedsync,
+	"rueidislock":       openRueidislock,
+	"bare PostgreSQL":   openBarePostgres,
+	"pg_advisory_lock":  openAdvisory,
+	"bare MySQL":        openBareMySQL,
+	"bare MongoDB":      openBareMongo,
+	"zk.Lock":           openZKLock,
+	"concurrency.Mutex": openEtcdMutex,
 }
 
 // RetryDelay is for the libraries that poll.

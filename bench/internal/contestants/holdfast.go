@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/mongostore"
@@ -37,9 +38,9 @@ func openHoldfastShortTTL(ctx context.Context, s Settings) (Locker, error) {
 	return openHoldfast(ctx, s)
 }
 
-func openHoldfastNoHandoff(ctx context.Context, s Settings) (Locker, error) {
+func openHoldfastMaxHold(ctx context.Context, s Settings) (Locker, error) {
 	c, err := holdfast.Open(ctx, s.URL, nil)
-	return &holdfastLocker{client: c, options: holdfast.MutexOptions{TTL: s.TTL, NoHandoff: true}}, err
+	return &holdfastLocker{client: c, options: holdfast.MutexOptions{TTL: s.TTL, MaxHold: turnLimit}}, err
 }
 
 func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, error) {
@@ -47,6 +48,10 @@ func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, e
 		return h.lockShared(ctx, name)
 	}
 	return unlockFunc(h.client.Mutex(name, &h.options).Lock(ctx))
+}
+
+func (h *holdfastLocker) Do(ctx context.Context, name string, fn func(context.Context, fence.Lease) error) error {
+	return h.client.Mutex(name, &h.options).Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error { return fn(ctx, lease) })
 }
 
 // lockShared is separate so that its frame does not count as a mutex waiter's stack.

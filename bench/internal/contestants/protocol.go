@@ -39,6 +39,14 @@ type Request struct {
 	Shared string
 	// OneName makes OpCycle and OpLock use one name, for kinds that many can hold.
 	OneName bool
+	// Turn gives each call of OpCycle with Shared a deadline, and work to do under the lock.
+	Turn *Turn `json:",omitempty"`
+}
+
+// A Turn is what a caller does while it holds the lock.
+type Turn struct {
+	Work  time.Duration
+	Stock string // if set, the caller sells one item of this key in Redis instead
 }
 
 // Reply is a worker's answer to a Request.
@@ -53,6 +61,8 @@ type Reply struct {
 	Grants   []int           // for each goroutine, within Duration
 	Overlaps int             // grants while another goroutine held the lock
 	Stuck    int             // calls that still waited 2 s after Duration; Java waits for them
+	Worked   time.Duration   // the sum of all Turns
+	Sold     int
 
 	Heap, Stacks, Goroutines float64
 }

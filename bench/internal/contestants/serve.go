@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 )
 
@@ -21,6 +22,7 @@ type session struct {
 	Settings
 	Locker
 	ctx     context.Context
+	data    *redis.Client  // for a Turn's stock; no library shares it
 	unlocks []func() error // by the number of the name
 	start   chan struct{}  // closed by OpAwait
 	grants  chan grant

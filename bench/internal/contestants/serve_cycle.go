@@ -10,6 +10,8 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/bench/internal/delay"
 )
 
@@ -21,7 +23,13 @@ type loop struct {
 	pause                   time.Duration // the mean before each cycle
 	samples                 []time.Duration
 	grants, overlaps, stuck int
+	worked                  time.Duration
+	sold                    int
 }
+
+// stuckAfter ends the waits after a round, because rueidislock sometimes misses a release and
+// waits forever.
+const stuckAfter = 2 * time.Second
 
 func (s *session) cycle(r Request) (result Reply, err error) {
 	loops := make([]loop, r.N)
@@ -38,17 +46,26 @@ func (s *session) cycle(r Request) (result Reply, err error) {
 			loops[i].holders = (*atomic.Int32)(unsafe.Pointer(&word[0]))
 		}
 	}
+	if r.Turn != nil && r.Turn.Stock != "" && s.data == nil {
+		s.data = redis.NewClient(&redis.Options{Addr: Hosts(s.URL)[0]})
+	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	time.Sleep(time.Until(time.Unix(0, r.At)))
 	end := time.Unix(0, r.At).Add(r.Duration)
-	err = forEach(r.N, r.N, func(i int) error { return loops[i].run(s.ctx, s.Locker, end) })
+	err = forEach(r.N, r.N, func(i int) error {
+		if r.Turn != nil {
+			return loops[i].takeTurns(s.ctx, s, *r.Turn, end)
+		}
+		return loops[i].run(s.ctx, s.Locker, end)
+	})
 	result.At = time.Now().UnixNano()
 	runtime.ReadMemStats(&after)
 	result.Allocs = float64(after.Mallocs - before.Mallocs)
 	for _, l := range loops {
 		result.Samples, result.Grants = append(result.Samples, l.samples...), append(result.Grants, l.grants)
 		result.Overlaps, result.Stuck = result.Overlaps+l.overlaps, result.Stuck+l.stuck
+		result.Worked, result.Sold = result.Worked+l.worked, result.Sold+l.sold
 	}
 	return result, err
 }
@@ -66,8 +83,8 @@ func mapWord(file string) ([]byte, error) {
 func (l *loop) run(ctx context.Context, library Locker, end time.Time) error {
 	ctx, cancel := context.WithCancel(ctx) // the goroutines would contend for a shared one
 	defer cancel()
-	if l.holders != nil { // rueidislock sometimes misses a release and waits forever
-		defer time.AfterFunc(time.Until(end)+2*time.Second, cancel).Stop()
+	if l.holders != nil {
+		defer time.AfterFunc(time.Until(end)+stuckAfter, cancel).Stop()
 	}
 	sleeper, err := delay.NewSleeper() // Go's timers would wake the callers in groups
 	if err != nil {

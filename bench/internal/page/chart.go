@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"html"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -15,6 +16,8 @@ const (
 	barWidth   = 205
 	lineHeight = 21
 	headHeight = 44
+
+	captionHeight = 32
 )
 
 // The chart has its own background, because a page's theme can differ from the system's.
@@ -31,32 +34,58 @@ text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f
 </style>
 `
 
-// Chart draws a Markdown table as SVG, with a panel of bars for each line. The header has the
+// ChartOf draws the chart of the performance page from its tables. It leaves out the holds
+// without work, whose rates no real program gets, and the longest waits.
+func ChartOf(file string) (string, error) {
+	var tables []string
+	for _, name := range []string{"turns", "sale", "libraries"} {
+		table, err := Section(file, name)
+		if err != nil {
+			return "", err
+		}
+		tables = append(tables, omittedLines.ReplaceAllString(table, ""))
+	}
+	return chart(tables...), nil
+}
+
+var omittedLines = regexp.MustCompile(`(?m)^\|[^|]*(1 µs|longest wait).*\n`)
+
+// chart draws Markdown tables as SVG, with a panel of bars for each line. A header has the
 // caption and the libraries, and a line begins with "title (unit)". A cell without a number
 // has no bar.
-func Chart(table string) string {
-	var lines [][]string
-	for line := range strings.Lines(strings.TrimSpace(table)) {
-		lines = append(lines, strings.Split(strings.Trim(line, "|\r\n"), "|"))
-	}
+func chart(tables ...string) string {
 	var body strings.Builder
-	if len(lines) > 0 {
-		fmt.Fprintf(&body, `<text class="caption" x="%d" y="%d">%s</text>`+"\n", margin, margin+16, text(lines[0][0]))
-	}
-	top, bottom := 0, margin+headHeight
-	for i, line := range lines[min(2, len(lines)):] {
-		if i%2 == 0 {
-			top = bottom
-		}
-		fmt.Fprintf(&body, "<g transform=\"translate(%d %d)\">\n", margin+i%2*panelWidth, top)
-		bottom = max(bottom, top+drawPanel(&body, line[0], barsOf(lines[0][1:], line[1:]))+margin)
-		body.WriteString("</g>\n")
+	bottom := margin
+	for _, table := range tables {
+		bottom = drawTable(&body, table, bottom)
 	}
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img">
 <title>Holdfast and other lock libraries on Redis</title>
 %s<rect class="page" width="100%%" height="100%%" rx="6"/>
 %s</svg>
 `, margin+2*panelWidth, bottom, style, body.String())
+}
+
+// drawTable draws a table's caption and panels below top, and returns their lower edge.
+func drawTable(out *strings.Builder, table string, top int) (bottom int) {
+	var lines [][]string
+	for line := range strings.Lines(strings.TrimSpace(table)) {
+		lines = append(lines, strings.Split(strings.Trim(line, "|\r\n"), "|"))
+	}
+	if len(lines) < 2 {
+		return top
+	}
+	fmt.Fprintf(out, `<text class="caption" x="%d" y="%d">%s</text>`+"\n", margin, top+16, text(lines[0][0]))
+	bottom = top + captionHeight
+	for i, line := range lines[2:] {
+		if i%2 == 0 {
+			top = bottom
+		}
+		fmt.Fprintf(out, "<g transform=\"translate(%d %d)\">\n", margin+i%2*panelWidth, top)
+		bottom = max(bottom, top+drawPanel(out, line[0], barsOf(lines[0][1:], line[1:]))+margin)
+		out.WriteString("</g>\n")
+	}
+	return bottom
 }
 
 type bar struct {

@@ -25,7 +25,6 @@ const (
 type section struct {
 	page, name string
 	render     func(Report, []workloads.Benchmark) string
-	chart      string // the file of the chart that is drawn from it, if any
 }
 
 // CheckPages returns an error unless the repository at dir has all sections.
@@ -38,16 +37,19 @@ func (s Suite) CheckPages(dir string) error {
 	return nil
 }
 
-// Publish rewrites the sections in the repository at dir.
+// Publish rewrites the sections in the repository at dir, and draws the chart from them.
 func (s Suite) Publish(dir string, r Report) (err error) {
 	for _, sec := range s.sections {
-		text := sec.render(r, s.Benchmarks)
-		err = errors.Join(err, page.Replace(filepath.Join(dir, sec.page), sec.name, text))
-		if sec.chart != "" {
-			err = errors.Join(err, os.WriteFile(filepath.Join(dir, sec.chart), []byte(page.Chart(text)), 0o644))
-		}
+		err = errors.Join(err, page.Replace(filepath.Join(dir, sec.page), sec.name, sec.render(r, s.Benchmarks)))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	chart, err := page.ChartOf(filepath.Join(dir, performancePage))
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, performanceChart), []byte(chart), 0o644)
 }
 
 // cell formats a median in units of the given size.
@@ -71,38 +73,63 @@ func (r Report) pairedCell(benchmark, contestant, yardstick, key string) string 
 }
 
 // libraryRows are the same on every network, whichever library wins them.
-var libraryRows = []struct {
-	title, workload, key string
-	relative             bool
-}{
-	{"Lock and unlock, 1 goroutine (relative time)", "serial", "p50", true},
-	{"64 goroutines, distinct names (relative cycles/s)", "parallel", "rate", true},
-	{"512 goroutines, distinct names (relative cycles/s)", "crowd", "rate", true},
-	{"16 callers at random times, median (relative time)", "random", "p50", true},
-	{"16 callers at random times, p99 (relative time)", "random", "p99", true},
-	{"Hand-off to another process (relative time)", "handoff", "p50", true},
-	{"One name, 2 × 16 goroutines (grants/s)", "contended", "rate", false},
-	{"One name, p99 wait (ms)", "contended", "p99", false},
-	{"One name, longest wait (ms)", "contended", "longest", false},
+var libraryRows = []struct{ title, workload, key string }{
+	{"Lock and unlock, 1 goroutine (relative time)", "serial", "p50"},
+	{"64 goroutines, distinct names (relative cycles/s)", "parallel", "rate"},
+	{"512 goroutines, distinct names (relative cycles/s)", "crowd", "rate"},
+	{"16 callers at random times, median (relative time)", "random", "p50"},
+	{"16 callers at random times, p99 (relative time)", "random", "p99"},
+	{"Hand-off to another process (relative time)", "handoff", "p50"},
 }
 
 func librariesSection(s workloads.Store) func(Report, []workloads.Benchmark) string {
 	return func(r Report, benchmarks []workloads.Benchmark) string {
-		names := contestants.NamesOf(withID(benchmarks, s.Name+"/contended").Contestants)
+		names := contestants.NamesOf(withID(benchmarks, s.Name+"/handoff").Contestants)
 		t := table{append([]string{r.network(s)}, names...)}
 		for _, l := range libraryRows {
-			line, id := []string{l.title}, s.Name+"/"+l.workload
+			line := []string{l.title}
 			for _, name := range names {
-				if l.relative {
-					line = append(line, r.pairedCell(id, name, "Holdfast", l.key))
-				} else {
-					line = append(line, r.cell(id, name, l.key, 1))
-				}
+				line = append(line, r.pairedCell(s.Name+"/"+l.workload, name, "Holdfast", l.key))
 			}
 			t = append(t, line)
 		}
 		return t.markdown()
 	}
+}
+
+// turnsSection has the rate and the waits of each workload, beside the length of its hold.
+func turnsSection(s workloads.Store, turns ...workloads.Workload) func(Report, []workloads.Benchmark) string {
+	return func(r Report, benchmarks []workloads.Benchmark) string {
+		names := contestants.NamesOf(withID(benchmarks, s.Name+"/"+turns[0].Name).Contestants)
+		t := table{append([]string{r.network(s)}, names...)}
+		for _, w := range turns {
+			for _, row := range [][2]string{{"rate", " (" + w.Columns[0].Title + ")"}, {"p99", ", p99 wait (ms)"}, {"longest", ", longest wait (ms)"}} {
+				t = append(t, r.line(w.Title+row[1], s.Name+"/"+w.Name, names, row[0]))
+			}
+		}
+		return t.markdown()
+	}
+}
+
+// workSection shows how long the holders really worked.
+func workSection(r Report, benchmarks []workloads.Benchmark) string {
+	names := contestants.NamesOf(withID(benchmarks, workloads.RedisNear.Name+"/"+workloads.Sale.Name).Contestants)
+	t := table{append([]string{"Mean work, ms"}, names...)}
+	for _, b := range benchmarks {
+		if len(b.Contestants) > 1 && b.Name != workloads.Turns[0].Name {
+			t = append(t, r.line("`"+b.ID()+"`", b.ID(), names, "work"))
+		}
+	}
+	return t.markdown()
+}
+
+// line returns a title and each contestant's median.
+func (r Report) line(title, benchmark string, names []string, key string) []string {
+	line := []string{title}
+	for _, name := range names {
+		line = append(line, r.cell(benchmark, name, key, 1))
+	}
+	return line
 }
 
 // network describes the way to a Redis server, with its measured round trip.

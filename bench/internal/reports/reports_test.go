@@ -60,25 +60,29 @@ func TestPublishMergedResults(t *testing.T) {
 	first, second := Report{new(workloads.Results)}, Report{new(workloads.Results)}
 	first.add("redis-0.25ms/serial", "Holdfast", "p50", 200)
 	first.add("redis-0.25ms/serial", "redsync", "p50", 111)
-	first.add("redis-0.25ms/contended", "redsync", "rate", 22_222)
+	first.add("redis-0.25ms/sale", "redsync", "rate", 22_222)
 	second.add("redis-0.25ms/ping", "PING", "p50", 612)
-	second.add("redis-0.25ms/contended", "Holdfast", "rate", 33_333)
+	second.add("redis-0.25ms/sale", "Holdfast", "rate", 33_333)
 	servertest.Check(t, first.Save(filepath.Join(dir, "first")))
 	servertest.Check(t, loaded.Load(filepath.Join(dir, "first")))
 	second.Merge(loaded)
 	servertest.Check(t, StoreSuite().Publish(dir, second))
 	servertest.Check(t, SentinelSuite().Publish(dir, second))
 	servertest.Check(t, LibrarySuite(workloads.FullSizes).Publish(dir, second))
+	servertest.Check(t, TurnSuite().Publish(dir, second))
 
-	table, err := page.Section(filepath.Join(dir, performancePage), "libraries")
+	libraries, err := page.Section(filepath.Join(dir, performancePage), "libraries")
 	servertest.Check(t, err)
+	sale, err := page.Section(filepath.Join(dir, performancePage), "sale")
+	servertest.Check(t, err)
+	table := libraries + sale
 	if !strings.Contains(table, "| 0.555 |") || !strings.Contains(table, "33,333") || strings.Contains(table, "22,222") {
-		t.Errorf("want the first run of serial and only the second of contended:%s", table)
+		t.Errorf("want the first run of serial and only the second of the sale:%s", table)
 	}
 	if want := "0.25 ms of delay each way (round trip: 0.61 ms)"; !strings.Contains(table, want) {
 		t.Errorf("no %q in:%s", want, table)
 	}
-	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || string(chart) != page.Chart(table) {
-		t.Errorf("the chart was not drawn from the table: %v", err)
+	if chart, err := os.ReadFile(filepath.Join(dir, performanceChart)); err != nil || !strings.Contains(string(chart), ">0.555<") || !strings.Contains(string(chart), ">33,333<") {
+		t.Errorf("the chart was not drawn from the tables: %v", err)
 	}
 }

@@ -14,7 +14,7 @@ func LibrarySuite(s workloads.Sizes) Suite {
 	return Suite{
 		workloads.LibraryBenchmarks(s),
 		[]section{
-			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear), chart: performanceChart},
+			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear)},
 			{page: benchPage, name: "distant", render: librariesSection(workloads.RedisFar)},
 			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
 			{page: benchPage, name: "shared", render: sharedSection},
@@ -22,6 +22,17 @@ func LibrarySuite(s workloads.Sizes) Suite {
 			{page: benchPage, name: "targets", render: targetsSection},
 		},
 	}
+}
+
+// TurnSuite returns the suite of -turns.
+func TurnSuite() Suite {
+	return Suite{workloads.TurnBenchmarks(), []section{
+		{page: performancePage, name: "turns", render: turnsSection(workloads.RedisFar, workloads.Turns...)},
+		{page: performancePage, name: "loopback turns", render: turnsSection(workloads.RedisStore, workloads.Turns...)},
+		{page: performancePage, name: "sale", render: turnsSection(workloads.RedisNear, workloads.Sale)},
+		{page: benchPage, name: "work", render: workSection},
+		{page: benchPage, name: "turn targets", render: targetsSection},
+	}}
 }
 
 // StoreSuite returns the suite of -stores.

@@ -46,31 +46,38 @@ var scaling = Workload{
 	},
 }
 
+var waitColumns = []Column{
+	{"p99", "p99 wait, ms"},
+	{"longest", "longest wait, ms"},
+	{"share", "fewest grants of a goroutine ÷ mean"},
+	{"stuck", "calls that never got the lock"},
+}
+
 // contended locks and unlocks one name from several processes.
 func contended(processes, goroutines int) Workload {
 	return Workload{
-		Name: "contended", Title: fmt.Sprintf("one name, %d processes × %d", processes, goroutines),
-		Columns: append([]Column{
-			{"rate", "grants/s"},
-			{"p99", "p99 wait, ms"},
-			{"longest", "longest wait, ms"},
-			{"share", "fewest grants of a goroutine ÷ mean"},
-			{"stuck", "calls that never got the lock"},
-		}, costColumns...),
-		warmUp: func(t *trial) { t.warmUp(processes, t.oneName(goroutines)) },
+		Name: "contended", Title: fmt.Sprintf("one name, held for 1 µs, %d processes × %d", processes, goroutines),
+		Columns: slices.Concat([]Column{{"rate", "grants/s"}}, waitColumns, costColumns),
+		warmUp:  func(t *trial) { t.warmUp(processes, t.oneName(goroutines)) },
 		measure: func(t *trial) Values {
-			total, v := t.cycle(t.oneName(goroutines), t.Duration)
-			grants := 0.0
-			for _, n := range total.Grants {
-				grants += float64(n)
-			}
-			v["rate"] = grants / t.Duration.Seconds() // the lock is often free while the last waiters poll
-			v["stuck"] = float64(total.Stuck)
-			v["share"] = float64(slices.Min(total.Grants)*len(total.Grants)) / max(grants, 1)
-			v["p99"], v["longest"] = millis(Quantile(total.Samples, 0.99)), millis(slices.Max(total.Samples))
+			_, v := t.contend(t.oneName(goroutines), t.Duration)
 			return v
 		},
 	}
+}
+
+// contend is like cycle, for a request with one name. It adds the waitColumns.
+func (t *trial) contend(r contestants.Request, d time.Duration) (contestants.Reply, Values) {
+	total, v := t.cycle(r, d)
+	grants := 0.0
+	for _, n := range total.Grants {
+		grants += float64(n)
+	}
+	v["rate"] = grants / d.Seconds() // the lock is often free while the last waiters poll
+	v["stuck"] = float64(total.Stuck)
+	v["share"] = float64(slices.Min(total.Grants)*len(total.Grants)) / max(grants, 1)
+	v["p99"], v["longest"] = millis(Quantile(total.Samples, 0.99)), millis(slices.Max(total.Samples))
+	return total, v
 }
 
 func (t *trial) oneName(goroutines int) contestants.Request {
@@ -116,6 +123,7 @@ func (t *trial) cycle(r contestants.Request, d time.Duration) (total contestants
 		}
 		total.Samples, total.Grants = append(total.Samples, one.Samples...), append(total.Grants, one.Grants...)
 		total.CPU, total.Allocs, total.At = total.CPU+one.CPU, total.Allocs+one.Allocs, max(total.At, one.At)
+		total.Worked, total.Sold = total.Worked+one.Worked, total.Sold+one.Sold
 	}
 	n := float64(len(total.Samples))
 	v = Values{"rate": n / time.Duration(total.At-r.At).Seconds(), "cpu": Micros(total.CPU) / n}

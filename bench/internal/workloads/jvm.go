@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
@@ -40,16 +41,17 @@ func (p *jvmPool) close() {
 // jvmWarmUp returns the time that the trial's JVMs need for its workload, and counts them as
 // warm from now on. Their times add up, because their compilers share the CPUs.
 func (t *trial) jvmWarmUp() (d time.Duration) {
+	family := cmp.Or(t.benchmark.family, t.benchmark.Name)
 	for _, w := range t.workers {
 		switch {
 		case len(w.warmed) == 0:
 			d += t.jit
-		case !w.warmed[t.benchmark.Name]:
+		case !w.warmed[family]:
 			d += t.jit * 2 / 5
 		default:
 			d += t.jit / 10 // a new client makes the JVM discard some compiled code
 		}
-		w.warmed[t.benchmark.Name] = true
+		w.warmed[family] = true
 	}
 	return d
 }

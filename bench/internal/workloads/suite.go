@@ -21,7 +21,6 @@ var (
 var peerTargets = map[string][]Target{
 	"redis/serial":        {AtMost("p50", 1.3, peers...), AtMost("allocs", 45)},
 	"redis/parallel":      {AtLeast("rate", 1.15, peers...)},
-	"redis/contended":     {AtLeast("rate", 6, peers...), Below("p99", 1, peers...), AtLeast("share", 0.5)},
 	"redis/handoff":       {AtMost("p50", 1.5, peers...)},
 	"redis/crowd":         {AtLeast("rate", 1.15, peers...)},
 	"redis-0.25ms/random": {AtMost("p50", 1.1, peers...), AtMost("p99", 1.3, peers...)},
@@ -29,8 +28,19 @@ var peerTargets = map[string][]Target{
 	"redis-1ms/parallel":  {AtLeast("rate", 1, peers...)},
 	"redis-1ms/crowd":     {AtLeast("rate", 1.1, peers...)},
 	"redis-1ms/random":    {AtMost("p50", 1.05, peers...)},
-	"redis-1ms/contended": {AtLeast("rate", 15, peers...)},
 	"redis-1ms/handoff":   {AtMost("p50", 1.05, peers...)},
+
+	"redis/turn-0":       {AtLeast("rate", 6, peers...), Below("p99", 1, peers...), AtLeast("share", 0.5)},
+	"redis-1ms/turn-0":   {AtLeast("rate", 15, peers...)},
+	"redis-1ms/turn-1ms": {AtLeast("rate", 2.5, peers...)},
+	"redis-0.25ms/sale":  {AtLeast("rate", 1.2, peers...), AtMost("p99", 0.5, peers...)},
+}
+
+// versusPeers compares the peers with the named forms of Holdfast.
+func versusPeers(s Store, w Workload, own ...string) Benchmark {
+	b := Benchmark{Store: s, Workload: w, Contestants: contestants.Libraries(append(own, peers...)...)}
+	b.Targets = peerTargets[b.ID()]
+	return b
 }
 
 func peerBenchmarks() []Benchmark {
@@ -41,22 +51,30 @@ func peerBenchmarks() []Benchmark {
 		{RedisStore, scaling, sizes, []Target{AtMost("cpu", 1.15, sizes[1].Name)}},
 	}
 	for _, s := range networks {
-		versusPeers := func(w Workload, own ...string) Benchmark {
-			b := Benchmark{Store: s, Workload: w, Contestants: contestants.Libraries(append(own, peers...)...)}
-			b.Targets = peerTargets[b.ID()]
-			return b
-		}
 		all = append(all,
 			Benchmark{s, ping, contestants.Libraries("PING"), nil},
-			versusPeers(parallel, "Holdfast"),
-			versusPeers(crowd, "Holdfast"),
-			versusPeers(Serial, "Holdfast"),
-			versusPeers(random, "Holdfast"),
-			versusPeers(contended(2, 16), "Holdfast", "Holdfast 5 s", "Holdfast NoHandoff"),
-			versusPeers(handOff(2*contestants.RetryDelay), "Holdfast", "Holdfast 5 s"),
+			versusPeers(s, parallel, "Holdfast"),
+			versusPeers(s, crowd, "Holdfast"),
+			versusPeers(s, Serial, "Holdfast"),
+			versusPeers(s, random, "Holdfast"),
+			versusPeers(s, handOff(2*contestants.RetryDelay), "Holdfast", "Holdfast 5 s"),
 		)
 	}
 	return all
+}
+
+// TurnBenchmarks compares Holdfast with other Redis libraries on one busy name.
+func TurnBenchmarks() (all []Benchmark) {
+	for _, s := range networks {
+		// The proxy must add little more than its delay.
+		all = append(all, Benchmark{s, ping, contestants.Libraries("PING"), []Target{AtMost("p50", Micros(2*s.Delay)+200)}})
+	}
+	for _, s := range []Store{RedisStore, RedisFar} {
+		for _, w := range Turns {
+			all = append(all, versusPeers(s, w, "Holdfast", "Holdfast MaxHold"))
+		}
+	}
+	return append(all, versusPeers(RedisNear, Sale, "Holdfast", "Holdfast MaxHold"))
 }
 
 // SharedBenchmarks compares read locks and permits with those of Redisson.

@@ -39,6 +39,7 @@ type Workload struct {
 	once      bool // there is only one round
 	OnRequest bool // it runs only if -run selects it
 	kind      contestants.Kind
+	family    string // workloads of one family run the same code, which a JVM compiles once
 }
 
 // Values are the results of one round, by column key.

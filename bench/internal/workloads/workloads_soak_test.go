@@ -31,7 +31,7 @@ func TestBenchmarks(t *testing.T) {
 		c contestants.Contestant
 	}
 	var rows []row
-	for _, b := range slices.Concat(LibraryBenchmarks(testSizes), StoreBenchmarks(), SentinelBenchmarks()) {
+	for _, b := range slices.Concat(LibraryBenchmarks(testSizes), TurnBenchmarks(), StoreBenchmarks(), SentinelBenchmarks()) {
 		for _, c := range b.Contestants {
 			// Rueidislock sometimes misses a release, and the workloads on request take minutes.
 			if !b.OnRequest && (c.Library != "rueidislock" || b.Name != "handoff") {

@@ -46,7 +46,7 @@ func TestFailureKeepsOtherRows(t *testing.T) {
 
 func TestEachPeerTargetHasABenchmark(t *testing.T) {
 	for id := range peerTargets {
-		if !slices.ContainsFunc(peerBenchmarks(), func(b Benchmark) bool { return b.ID() == id && len(b.Targets) > 0 }) {
+		if !slices.ContainsFunc(append(peerBenchmarks(), TurnBenchmarks()...), func(b Benchmark) bool { return b.ID() == id && len(b.Targets) > 0 }) {
 			t.Errorf("no benchmark has the targets of %s", id)
 		}
 	}

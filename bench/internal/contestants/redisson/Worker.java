@@ -21,16 +21,20 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.redisson.Redisson;
+import org.redisson.api.RBucket;
 import org.redisson.api.RLock;
 import org.redisson.api.RPermitExpirableSemaphore;
 import org.redisson.api.RedissonClient;
+import org.redisson.client.codec.LongCodec;
 import org.redisson.config.Config;
 
 /** The worker for Redisson. See protocol.go for its operations, and serve.go for the Go worker. */
 public final class Worker {
     record Settings(String URL, long TTL, String Kind) {}
 
-    record Request(String Op, Settings Settings, int N, long At, long Duration, long Pause, String Shared, boolean OneName) {}
+    record Request(String Op, Settings Settings, int N, long At, long Duration, long Pause, String Shared, boolean OneName, Turn Turn) {}
+
+    record Turn(long Work, String Stock) {}
 
     static final class Reply {
         String Error;
@@ -39,9 +43,13 @@ public final class Worker {
         final List<Long> Samples = new ArrayList<>();
         final List<Integer> Grants = new ArrayList<>();
         int Overlaps;
+        long Worked;
+        int Sold;
     }
 
     private static final int SEMAPHORE_LIMIT = 2000;
+    private static final long WAKE_TIME = 200_000;
+    private static final Turn SHORTEST_TURN = new Turn(1000, "");
     private static final VarHandle WORD = MethodHandles.byteBufferViewVarHandle(int[].class, ByteOrder.nativeOrder());
     private static final OperatingSystemMXBean OS = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
@@ -146,6 +154,8 @@ public final class Worker {
             total.Samples.addAll(one.Samples);
             total.Grants.addAll(one.Grants);
             total.Overlaps += one.Overlaps;
+            total.Worked += one.Worked;
+            total.Sold += one.Sold;
             total.At = Math.max(total.At, one.At);
         }
     }
@@ -165,8 +175,8 @@ public final class Worker {
             if (locked < end) {
                 grants++;
             }
-            if (holders != null && !holdAlone(holders, locked)) {
-                reply.Overlaps++;
+            if (holders != null) {
+                hold(holders, request.Turn != null ? request.Turn : SHORTEST_TURN, locked, reply);
             }
             release.run();
             reply.Samples.add((holders != null || request.OneName ? locked : System.nanoTime()) - began);
@@ -176,11 +186,34 @@ public final class Worker {
         return reply;
     }
 
-    private static boolean holdAlone(ByteBuffer holders, long since) {
-        int others = (int) WORD.getAndAdd(holders, 0, 1);
-        while (System.nanoTime() - since < 1000) {}
+    private void hold(ByteBuffer holders, Turn turn, long since, Reply reply) {
+        if ((int) WORD.getAndAdd(holders, 0, 1) != 0) {
+            reply.Overlaps++;
+        }
+        if (turn.Stock.isEmpty()) {
+            workUntil(since + turn.Work);
+        } else if (sell(turn.Stock)) {
+            reply.Sold++;
+        }
         WORD.getAndAdd(holders, 0, -1);
-        return others == 0;
+        reply.Worked += System.nanoTime() - since;
+    }
+
+    private static void workUntil(long end) {
+        for (long left; (left = end - System.nanoTime()) > 0; ) {
+            if (left > WAKE_TIME) {
+                LockSupport.parkNanos(left - WAKE_TIME);
+            }
+        }
+    }
+
+    private boolean sell(String key) {
+        RBucket<Long> bucket = client.getBucket(key, LongCodec.INSTANCE);
+        long stock = bucket.get();
+        if (stock > 0) {
+            bucket.set(stock - 1);
+        }
+        return stock > 0;
     }
 
     private static ByteBuffer mapWord(String path) throws Exception {
