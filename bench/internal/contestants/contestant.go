@@ -107,7 +107,7 @@ const (
 const semaphoreLimit = 2000
 
 // LatestRelease is the version whose speed the working tree must keep.
-var LatestRelease = Contestant{Name: "v0.5.0", Library: "Holdfast", Commit: "d28376b7ee5ed39a7883fb59d9d4dee4b1aad501"}
+var LatestRelease = Contestant{Name: "v0.6.0", Library: "Holdfast", Commit: "7efa61175323326ebd4cf8784722dd370bef5faf"}
 
 // CronRelease is the first version with holdfast cron, to which its target refers.
 var CronRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}

@@ -10,7 +10,7 @@ import (
 // LibraryBenchmarks compares Holdfast with other Redis libraries, and with itself at other sizes
 // and versions.
 func LibraryBenchmarks(s Sizes) []Benchmark {
-	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), releaseBenchmarks())
+	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), pairedBenchmarks(RedisStore), releaseBenchmarks())
 }
 
 var (
@@ -128,18 +128,20 @@ func quorumBenchmarks() []Benchmark {
 	}
 }
 
-// releaseBenchmarks guards against regressions since the latest release.
+// pairedBenchmarks compares the cycles on a store with those of the latest release.
+func pairedBenchmarks(s Store) []Benchmark {
+	s.Name, s.Title = s.Name+"-paired", s.Title+", beside the latest release"
+	both := append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
+	asFast := []Target{AtLeast("rate", 0.95, contestants.LatestRelease.Name)}
+	return []Benchmark{{s, Serial, both, asFast}, {s, parallel, both, asFast}, {s, contended(2, 16), both, asFast}}
+}
+
+// releaseBenchmarks guards against other regressions since the latest release.
 func releaseBenchmarks() []Benchmark {
 	latest := contestants.LatestRelease.Name
 	both := append(contestants.Libraries("Holdfast"), contestants.LatestRelease)
-	paired := RedisStore
-	paired.Name, paired.Title = "redis-paired", "Redis, beside the latest release"
-	asFast := []Target{AtLeast("rate", 0.95, latest)}
 	return []Benchmark{
-		{paired, Serial, both, asFast},
-		{paired, parallel, both, asFast},
-		{paired, contended(2, 16), both, asFast},
-		{sqliteStore, parallel, both, asFast},
+		{sqliteStore, parallel, both, []Target{AtLeast("rate", 0.95, latest)}},
 		{sqliteStore, idleRun, both, []Target{shown("p50", latest), {Key: "p50"}}},
 		{sqliteStore, busyRun, both, []Target{AtMost("p50", 2, latest), AtMost("mean", 2, latest)}},
 		{toolchain, ColdBuild, contestants.Libraries("Holdfast"), []Target{{Key: "time"}}},
@@ -201,7 +203,7 @@ func StoreBenchmarks() []Benchmark {
 		}
 		all = append(all, b, Benchmark{s, takeOver, alone, nil})
 	}
-	return all
+	return append(all, pairedBenchmarks(postgresStore)...)
 }
 
 // ComparedStores has the rows of the table of stores.
