@@ -53,12 +53,11 @@ func (s *session) cycle(r Request) (result Reply, err error) {
 	runtime.ReadMemStats(&before)
 	time.Sleep(time.Until(time.Unix(0, r.At)))
 	end := time.Unix(0, r.At).Add(r.Duration)
-	err = forEach(r.N, r.N, func(i int) error {
-		if r.Turn != nil {
-			return loops[i].takeTurns(s.ctx, s, *r.Turn, end)
-		}
-		return loops[i].run(s.ctx, s.Locker, end)
-	})
+	if r.Turn != nil {
+		err = s.takeTurns(loops, *r.Turn, end)
+	} else {
+		err = forEach(r.N, r.N, func(i int) error { return loops[i].run(s.ctx, s.Locker, end) })
+	}
 	result.At = time.Now().UnixNano()
 	runtime.ReadMemStats(&after)
 	result.Allocs = float64(after.Mallocs - before.Mallocs)

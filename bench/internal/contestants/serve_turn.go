@@ -38,11 +38,20 @@ func (s *session) do(ctx context.Context, name string, fn func(context.Context, 
 	return errors.Join(fn(ctx, nil), unlock())
 }
 
-// takeTurns is like run, for a request with a Turn.
-func (l *loop) takeTurns(ctx context.Context, s *session, turn Turn, end time.Time) error {
+// takeTurns runs the loops of a request with a Turn. The last turns of a round can take long, so
+// it cancels the calls only if none of them has had the lock for stuckAfter.
+func (s *session) takeTurns(loops []loop, turn Turn, end time.Time) error {
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer cancel()
+	stuck := time.AfterFunc(time.Until(end)+stuckAfter, cancel)
+	defer stuck.Stop()
+	return forEach(len(loops), len(loops), func(i int) error { return loops[i].takeTurns(ctx, s, turn, end, stuck) })
+}
+
+// takeTurns is like run.
+func (l *loop) takeTurns(ctx context.Context, s *session, turn Turn, end time.Time, stuck *time.Timer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(time.Until(end)+stuckAfter, cancel).Stop()
 	sleeper, err := delay.NewSleeper()
 	if err != nil {
 		return err
@@ -55,6 +64,8 @@ func (l *loop) takeTurns(ctx context.Context, s *session, turn Turn, end time.Ti
 			ran, l.samples = true, append(l.samples, locked.Sub(began))
 			if locked.Before(end) {
 				l.grants++
+			} else {
+				stuck.Reset(stuckAfter)
 			}
 			if l.holders.Add(1) != 1 {
 				l.overlaps++

@@ -93,6 +93,28 @@ func TestMissingExclusionIsReported(t *testing.T) {
 	}
 }
 
+func TestFaultySaleIsReported(t *testing.T) {
+	for library, want := range map[string]string{"no lock": "two holders", "lost write": "32 calls sold 32 of 16 items"} {
+		err := runAlone(t, Benchmark{Store: RedisStore, Workload: Sale}, contestants.Libraries(library)[0]).Failure()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", library, err, want)
+		}
+	}
+}
+
+func TestWorkIsNeverShort(t *testing.T) {
+	for _, c := range contestants.Libraries("Holdfast", "redislock", contestants.Redisson) {
+		if c.Library == contestants.Redisson {
+			testutil.NeedCommand(t, "mvn")
+		}
+		r := runAlone(t, Benchmark{Store: RedisStore, Workload: Turns[1]}, c)
+		servertest.Check(t, r.Failure())
+		if got := r.Rows[0].Values["work"]; got < 1 {
+			t.Errorf("%s worked for %v ms, want at least 1", c.Name, got)
+		}
+	}
+}
+
 // TestSQLBaselinesAndMeters checks that the bare statements exclude, and that the meters
 // count exactly those statements.
 func TestSQLBaselinesAndMeters(t *testing.T) {

@@ -2,15 +2,19 @@ package workloads
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 )
 
 func TestMain(m *testing.M) {
 	contestants.Adapters["no lock"] = func(context.Context, contestants.Settings) (contestants.Locker, error) { return noLock{}, nil }
+	contestants.Adapters["lost write"] = openLostWrite
 	contestants.ServeIfWorker()
 	if err := os.Chdir("../.."); err != nil { // The benchmarks run in the folder bench.
 		panic(err)
@@ -23,6 +27,22 @@ type noLock struct{}
 
 func (l noLock) Lock(context.Context, string) (func() error, error) { return l.Close, nil }
 func (noLock) Close() error                                         { return nil }
+
+// lostWrite excludes, but undoes each sale.
+type lostWrite struct {
+	contestants.Locker
+	rdb *redis.Client
+}
+
+func openLostWrite(ctx context.Context, s contestants.Settings) (contestants.Locker, error) {
+	l, err := contestants.Adapters["redislock"](ctx, s)
+	return lostWrite{l, redis.NewClient(&redis.Options{Addr: contestants.Hosts(s.URL)[0]})}, err
+}
+
+func (l lostWrite) Lock(ctx context.Context, name string) (func() error, error) {
+	unlock, err := l.Locker.Lock(ctx, name)
+	return func() error { return errors.Join(l.rdb.Incr(ctx, stockKey).Err(), unlock()) }, err
+}
 
 func TestFailureKeepsOtherRows(t *testing.T) {
 	missing := Store{Name: "missing", start: func(tb testing.TB) deployment {
