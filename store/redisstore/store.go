@@ -73,8 +73,8 @@ var (
 // client does not close rdb.
 //
 // Give it a Redis client of its own, or use [Open]. Each request borrows a connection, so
-// locks are lost if the application keeps the whole pool busy for most of a TTL, as blocking
-// commands can.
+// calls fail while the application keeps the whole pool busy, as blocking commands can. Renewals
+// then use the pool for pipelines, and locks are lost if that is full too, or turned off.
 //
 // Requests meet their deadlines regardless of the timeouts of rdb, but each needs a
 // goroutine unless rdb has ContextTimeoutEnabled set. Retries by rdb are safe.

@@ -18,23 +18,26 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-func TestErrorsNameAFullPool(t *testing.T) {
+const smallPool = 4
+
+// onFullPool calls f with a lease on each type of client, after the application has blocked all
+// connections of its first pool.
+func onFullPool(t *testing.T, pipelinePool int, f func(*testing.T, *holdfast.Client, *holdfast.Lease)) {
 	t.Parallel()
-	const size = 4
 	clients := map[string]func(t *testing.T) redis.UniversalClient{
 		"single": func(t *testing.T) redis.UniversalClient {
-			return redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), PoolSize: size})
+			return redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), PoolSize: smallPool, PipelinePoolSize: pipelinePool})
 		},
 		"cluster": func(t *testing.T) redis.UniversalClient {
-			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), PoolSize: size})
+			addrs := redistest.SharedCluster(t).Addrs()
+			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, PoolSize: smallPool, PipelinePoolSize: pipelinePool})
 		},
 		"sentinel": func(t *testing.T) redis.UniversalClient {
 			o := failoverOptions(redistest.SharedGroup(t))
-			o.PoolSize = size
+			o.PoolSize, o.PipelinePoolSize = smallPool, pipelinePool
 			return redis.NewFailoverClient(o)
 		},
 	}
-	namesPool := func(err error) bool { return err != nil && strings.Contains(err.Error(), "pool (4) are in use") }
 	for name, connect := range clients {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -47,21 +50,40 @@ func TestErrorsNameAFullPool(t *testing.T) {
 			defer wg.Wait()
 			defer rdb.Close()
 			defer c.Close(canceledContext())
-			options := &holdfast.MutexOptions{TTL: 3 * time.Second}
-			lease, err := c.Mutex("held", options).Lock(t.Context())
+			lease, err := c.Mutex("held", &holdfast.MutexOptions{TTL: 6 * time.Second}).Lock(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			for range size {
+			for range smallPool {
 				wg.Go(func() { rdb.BLPop(t.Context(), 0, prefix+"jobs") })
 			}
-			testutil.Receive(t, "the loss", lease.Context().Done())
-			if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !namesPool(err) {
-				t.Errorf("the lease ended with %v", err)
-			}
-			if _, err := c.Mutex("other", options).TryLock(t.Context()); !namesPool(err) {
-				t.Errorf("TryLock returned %v", err)
-			}
+			f(t, c, lease)
 		})
 	}
+}
+
+func namesPool(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "pool (4) are in use")
+}
+
+func TestLeaseOutlastsAFullPool(t *testing.T) {
+	onFullPool(t, 0, func(t *testing.T, c *holdfast.Client, lease *holdfast.Lease) {
+		time.Sleep(7 * time.Second)
+		if _, err := c.Mutex("other", nil).TryLock(t.Context()); !namesPool(err) {
+			t.Errorf("TryLock returned %v", err)
+		}
+		time.Sleep(7 * time.Second)
+		if err := lease.Check(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestLossNamesAFullPoolThatHasNoSecondOne(t *testing.T) {
+	onFullPool(t, -1, func(t *testing.T, _ *holdfast.Client, lease *holdfast.Lease) {
+		testutil.Receive(t, "the loss", lease.Context().Done())
+		if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !namesPool(err) {
+			t.Errorf("the lease ended with %v", err)
+		}
+	})
 }

@@ -159,6 +159,11 @@ func execAll(ctx context.Context, rdb dial.Client, calls []Call, r replication) 
 	if len(calls) == 1 && !r.appliesTo(calls) {
 		return []Result{calls[0].Exec(ctx, rdb)}
 	}
+	return execPipelined(ctx, rdb, calls, r)
+}
+
+// execPipelined is like execAll, but uses a pipeline even for one call.
+func execPipelined(ctx context.Context, rdb dial.Client, calls []Call, r replication) []Result {
 	results := execPipeline(ctx, rdb, calls, r, Call.evalSHA)
 	var uncached []Call
 	var indexes []int

@@ -20,6 +20,8 @@ type Node struct {
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
 	sharded     atomic.Bool // see Sharded
 
+	secondPoolFailed atomic.Bool // see execBesideUser
+
 	concurrent atomic.Bool              // a batch has had several calls
 	topology   atomic.Pointer[topology] // nil until needed
 	usesMark   atomic.Bool

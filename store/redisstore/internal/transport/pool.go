@@ -42,14 +42,33 @@ func (n *Node) observe(ctx context.Context, err error) error {
 // blamePool adds to a timeout that the user's pool is exhausted, if it is. go-redis says so only
 // after its PoolTimeout, which by default is longer than a request lasts.
 func (n *Node) blamePool(err error) error {
-	if err == nil || !n.borrowed || !errors.Is(err, context.DeadlineExceeded) {
+	if err == nil || !errors.Is(err, context.DeadlineExceeded) || !n.poolExhausted() {
 		return err
 	}
-	o, stats := dial.OptionsOf(n.rdb), n.poolStats(false)
-	if o == nil || int(stats.TotalConns)-int(stats.IdleConns) < o.PoolSize {
-		return err
+	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; give Holdfast a client of its own",
+		err, dial.OptionsOf(n.rdb).PoolSize)
+}
+
+// poolExhausted reports whether the pool is the user's, and all its connections are in use.
+func (n *Node) poolExhausted() bool {
+	o := dial.OptionsOf(n.rdb)
+	if !n.borrowed || o == nil {
+		return false
 	}
-	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; give Holdfast a client of its own", err, o.PoolSize)
+	stats := n.poolStats(false)
+	return int(stats.TotalConns)-int(stats.IdleConns) >= o.PoolSize
+}
+
+// execBesideUser is like execAll. While the user's pool is exhausted it sends a pipeline, for which
+// go-redis has a second pool with the same hooks. The server may refuse that a connection, so the
+// request after a failed one waits for the first pool.
+func (n *Node) execBesideUser(ctx context.Context, calls []Call, r replication) []Result {
+	if !n.poolExhausted() || n.secondPoolFailed.Swap(false) {
+		return execAll(ctx, n.clientFor(ctx), calls, r)
+	}
+	results := execPipelined(ctx, n.clientFor(ctx), calls, r)
+	n.secondPoolFailed.Store(results[0].Err != nil)
+	return results
 }
 
 // onMaster calls send, which reports whether its request reached a replica. Such a request

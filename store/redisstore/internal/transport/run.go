@@ -158,7 +158,7 @@ func (t *Transport) runPipeline(ctx context.Context, n *Node, calls []Call) []Re
 		var results []Result
 		t.onMaster(ctx, n, calls[0].Keys[0], func() bool {
 			err := t.onOpenConn(ctx, n, calls[0].Keys[0], func() error {
-				results = execAll(ctx, n.clientFor(ctx), calls, b.replication)
+				results = n.execBesideUser(ctx, calls, b.replication)
 				return results[0].Err
 			})
 			for i := range results {
