@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestMain(m *testing.M) {
-	code := m.Run()
+	code := testutil.RunWithoutWarnings(m)
 	if *update && code == 0 {
 		if err := writeResults(); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -2,12 +2,15 @@ package testutil
 
 import (
 	"context"
+	"fmt"
 	"log"
 	"log/slog"
 	"os"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"testing"
 )
 
 // A Log has the lines that slog's default logger has received with one context.
@@ -39,6 +42,19 @@ func (l *Log) Write(record []byte) (int, error) {
 	return len(record), nil
 }
 
+// RunWithoutWarnings is like m.Run, but fails if a client logs a mistake that no test has captured.
+func RunWithoutWarnings(m *testing.M) int {
+	routeDefaultLogger()
+	code := m.Run()
+	if warned.Load() {
+		fmt.Println("FAIL: a client has warned of a mistake")
+		return 1
+	}
+	return code
+}
+
+var warned atomic.Bool
+
 type logKey struct{}
 
 var routeDefaultLogger = sync.OnceFunc(func() {
@@ -53,6 +69,10 @@ type logRouter struct{ slog.Handler }
 func (r logRouter) Handle(ctx context.Context, record slog.Record) error {
 	if l, ok := ctx.Value(logKey{}).(*Log); ok {
 		return slog.NewTextHandler(l, nil).Handle(ctx, record)
+	}
+	// The monitor's messages are only the names of events, and have no remedy.
+	if strings.HasPrefix(record.Message, "holdfast: ") && strings.Contains(record.Message, "; ") {
+		warned.Store(true)
 	}
 	return r.Handler.Handle(ctx, record)
 }
