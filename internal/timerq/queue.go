@@ -13,12 +13,15 @@ import (
 // Never is a duration that does not elapse.
 const Never = time.Duration(1<<63 - 1)
 
+// linger is the longest time for which the goroutine of an empty Queue sleeps.
+const linger = 10 * time.Second
+
 // A StartFunc runs f in a new goroutine and reports whether it did. Its owner stops
 // the goroutine by canceling the context.
 type StartFunc func(f func(context.Context)) bool
 
 // Queue passes the values of its entries to a function when they are due. Its
-// goroutine starts with the first entry.
+// goroutine starts with the first entry, and ends soon after the last one is gone.
 type Queue[T any] struct {
 	clock  clock.Clock
 	origin time.Time
@@ -29,6 +32,8 @@ type Queue[T any] struct {
 	mu       sync.Mutex // guards the fields below and the entries
 	entries  entryHeap[T]
 	running  bool
+	used     bool          // an entry was set since the goroutine last went to sleep
+	distant  bool          // the goroutine sleeps for longer than linger
 	nextWake time.Time     // zero while onDue runs
 	poll     time.Duration // the shortest poll interval requested, or 0
 }
@@ -58,23 +63,26 @@ func (q *Queue[T]) Set(e *Entry[T], at time.Time, poll time.Duration) {
 	} else {
 		heap.Fix(&q.entries, e.index-1)
 	}
-	if poll > 0 && (q.poll == 0 || poll < q.poll) {
+	q.used = true
+	shorterPoll := poll > 0 && (q.poll == 0 || poll < q.poll)
+	if shorterPoll {
 		q.poll = poll
-		at = clock.Earlier(at, q.clock.Now().Add(poll))
 	}
 	if !q.running {
 		q.running = q.start(q.run)
-		return
-	}
-	if !q.nextWake.IsZero() && at.Before(q.nextWake) {
-		select {
-		case q.wake <- struct{}{}:
-		default:
-		}
+	} else if !q.nextWake.IsZero() && (shorterPoll || at.Before(q.nextWake)) {
+		q.wakeUp()
 	}
 }
 
-// Remove removes e and reports whether it was queued. It leaves the timer running,
+func (q *Queue[T]) wakeUp() {
+	select {
+	case q.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Remove removes e and reports whether it was queued. It leaves a short timer running,
 // because one needless wake-up is cheaper than one now and another for the next entry.
 func (q *Queue[T]) Remove(e *Entry[T]) bool {
 	q.mu.Lock()
@@ -83,6 +91,10 @@ func (q *Queue[T]) Remove(e *Entry[T]) bool {
 		return false
 	}
 	heap.Remove(&q.entries, e.index-1)
+	if q.distant && len(q.entries) == 0 {
+		q.distant = false
+		q.wakeUp()
+	}
 	return true
 }
 
@@ -109,9 +121,10 @@ func (q *Queue[T]) run(ctx context.Context) {
 			q.onDue(values)
 			continue
 		}
-		if sleep < Never {
-			timer.Reset(sleep)
+		if sleep == 0 {
+			return
 		}
+		timer.Reset(sleep)
 		select {
 		case <-ctx.Done():
 			return
@@ -121,7 +134,8 @@ func (q *Queue[T]) run(ctx context.Context) {
 	}
 }
 
-// next returns the values that are due or, if there are none, how long to sleep.
+// next returns the values that are due or, if there are none, how long to sleep. If it
+// returns neither, the goroutine must end.
 func (q *Queue[T]) next() ([]T, time.Duration) {
 	now := q.clock.Now()
 	q.mu.Lock()
@@ -131,15 +145,20 @@ func (q *Queue[T]) next() ([]T, time.Duration) {
 		q.nextWake = time.Time{}
 		return values, 0
 	}
-	if len(q.entries) == 0 {
-		q.nextWake, q.poll = now.Add(1<<62), 0
-		return nil, Never
+	sleep := Never
+	if len(q.entries) > 0 {
+		sleep = max(q.origin.Add(q.entries[0].at).Sub(now), 1)
+	} else if q.poll = 0; !q.used {
+		q.running = false
+		return nil, 0
 	}
-	sleep := q.origin.Add(q.entries[0].at).Sub(now)
 	if q.poll > 0 {
 		sleep = min(sleep, q.poll)
 	}
-	q.nextWake = now.Add(sleep)
+	if q.used { // Remove then has no reason to wake a busy queue.
+		sleep, q.used = min(sleep, linger), false
+	}
+	q.nextWake, q.distant = now.Add(sleep), sleep > linger
 	return nil, sleep
 }
 
