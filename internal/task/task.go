@@ -6,12 +6,17 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+	"weak"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
 
 // Timeout limits a background request of a store that has no limit of its own.
 const Timeout = 3 * time.Second
+
+// MaxUnused is how long a client from a store's New keeps an unused connection or stream of its
+// own. Such a client may never be closed, and should have none left after a minute.
+const MaxUnused = 50 * time.Second
 
 // A Group is the set of goroutines and calls that end when a store is closed. Its methods
 // acquire no mutex but its own, so callers other than that of Wait may hold theirs.
@@ -89,6 +94,17 @@ func (g *Group) SleepOrWake(ctx context.Context, d time.Duration, wake <-chan st
 	case <-g.ctx.Done():
 		return false, driver.ErrClosed
 	}
+}
+
+// AfterIfReachable calls f(p) in a new goroutine after d, unless p has been garbage collected by
+// then. It is for upkeep that must not keep an abandoned client alive, so f must not refer to p.
+func AfterIfReachable[T any](d time.Duration, p *T, f func(*T)) {
+	ref := weak.Make(p)
+	time.AfterFunc(max(d, 1), func() { // see backoff.Sleep
+		if p := ref.Value(); p != nil {
+			f(p)
+		}
+	})
 }
 
 // Jitter returns a random duration between d/2 and 3d/2.

@@ -72,6 +72,10 @@ var (
 // New returns a lock client that uses rdb. It sends no request, and closing the lock
 // client does not close rdb.
 //
+// Open one client, share it, and close it when done. A client that has waited for a lock
+// or held one for long has a connection outside the pool of rdb, until it is closed or has
+// been idle for a minute.
+//
 // Give it a Redis client of its own, or use [Open]. Each request borrows a connection, so
 // calls fail while the application keeps the whole pool busy, as blocking commands can. Renewals
 // then use the pool for pipelines, and locks are lost if that is full too, or turned off.
@@ -140,6 +144,9 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		OnClusterChange: func() { s.subscriber.Reroute() },
 	})
 	s.subscriber = pubsub.New(s.transport, s.tasks, s.onSubscriptionState)
+	if source == rediserr.FromClient {
+		s.subscriber.CloseUnusedAfter(task.MaxUnused)
+	}
 	s.registry = registry.New(registry.Config{
 		Transport:   s.transport,
 		Subscriber:  s.subscriber,

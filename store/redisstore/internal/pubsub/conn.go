@@ -1,6 +1,8 @@
 package pubsub
 
 import (
+	"maps"
+
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -92,11 +94,7 @@ func (c *conn) fail(err error, match func(*Topic) bool) {
 func (c *conn) discard() {
 	s := c.sub
 	s.mu.Lock()
-	for n, other := range s.conns {
-		if other == c {
-			delete(s.conns, n)
-		}
-	}
+	c.forget()
 	for _, t := range s.topics {
 		if t.conn == c {
 			s.detach(t)
@@ -106,6 +104,28 @@ func (c *conn) discard() {
 	s.transport.Invalidate()
 	s.retryLater()
 	_ = c.pubsub.Close() // can block until a dial ends
+}
+
+// retire closes c unless it has a topic, and reports whether it did. Topics are assigned under
+// the same mutex, so a new one either keeps c open or gets a new connection.
+func (c *conn) retire() bool {
+	s := c.sub
+	s.mu.Lock()
+	for _, t := range s.topics {
+		if t.conn == c {
+			s.mu.Unlock()
+			return false
+		}
+	}
+	c.forget()
+	s.mu.Unlock()
+	_ = c.pubsub.Close()
+	return true
+}
+
+// forget keeps new topics from c. The caller must hold the subscriber's mutex.
+func (c *conn) forget() {
+	maps.DeleteFunc(c.sub.conns, func(_ *transport.Node, other *conn) bool { return other == c })
 }
 
 // handleMoved detaches the matching topics from c after their slot has moved to another

@@ -1,6 +1,7 @@
 package pubsub
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -16,18 +17,22 @@ import (
 // pingAfter is how long a connection may be silent before the reader sends PING.
 const pingAfter = 10 * time.Second
 
-// readLoop reads until the connection fails or the store is closed. It does not rely on
-// go-redis to reconnect. In a cluster, go-redis may pick the wrong node, and it
+// readLoop reads until the connection fails or is retired, or the store is closed. It does
+// not rely on go-redis to reconnect. In a cluster, go-redis may pick the wrong node, and it
 // resubscribes to several slots in one command, which Redis rejects.
 func (c *conn) readLoop() {
 	ctx := c.sub.tasks.Context()
-	pinged := false
+	pinged, maxUnused := false, c.sub.maxUnused
+	var silent time.Duration // since the last reply, such as that to UNSUBSCRIBE
 	for {
-		timeout := pingAfter
+		timeout := min(pingAfter, cmp.Or(maxUnused, pingAfter))
 		if pinged {
 			timeout = task.Timeout
 		}
 		m, err := dial.Receive(ctx, c.pubsub, timeout)
+		if silent += timeout; !isReadTimeout(err) {
+			silent = 0
+		}
 		_, isReply := err.(redis.Error) // a wrapped reply comes from a failed connection setup
 		switch {
 		case ctx.Err() != nil:
@@ -35,6 +40,8 @@ func (c *conn) readLoop() {
 		case err == nil:
 			pinged = false
 			c.dispatch(m)
+		case maxUnused > 0 && silent >= maxUnused && c.retire():
+			return
 		case isReadTimeout(err) && !pinged && !c.hasUsers(): // an unused connection needs no PING
 		case isReadTimeout(err) && !pinged && c.pubsub.Ping(ctx) == nil: // if PING fails, go-redis has reconnected
 			pinged = true

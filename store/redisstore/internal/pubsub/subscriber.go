@@ -1,7 +1,7 @@
 // Package pubsub receives the release and revocation messages of one store.
 //
 // A [Subscriber] uses one connection per node, however many channels it has. A writer
-// goroutine, started with the first topic, sends the subscription commands. Each
+// goroutine, which runs while there are topics, sends the subscription commands. Each
 // connection has a reader goroutine, which wakes the waiters of a [Topic].
 //
 // Callbacks run without the subscriber's mutex, except for those of a [Watcher].
@@ -26,6 +26,7 @@ type Subscriber struct {
 	onState     func(error)
 	wakeup      chan struct{} // wakes the writer; capacity 1
 	unsupported atomic.Bool
+	maxUnused   time.Duration // see CloseUnusedAfter; 0 if connections stay
 
 	mu               sync.Mutex // guards the fields below and those of all topics and connections
 	conns            map[*transport.Node]*conn
@@ -80,6 +81,10 @@ func New(t *transport.Transport, tasks *task.Group, onState func(error)) *Subscr
 		acquired:  make(map[string]time.Time),
 	}
 }
+
+// CloseUnusedAfter makes s close a connection that has had no topics for d, rounded up to a
+// multiple of pingAfter if it is longer. It must be called before any other method.
+func (s *Subscriber) CloseUnusedAfter(d time.Duration) { s.maxUnused = d }
 
 // Close closes all connections, which ends the readers.
 func (s *Subscriber) Close() {

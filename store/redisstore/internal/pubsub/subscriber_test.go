@@ -2,6 +2,8 @@ package pubsub
 
 import (
 	"context"
+	"crypto/rand"
+	"fmt"
 	"net"
 	"os"
 	"sync"
@@ -44,6 +46,43 @@ func TestStopsReconnectingWithoutUsers(t *testing.T) {
 		defer s.mu.Unlock()
 		return len(s.topics) == 0 && len(s.conns) == 0
 	})
+}
+
+// A new topic gets its messages, whether it comes before, while or after the connection is retired.
+func TestUnusedConnectionIsClosedQuietly(t *testing.T) {
+	t.Parallel()
+	server, channel := redistest.Shared(t), rand.Text()
+	rdb, tasks := redis.NewClient(&redis.Options{Addr: server.Addr()}), task.NewGroup()
+	defer rdb.Close()
+	s := New(transport.New(rdb, tasks, transport.Config{}), tasks, func(err error) { t.Errorf("the state changed: %v", err) })
+	const maxUnused = 10 * time.Millisecond
+	s.CloseUnusedAfter(maxUnused)
+	defer s.Close()
+	defer tasks.Stop()
+	for i := range 8 {
+		channel := fmt.Sprint(channel, i)
+		topic, _ := s.Join(channel, Global)
+		testutil.Eventually(t, "the subscription is confirmed", func() bool { return s.Cursor(channel) != nil })
+		time.Sleep(2 * maxUnused)
+		cursor := s.Cursor(channel)
+		if n := server.Do("PUBLISH", channel, "released"); n != int64(1) {
+			t.Fatalf("a silent topic has %v subscribers, want 1", n)
+		}
+		testutil.Eventually(t, "the message arrives", func() bool { return s.Cursor(channel) != cursor })
+		s.Leave(topic)
+		s.Acquired(channel) // ends the subscription at once
+		time.Sleep(time.Duration(i) * maxUnused / 4)
+	}
+	s.mu.Lock()
+	clear(s.acquired) // It would keep the writer for idleTimeout.
+	s.mu.Unlock()
+	s.wakeWriter()
+	testutil.Eventually(t, "the connection and the writer are gone", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return rdb.PoolStats().PubSubStats.Active == 0 && !s.started
+	})
+	tasks.Wait()
 }
 
 // A demoted master keeps its subscribers, but a release skips the waiters that the new one does not count.

@@ -40,7 +40,7 @@ func backoff(failures int) time.Duration {
 	return min(50*time.Millisecond<<min(failures, 5), time.Second)
 }
 
-// writeLoop keeps the subscriptions up to date until the store is closed.
+// writeLoop keeps the subscriptions up to date until none is left or the store is closed.
 func (s *Subscriber) writeLoop() {
 	ctx := s.tasks.Context()
 	timer := time.NewTimer(checkInterval)
@@ -54,8 +54,17 @@ func (s *Subscriber) writeLoop() {
 		}
 		if s.reconcile(ctx) {
 			timer.Reset(checkInterval)
+		} else if !s.keepWriting() {
+			return
 		}
 	}
+}
+
+func (s *Subscriber) keepWriting() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.started = len(s.topics) > 0
+	return s.started
 }
 
 // reconcile sends the pending subscription changes and reports whether idle topics

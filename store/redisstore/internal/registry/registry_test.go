@@ -7,7 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -100,6 +103,30 @@ func TestListedHoldNeedsNoFlushesUntilItChanges(t *testing.T) {
 		}
 		if r.Released("owner", 0); !r.active {
 			t.Error("the release did not start the flushes again")
+		}
+	})
+}
+
+// The program may close its Redis client and abandon the lock client.
+func TestFlushesEndWithTheLastHoldWithoutAServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rdb, tasks := redis.NewClient(&redis.Options{Addr: "127.0.0.1:1"}), task.NewGroup()
+		rdb.Close()
+		defer tasks.Stop()
+		r := New(Config{Transport: transport.New(rdb, tasks, transport.Config{}), Tasks: tasks})
+		want := func(after time.Duration, running bool) {
+			t.Helper()
+			time.Sleep(after)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if r.started != running {
+				t.Errorf("after %v, flushLoop is running: %t", after, r.started)
+			}
+		}
+		for range 2 {
+			r.Acquired(driver.Request{Name: "n", Owner: "owner"}, 1, time.Now().Add(time.Minute), false)
+			want(50*time.Second, true)
+			want(20*time.Second, false)
 		}
 	})
 }

@@ -60,7 +60,8 @@ func (r *Registry) activate() {
 	}
 }
 
-// flushLoop updates the record every flushInterval while the registry is active.
+// flushLoop updates the record every flushInterval while the registry is active. It ends when the
+// client neither holds nor waits.
 func (r *Registry) flushLoop() {
 	ctx := r.config.Tasks.Context()
 	timer := time.NewTimer(flushInterval)
@@ -73,6 +74,9 @@ func (r *Registry) flushLoop() {
 		case <-timer.C:
 			r.config.Transport.WatchMaster()
 			if !r.write(ctx, r.update) && r.deactivateIfIdle(timer) {
+				if !r.keepFlushing() {
+					return
+				}
 				continue
 			}
 		}
@@ -80,13 +84,23 @@ func (r *Registry) flushLoop() {
 	}
 }
 
+func (r *Registry) keepFlushing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.started = r.active || r.inUse()
+	return r.started
+}
+
+// inUse reports whether the client holds or waits. The caller must hold r.mu.
+func (r *Registry) inUse() bool { return len(r.holds) > 0 || len(r.waiters) > 0 }
+
 // deactivateIfIdle ends the periodic flushes unless they have work. For a client whose holds and
 // waits are on record, it sets the timer to the next refresh or expiry, because a machine may run
 // thousands of those.
 func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	inUse := len(r.holds) > 0 || len(r.waiters) > 0
+	inUse := r.inUse()
 	next, unlisted := r.writtenAt.Add(refreshInterval), false
 	for _, h := range r.holds {
 		next, unlisted = clock.Earlier(next, h.expires), unlisted || !h.listed
@@ -99,14 +113,14 @@ func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 }
 
 // write calls build with r.mu held and writes the result. It returns false only
-// if build returned nil.
+// if there is nothing to write.
 func (r *Registry) write(ctx context.Context, build func(*transport.Node) *snapshot) bool {
 	ctx, cancel := context.WithTimeout(ctx, task.Timeout)
 	defer cancel()
 	t := r.config.Transport
 	n, err := t.Route(ctx, r.config.Keys.ClientIndex(), transport.NeedClock)
 	if err != nil {
-		return true
+		return !r.giveUpIfUnused()
 	}
 	select {
 	case r.writing <- struct{}{}:
@@ -128,6 +142,24 @@ func (r *Registry) write(ctx context.Context, build func(*transport.Node) *snaps
 	// A failed write waits for the next refresh, so that a server that rejects records
 	// does not receive one every flushInterval.
 	_, _ = t.Run(ctx, c)
+	return true
+}
+
+// giveUpIfUnused leaves the record to expire if the client neither holds nor waits, and reports
+// whether it did. The server may stay out of reach, as when the user has closed the Redis client.
+func (r *Registry) giveUpIfUnused() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for owner, h := range r.holds {
+		if time.Now().After(h.expires) {
+			r.remove(owner)
+		}
+	}
+	if r.inUse() {
+		return false
+	}
+	r.watchRevocations(false)
+	r.dirty = false
 	return true
 }
 
