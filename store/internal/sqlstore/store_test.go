@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -256,6 +258,22 @@ func TestSweepsStopWhenIdle(t *testing.T) {
 			start(t, time.Second, nil, try(s, "a"))
 			f.want("sweep", time.Hour, slices.Repeat([]int{1}, passesAfterUse+1)...)
 		}
+	})
+}
+
+func TestSweeperLetsAnAbandonedStoreGo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fake{t: t, sizes: make(map[string][]int)}
+		s := New(f, driver.Profile{})
+		if err := try(s, "a")(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		ref := weak.Make(s)
+		f.want("sweep", time.Second, 1)
+		if runtime.GC(); ref.Value() != nil {
+			t.Error("the store is still reachable")
+		}
+		f.want("sweep", time.Hour)
 	})
 }
 

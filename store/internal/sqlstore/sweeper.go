@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
@@ -22,14 +21,15 @@ const (
 
 // A sweeper deletes idle rows. It stops while the client is idle, so that a server that
 // scales to zero can do so. While the client holds a lock, its requests keep a connection open.
+// It has no goroutine between passes, and leaves the rows of an abandoned client to other clients.
 type sweeper struct {
 	store    *Store
 	renewals chan time.Duration // see awaitRenewal
 	closing  chan struct{}      // signaled by finish
 
 	mu        sync.Mutex    // guards the fields below
-	passes    int           // that remain; 0 if the goroutine is not running
-	firstPass chan struct{} // closed after the goroutine's first pass
+	passes    int           // that remain; 0 if none is running or scheduled
+	firstPass chan struct{} // closed after the first of those passes
 }
 
 func (w *sweeper) recordUse() {
@@ -43,24 +43,30 @@ func (w *sweeper) recordUse() {
 				w.pass()
 			}
 			close(first)
-			for w.more() {
-				backoff.Sleep(w.store.tasks.Context(), SweepInterval)
-				if w.awaitRenewal(nil) {
-					w.pass()
-				}
-			}
+			w.scheduleNext()
 		})
 	}
 	w.passes = passesAfterUse + 1
 }
 
-func (w *sweeper) more() bool {
+func (w *sweeper) scheduleNext() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.store.holds.any() {
 		w.passes--
 	}
-	return w.passes > 0 && !w.store.tasks.Stopped()
+	if w.passes > 0 && !w.store.tasks.Stopped() {
+		task.AfterIfReachable(SweepInterval, w, (*sweeper).startNext)
+	}
+}
+
+func (w *sweeper) startNext() {
+	w.store.tasks.Go(func() {
+		if w.awaitRenewal(nil) {
+			w.pass()
+		}
+		w.scheduleNext()
+	})
 }
 
 // pass goes through the table once. After a failure, the next pass finds the same rows.
