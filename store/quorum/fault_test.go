@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -457,6 +459,32 @@ func TestUnfitNodeFixedWhileDown(t *testing.T) {
 		time.Sleep(time.Minute)
 		other.Partition(driver.ErrUnavailable)
 		q.unlock(q.lock(c, "n", nil))
+	})
+}
+
+func TestUnfitNodeKeepsNoAbandonedClientAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newMemQuorum(t, 3)
+		stores := q.stores()
+		stores[0] = &misconfigured{Faulty: drivertest.NewFaulty(stores[0])}
+		s, err := quorum.NewStore(stores, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := holdfast.New(s, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		q.unlock(q.lock(c, "n", nil))
+		ref := weak.Make(s)
+		time.Sleep(time.Minute + time.Second)
+		for range 3 { // A sync.Pool and the cleanups need several rounds.
+			runtime.GC()
+		}
+		if s := ref.Value(); s != nil {
+			t.Error("the store is still reachable")
+			s.Close(t.Context())
+		}
 	})
 }
 

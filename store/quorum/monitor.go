@@ -9,17 +9,18 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
 // nodeMonitor checks the nodes and ends their quarantines. It runs once before the
 // first lock. When a node reports a quarantine, it runs in the background until all
-// reachable nodes vote.
+// reachable nodes vote, or until an abandoned client is garbage collected.
 type nodeMonitor struct {
 	s        *Store
 	verified atomic.Bool                  // a check found a voting majority
 	failure  atomic.Pointer[checkFailure] // set while the nodes are not independent
-	running  atomic.Bool                  // the background goroutine is running
+	running  atomic.Bool                  // a background check is running or scheduled
 
 	admissionLock chan struct{} // cancelable mutex that guards admission
 	admission     protocol.Admission
@@ -88,28 +89,39 @@ func (m *nodeMonitor) check(ctx context.Context, query statusQuery) error {
 	}
 }
 
-// start starts the background goroutine unless it is running.
+// start starts the background checks unless they are running.
 func (m *nodeMonitor) start() {
-	if m.running.CompareAndSwap(false, true) && !m.s.goBackground(m.run) {
-		m.running.Store(false)
+	if m.running.CompareAndSwap(false, true) {
+		m.startCheck()
 	}
 }
 
-func (m *nodeMonitor) run() {
-	defer m.running.Store(false)
-	for m.s.beginCall() == nil {
-		queried := time.Now()
-		statuses := m.queryStatus(m.s.ctx, (*node).status, waitForAll)
-		m.s.endCall()
-		if m.checkIndependent(statuses) != nil {
-			return
+func (m *nodeMonitor) startCheck() {
+	m.s.goBackground(func() {
+		if recheck := m.checkAll(); recheck >= 0 {
+			task.AfterIfReachable(recheck, m, (*nodeMonitor).startCheck)
+		} else {
+			m.running.Store(false)
 		}
-		recheck, err := m.advanceAdmission(m.s.ctx, statuses, queried)
-		recheck = min(recheck, m.s.options.MaxTTL/10) // another node may restart meanwhile
-		if err != nil || recheck < 0 || !m.s.sleep(m.s.ctx, recheck) {
-			return
-		}
+	})
+}
+
+// checkAll returns the delay before the next check, which is negative if none is needed.
+func (m *nodeMonitor) checkAll() time.Duration {
+	if m.s.beginCall() != nil {
+		return -1
 	}
+	queried := time.Now()
+	statuses := m.queryStatus(m.s.ctx, (*node).status, waitForAll)
+	m.s.endCall()
+	if m.checkIndependent(statuses) != nil {
+		return -1
+	}
+	recheck, err := m.advanceAdmission(m.s.ctx, statuses, queried)
+	if err != nil {
+		return -1
+	}
+	return min(recheck, m.s.options.MaxTTL/10) // another node may restart meanwhile
 }
 
 // admissionRetry is the pause after a failed Quarantine or Admit request.

@@ -106,7 +106,7 @@ var (
 // New returns a client that keeps locks on a majority of stores. Each store must
 // implement driver.Proposer, Inspector and Breaker. Closing the client closes the
 // stores, but not resources that the caller passed to them, such as Redis clients. New
-// sends no requests.
+// sends no requests. Open one client, share it, and close it when done.
 func New(stores []driver.Store, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(stores, o)
 	if err != nil {
