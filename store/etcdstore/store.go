@@ -62,6 +62,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 // New returns a lock client that uses the connection and credentials of cli. It sends no
 // request, and closing the lock client does not close cli.
+// Open one client, share it, and close it when done.
 //
 // New returns [holdfast.ErrInvalid] if cli.KV was replaced, as by etcd's package
 // namespace, because requests do not pass through it. Use Options.Prefix instead.

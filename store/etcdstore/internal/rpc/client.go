@@ -34,6 +34,10 @@ type Client struct {
 	config   Config
 	borrowed *clientv3.Client // nil if the Client owns its connections
 
+	// maxUnused is how long an unused stream stays open, or 0 if it stays until Close. A borrowed
+	// connection may outlast a Client that is never closed.
+	maxUnused time.Duration
+
 	members   memberSet
 	connIndex atomic.Uint32 // selects the connection in use
 
@@ -61,6 +65,7 @@ func newClient() *Client {
 func Borrow(cli *clientv3.Client) *Client {
 	c := newClient()
 	c.borrowed, c.config.Addrs = cli, cli.Endpoints()
+	c.maxUnused = task.MaxUnused
 	c.members.conns.Store(&[]*grpc.ClientConn{cli.ActiveConnection()})
 	return c
 }

@@ -58,6 +58,7 @@ type keepAliveStream struct {
 	conn   *grpc.ClientConn
 	ctx    context.Context
 	cancel context.CancelFunc
+	unused *time.Timer // cancels the stream while it is idle; may be nil
 }
 
 // KeepAlive restarts up to ChunkSize leases, and returns their TTLs, with 0 for a lease
@@ -75,12 +76,8 @@ func (c *Client) KeepAlive(ctx context.Context, ids []int64, minTerm uint64) ([]
 			stop := context.AfterFunc(ctx, s.cancel)
 			more, err := s.exchange(ids[len(ttls):], minTerm)
 			ttls = append(ttls, more...)
-			if stop() && err == nil {
-				select {
-				case c.keepAlives <- s:
-					return nil
-				default:
-				}
+			if stop() && err == nil && c.keepStream(s) {
+				return nil
 			}
 			s.cancel()
 			// An idle stream may have lost its connection or its auth token.
@@ -92,11 +89,24 @@ func (c *Client) KeepAlive(ctx context.Context, ids []int64, minTerm uint64) ([]
 	return ttls, err
 }
 
+// keepStream keeps s for a later call, and reports whether there was room for it.
+func (c *Client) keepStream(s *keepAliveStream) bool {
+	if c.maxUnused > 0 {
+		s.unused = time.AfterFunc(c.maxUnused, s.cancel)
+	}
+	select {
+	case c.keepAlives <- s:
+		return true
+	default:
+		return false
+	}
+}
+
 func (c *Client) takeStream(conn *grpc.ClientConn) *keepAliveStream {
 	for {
 		select {
 		case s := <-c.keepAlives:
-			if s.conn == conn {
+			if (s.unused == nil || s.unused.Stop()) && s.conn == conn {
 				return s
 			}
 			s.cancel()

@@ -28,6 +28,7 @@ type watchStream struct {
 	watches map[int64]*Watch
 	outbox  []*pb.WatchRequest
 	wake    chan struct{} // signals that outbox has requests
+	unused  *time.Timer   // ends the stream some time after the latest Stop; may be nil
 }
 
 // A Watch waits for the next change of a key, or collects the deletions in a range.
@@ -112,6 +113,22 @@ func (w *Watch) Stop() {
 	defer w.client.watches.mu.Unlock()
 	delete(w.stream.watches, w.id)
 	w.stream.post(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: w.id}}})
+	switch c, s := w.client, w.stream; {
+	case c.maxUnused == 0:
+	case s.unused == nil:
+		s.unused = time.AfterFunc(c.maxUnused, func() { c.watches.endIfUnused(s) })
+	default:
+		s.unused.Reset(c.maxUnused)
+	}
+}
+
+func (all *watcher) endIfUnused(s *watchStream) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.stream == s && len(s.watches) == 0 {
+		all.stream = nil // A new watch gets a new stream.
+		s.cancel()
+	}
 }
 
 func (s *watchStream) post(r *pb.WatchRequest) {
