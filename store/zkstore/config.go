@@ -34,6 +34,7 @@ type config struct {
 	password       *urlfile.Password
 	tls            func() *tls.Config // nil without TLS
 	client         holdfast.Options
+	maxUnused      time.Duration // see endUnusedSession; 0 if the session stays until Close
 }
 
 func (c *config) timeout() time.Duration { return cmp.Or(c.client.Timeout, engine.DefaultTimeout) }

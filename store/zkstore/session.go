@@ -245,10 +245,12 @@ func (s *Store) sessionExpired() {
 // maintain does the work that was missed while there was no connection, and deletes
 // idle parents. When c fails, it reconnects for as long as the session has nodes.
 func (s *Store) maintain(c *conn) {
+	var quiet quietPeriod
 	for c.alive() {
 		due := s.dueEntries(c)
 		forEach(len(due), func(i int) { s.tend(c, due[i]) })
 		s.deleteIdleParents(c, time.Now())
+		s.endUnusedSession(c, &quiet)
 		backoff.Sleep(c.ctx, maintenancePause)
 	}
 	for failures := 1; ; failures++ {

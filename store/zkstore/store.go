@@ -67,6 +67,8 @@ type Store struct {
 
 	markerSweeper, valueSweeper sweeper
 
+	use callCount
+
 	mu      sync.Mutex
 	conn    *conn    // the latest connection, which may have failed since
 	attempt *attempt // the latest attempt to connect
@@ -77,6 +79,9 @@ type Store struct {
 // New returns a client for the ensemble with the given servers, each HOST or HOST:PORT.
 // It sends no request. It cannot use an existing zk.Conn, which does not reveal how
 // long its session will last.
+//
+// Open one client, share it, and close it when done. Each client has a session and a
+// connection, until it is closed or has been idle for a minute.
 func New(servers []string, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(servers, o)
 	if err != nil {
@@ -91,6 +96,7 @@ func NewStore(servers []string, o *Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.maxUnused = task.MaxUnused
 	return newStore(c), nil
 }
 
@@ -179,6 +185,8 @@ func (s *Store) Close(ctx context.Context) error {
 // call runs f on a connection and classifies its error. The client library has no
 // contexts, so f runs in another goroutine, which continues after ctx is done.
 func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero T, _ error) {
+	s.use.begin()
+	defer s.use.end()
 	c, err := s.connection(ctx)
 	if err != nil {
 		return zero, err
