@@ -74,6 +74,7 @@ func (c config) open(ctx context.Context) (*backend, error) {
 // New returns a lock client for a namespace of the API server at the URL server. The HTTP client
 // must add the credentials: with client-go, pass rest.HTTPClientFor(config) and config.Host.
 // New sends no request, and closing the lock client leaves the HTTP client's connections open.
+// Open one client, share it, and close it when done.
 //
 // If the transport has MaxConnsPerHost, give Holdfast one of its own, because locks are lost if
 // the application keeps all connections busy for most of a TTL.

@@ -66,6 +66,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 // New returns a lock client that uses the credentials, region, endpoint and HTTP client of cfg,
 // but not its retries or middleware. It sends no request.
+// Open one client, share it, and close it when done.
 //
 // With the SDK's own kind of HTTP client, it has separate connections. Any other that has
 // MaxConnsPerHost should serve only Holdfast, because locks are lost if the application keeps

@@ -36,7 +36,7 @@ type Options struct {
 func init() { holdfast.Register("sqlite", Open) }
 
 // New returns a client that stores its locks in a directory. The directory is not
-// opened until the first request.
+// opened until the first request. Open one client, share it, and close it when done.
 func New(o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(o)
 	if err != nil {
