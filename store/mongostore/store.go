@@ -53,6 +53,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 // New returns a lock client that uses the connections and credentials of db. It sends no
 // request, and closing the lock client does not disconnect db.
+// Open one client, share it, and close it when done.
 //
 // Give it a mongo.Client of its own, or use [Open]. Each request borrows a connection, so
 // locks are lost if the application keeps the whole pool busy for most of a TTL.

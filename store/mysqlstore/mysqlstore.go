@@ -44,6 +44,7 @@ type Options struct {
 
 // New returns a lock client that uses db, whose driver must be go-sql-driver/mysql or a
 // wrapper of it. It sends no request, and closing the client does not close db.
+// Open one client, share it, and close it when done.
 //
 // Give it a sql.DB of its own, or use [Open]. The client borrows up to three connections,
 // each for one statement, so locks are lost if the application keeps the whole pool busy

@@ -47,6 +47,7 @@ type Options struct {
 // New returns a client that uses the application's pool. It sends no request, and
 // closing the client leaves db open. A sql.DB may use any PostgreSQL driver, but only
 // with that of pgx are waiters notified; otherwise they poll.
+// Open one client, share it, and close it when done.
 //
 // Give the client a sql.DB of its own, or use [Open]. Each request borrows a connection, so
 // locks are lost if the application keeps a whole sql.DB busy for most of a TTL.
