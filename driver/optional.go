@@ -214,6 +214,20 @@ type Overlapper interface {
 	PatientRenewals() int
 }
 
+// Pacer is a Store whose concurrent requests wait for each other, as they do on one ordered
+// connection. On a slow server, a burst of attempts would all time out, and delay the renewals.
+//
+// The engine then limits the calls of Try in flight, and sets Request.NotAfter when a call has its
+// turn. It raises the limit while replies are prompt, and lowers it after timeouts. If Try returns
+// ErrUnavailable without ErrTemporary before its context is done, the attempts that wait for their
+// turn fail with that error too.
+type Pacer interface {
+	// Pace is called once, before any request. The store calls set with the limit that a burst
+	// should start from, which must keep a fast server busy at its distance. It may do so at once,
+	// and again whenever it knows better. There is no limit before the first call.
+	Pace(set func(attempts int))
+}
+
 // Connections is the use of a server's limit for connections. It is zero if that is unknown.
 type Connections struct {
 	Used, Limit int // of the limit that has the fewest left, such as the server's or the account's

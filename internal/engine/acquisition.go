@@ -16,6 +16,7 @@ type acquisition struct {
 	engine    *Engine
 	queue     *queue
 	requester *requester
+	slot      *slot  // for the next request; nil unless the store has a pacer
 	failures  int    // the number of consecutive requests that have failed
 	arrivals  uint64 // the value of queue.arrivals at the latest request
 
@@ -82,6 +83,9 @@ func (a *acquisition) step() (p pause, done bool) {
 		a.requester = nil
 	}
 	if w == nil {
+		if a.slot != nil {
+			a.slot.leave()
+		}
 		return pause{}, true
 	}
 	if a.caller != nil && w != a.callerWaiter {
@@ -93,6 +97,9 @@ func (a *acquisition) step() (p pause, done bool) {
 	// An owner with a ticket must not delay, because the lock may have been handed to it.
 	if delay := queues.yieldDelay(a.queue); delay > 0 && !a.requester.hasTicket() {
 		return pause{delay: delay}, false
+	}
+	if a.engine.pacer != nil && a.slot == nil && a.takeSlot(w) {
+		return pause{slot: true}, false
 	}
 	return a.request(w), false
 }
@@ -110,6 +117,7 @@ func (a *acquisition) request(w *waiter) pause {
 	// old for a caller that arrived after that request.
 	handoff := w.number <= a.arrivals
 	a.arrivals = queues.recordSend(q)
+	a.requester.slot, a.slot = a.slot, nil
 	h, err := a.requester.send(w.values, a.caller, handoff)
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {

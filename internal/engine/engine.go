@@ -52,6 +52,7 @@ type Engine struct {
 	queues  *queueSet
 	renewer *renewer
 	reaper  *reaper
+	pacer   *pacer // nil unless the store limits the attempts in flight
 
 	waitWatcher WaitWatcher // may be nil
 
@@ -95,6 +96,7 @@ func New(s driver.Store, cfg Config) *Engine {
 	}
 	e.timers = timerq.NewTimers(e.tasks.start)
 	e.queues = newQueueSet(e)
+	e.pacer = newPacer(e)
 	e.renewer = newRenewer(s, e.timeout, e.tasks, e.clock)
 	e.reaper = newReaper(s, e.timeout, e.tasks, e.emit)
 	return e

@@ -170,7 +170,7 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 		run, caller = e.tasks.runAcquisition, ctx
 	}
 	started := run(func(context.Context) {
-		h, err := req.send(valuesOf(ctx), caller, false)
+		h, err := req.sendSoon(ctx, caller)
 		err = lockerr.RetryUntil(ctx, req.last.NotAfter, err, func(context.Context) (err error) {
 			req.retrying = true
 			h, err = req.send(req.values, caller, false)

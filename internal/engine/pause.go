@@ -13,6 +13,7 @@ import (
 // pause is what an acquisition waits for before its next request. The zero pause ends at once.
 type pause struct {
 	busy  *driver.Busy // wait until the store reports that the lock may be free
+	slot  bool         // wait until the acquisition's slot has its turn
 	delay time.Duration
 }
 
@@ -25,6 +26,10 @@ func (a *acquisition) wait(ctx context.Context, p pause) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	queues.setCancelWait(a.queue, cancel)
+	if p.slot {
+		a.awaitSlot(ctx)
+		return
+	}
 	if p.busy == nil {
 		backoff.Sleep(ctx, p.delay)
 		return

@@ -38,6 +38,7 @@ type requester struct {
 	rested  bool      // the latest hold that the owner knows of had ended its work
 
 	caller  timerq.Caller // aborts an inline request
+	slot    *slot         // for the next call of send; may be nil
 	endWait func()        // see driver.WaitTracker; may be nil
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
@@ -83,6 +84,12 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 // send makes one attempt. If caller is not nil, the attempt is aborted when it is done.
 // If handoff is set, the store may answer with a grant that it was notified of.
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
+	if r.slot != nil {
+		defer r.leaveSlot()
+		if r.slot.err != nil {
+			return nil, r.slot.err
+		}
+	}
 	if err := r.checkHoldOff(); err != nil {
 		return nil, err
 	}
@@ -114,6 +121,9 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	defer ctx.Stop() // it waits for Leave, which could otherwise abort this owner's next request
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)
+	if r.slot != nil {
+		r.slot.record(ctx, r.latency, e.explainTimeout(ctx, timeout, err))
+	}
 	if !r.last.Handoff { // otherwise there may have been no request
 		update(&e.fast, ctx.Err() == nil && (r.latency < fastReply || e.neededNoLeave(ctx)))
 		if _, busy := errors.AsType[*driver.Busy](err); busy || err == nil {
@@ -167,6 +177,8 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	r.rested = r.rested || sent.Before(r.restEnd)
 	if r.retrying {
 		timeout = r.last.NotAfter.Sub(sent)
+	} else if r.slot != nil {
+		timeout = r.slot.deadline(timeout).Sub(sent)
 	}
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,

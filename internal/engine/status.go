@@ -18,6 +18,7 @@ type storeStatus struct {
 	pendingSince time.Time // when the first request since the last grant or Busy was sent
 	err          error     // the last error since then
 	fullSince    time.Time // when the store became full; zero unless err is ErrFull
+	slot         *slot     // nil unless the next request waits in line
 	current      bool      // the acquisition waits because of busy or err, and knows of no change
 }
 
@@ -29,11 +30,15 @@ const fullPatience = 500 * time.Millisecond
 func (s *queueSet) recordSend(q *queue) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q.status.current = false
-	if q.status.pendingSince.IsZero() {
-		q.status.pendingSince = time.Now()
-	}
+	q.status.beginRequest()
 	return q.arrivals
+}
+
+func (status *storeStatus) beginRequest() {
+	status.current = false
+	if status.pendingSince.IsZero() {
+		status.pendingSince = time.Now()
+	}
 }
 
 func (s *queueSet) recordBusy(q *queue, busy *driver.Busy) {
@@ -105,6 +110,7 @@ func (s *queueSet) expire(w *waiter) {
 		s.maybeRemoveLocked(w.queue)
 	default:
 		w.overdue, w.queue.overdue = true, true
+		s.engine.pacer.hurry(w.queue.key.Name, w.since)
 	}
 }
 
@@ -114,6 +120,7 @@ func (s *queueSet) patienceLeft(w *waiter, patience time.Duration) (time.Duratio
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	status := &w.queue.status
+	status.discountLineLocked()
 	if status.pendingSince.IsZero() {
 		return patience, nil
 	}

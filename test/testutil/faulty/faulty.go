@@ -14,6 +14,8 @@ type Interfaces struct {
 	PatientRenewals int // see driver.Overlapper; 0 is the same as not having it
 	Watcher         bool
 	Refiller        bool // the wrapped store must be one, or else a memory store
+
+	Pacer driver.Pacer // if it is not nil, the store is neither a Watcher nor a Refiller
 }
 
 // Wrap is like [With], with the interfaces that s has.
@@ -24,6 +26,7 @@ func Wrap(s driver.Store) (driver.Store, *drivertest.Faulty) {
 	}
 	_, has.Watcher = s.(driver.Watcher)
 	_, has.Refiller = s.(driver.Refiller)
+	has.Pacer, _ = s.(driver.Pacer)
 	return With(s, has)
 }
 
@@ -36,6 +39,11 @@ func With(s driver.Store, has Interfaces) (driver.Store, *drivertest.Faulty) {
 	net := drivertest.NewFaulty(s)
 	o, w, r := overlapper{net, has.PatientRenewals}, watcher{net}, refiller{net}
 	switch {
+	case has.Pacer != nil:
+		return struct {
+			overlapper
+			driver.Pacer
+		}{o, has.Pacer}, net
 	case has.Watcher && has.Refiller:
 		return struct {
 			overlapper

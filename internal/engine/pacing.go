@@ -1,0 +1,68 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// takeSlot gets a slot for an attempt for w, and reports whether the acquisition must wait for it.
+func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
+	e, q := a.engine, a.queue
+	e.queues.mu.Lock()
+	defer e.queues.mu.Unlock()
+	line := newLine
+	switch {
+	case q.overdue:
+		line = hurriedLine
+	case a.requester != nil, q.sending && len(e.queues.fairGroups[q.key.Key].backlog) > 0:
+		line = resumedLine
+	}
+	now := time.Now()
+	if a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), line); inLine {
+		q.status.beginRequest()
+		q.status.slot, a.slot.discounted = a.slot, now
+	}
+	return inLine
+}
+
+// awaitSlot waits in line until the attempt can be made, or has failed, or ctx is done.
+func (a *acquisition) awaitSlot(ctx context.Context) {
+	if !a.slot.wait(ctx) {
+		a.slot = nil
+	}
+	queues := a.engine.queues
+	queues.mu.Lock()
+	defer queues.mu.Unlock()
+	a.queue.status.discountLineLocked()
+	a.queue.status.slot = nil
+}
+
+// discountLineLocked keeps the time in a line that moves from counting against Patience.
+func (status *storeStatus) discountLineLocked() {
+	s := status.slot
+	if s == nil {
+		return
+	}
+	if replied := s.pacer.lastReply(); replied.After(s.discounted) {
+		status.pendingSince, s.discounted = status.pendingSince.Add(replied.Sub(s.discounted)), replied
+	}
+}
+
+// sendSoon is send for TryLock, which waits for a slot only within its one timeout.
+func (r *requester) sendSoon(ctx, caller context.Context) (*hold, error) {
+	if e := r.engine; e.pacer != nil {
+		s, inLine := e.pacer.enter(r.key.Name, r.cfg.requestTimeout(e.timeout), hurriedLine)
+		if inLine && !s.wait(ctx) {
+			return nil, lockerr.FromContext(ctx)
+		}
+		r.slot = s
+	}
+	return r.send(valuesOf(ctx), caller, false)
+}
+
+func (r *requester) leaveSlot() {
+	r.slot.leave()
+	r.slot = nil
+}
