@@ -50,6 +50,9 @@ type conn struct {
 	session session
 	timeout time.Duration // the negotiated session timeout
 
+	roundTrip time.Duration // of a write, at the login
+	spacing   time.Duration // the time between replies to concurrent reads, at the login
+
 	lifetime       lifetime
 	batcher        batcher
 	queues         sharedread.Group[queue]
@@ -167,6 +170,7 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 	}
 	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond
 	c.lifetime.start(sent, c.timeout)
+	c.roundTrip = c.clock.Now().Sub(sent)
 	return reply, nil
 }
 

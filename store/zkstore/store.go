@@ -60,6 +60,7 @@ type Store struct {
 	info    driver.ClientInfo
 	record  []byte // info, as stored in a ticket
 	notify  func(driver.Event)
+	pace    func(attempts int) // may be nil
 
 	tasks   *task.Group // Close holds mu while it stops the group
 	parents parentCache
