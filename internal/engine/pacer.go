@@ -23,6 +23,7 @@ type pacer struct {
 	initial   int        // the store's limit for the start of a burst
 	limit     int
 	inFlight  int
+	sending   map[string]int       // the attempts in flight, by name
 	lines     [lineCount]list.List // of *slot
 	nextLine  int
 	byName    map[string][]*slot // those in line
@@ -72,6 +73,7 @@ func newPacer(e *Engine) *pacer {
 		return nil
 	}
 	p := &pacer{engine: e, initial: math.MaxInt32, limit: math.MaxInt32, byName: make(map[string][]*slot)}
+	p.sending = make(map[string]int)
 	store.Pace(p.set)
 	return p
 }
@@ -96,8 +98,9 @@ func (p *pacer) enter(name string, timeout time.Duration, line int) (s *slot, in
 			p.limit = p.initial
 		}
 	}
-	if p.inFlight < p.limit {
-		p.inFlight, s.limit = p.inFlight+1, p.limit
+	// The calls for one name, whose requests may hang, must not keep out all others.
+	if p.inFlight < p.limit || p.sending[name] == 0 && len(p.sending) < min(p.limit, minSlots) {
+		s.admitLocked()
 		return s, false
 	}
 	s.changed = make(chan struct{}, 1)
@@ -147,10 +150,16 @@ func (p *pacer) admitLocked() {
 			s = line.Back().Value.(*slot)
 		}
 		if s.timeLeftLocked() > 0 {
-			p.inFlight, s.limit = p.inFlight+1, p.limit
+			s.admitLocked()
 			s.endWaitLocked(nil)
 		}
 	}
+}
+
+func (s *slot) admitLocked() {
+	p := s.pacer
+	p.inFlight, s.limit = p.inFlight+1, p.limit
+	p.sending[s.name]++
 }
 
 func (s *slot) joinLocked(line int) {
@@ -232,6 +241,9 @@ func (s *slot) leave() {
 		s.endWaitLocked(nil)
 	} else if s.limit > 0 {
 		p.inFlight, s.limit = p.inFlight-1, 0
+		if p.sending[s.name]--; p.sending[s.name] == 0 {
+			delete(p.sending, s.name)
+		}
 		p.admitLocked()
 	}
 }

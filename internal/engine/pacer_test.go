@@ -157,12 +157,18 @@ func TestLimitGrowsWhileRepliesArePrompt(t *testing.T) {
 func TestBurstFailsAsSoonAsWithoutALimit(t *testing.T) {
 	ctx := context.Background()
 	calls := map[string]func(*client) func(string) error{
-		"TryLock":        func(c *client) func(string) error { return c.tryCycle(ctx) },
-		"short Wait":     func(c *client) func(string) error { return c.cycle(ctx, &holdfast.MutexOptions{Wait: time.Millisecond}) },
+		"TryLock": func(c *client) func(string) error { return c.tryCycle(ctx) },
+		"short Wait": func(c *client) func(string) error {
+			return c.cycle(ctx, &holdfast.MutexOptions{Wait: time.Millisecond})
+		},
 		"long Wait":      func(c *client) func(string) error { return c.cycle(ctx, &holdfast.MutexOptions{Wait: 5 * time.Second}) },
 		"short Patience": func(c *client) func(string) error { return c.cycle(ctx, &holdfast.MutexOptions{Patience: time.Second}) },
-		"long Patience":  func(c *client) func(string) error { return c.cycle(ctx, &holdfast.MutexOptions{Patience: 8 * time.Second}) },
-		"short TTL":      func(c *client) func(string) error { return c.cycle(ctx, &holdfast.MutexOptions{TTL: 3 * time.Second, Wait: time.Millisecond}) },
+		"long Patience": func(c *client) func(string) error {
+			return c.cycle(ctx, &holdfast.MutexOptions{Patience: 8 * time.Second})
+		},
+		"short TTL": func(c *client) func(string) error {
+			return c.cycle(ctx, &holdfast.MutexOptions{TTL: 3 * time.Second, Wait: time.Millisecond})
+		},
 	}
 	faults := map[string]drivertest.Fault{
 		"silent":  {LoseRequest: true},
@@ -333,5 +339,17 @@ func TestWokenWaiterPassesABurst(t *testing.T) {
 		e.unlock(held)
 		e.allSucceed(waiter(), engine.DefaultTimeout)
 		e.allSucceed(wait(), time.Minute)
+	})
+}
+
+func TestHungNameLeavesSlotsToOthers(t *testing.T) {
+	inBubble(t, func(e *env) {
+		ctx, c := context.Background(), e.paced(4)
+		c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+			return drivertest.Fault{LoseRequest: call.Method == drivertest.Try && call.Name == "hung"}
+		})
+		hung := burst(8, func(string) error { return c.tryCycle(ctx)("hung") })
+		e.allSucceed(burst(1, c.tryCycle(ctx))(), 0)
+		hung()
 	})
 }
