@@ -224,7 +224,8 @@ type Overlapper interface {
 type Pacer interface {
 	// Pace is called once, before any request. The store calls set with the limit that a burst
 	// should start from, which must keep a fast server busy at its distance. It may do so at once,
-	// and again whenever it knows better. There is no limit before the first call.
+	// and again whenever it knows better. There is no limit before the first call. Set does not block
+	// or call the store.
 	Pace(set func(attempts int))
 }
 

@@ -50,10 +50,8 @@ type conn struct {
 	session session
 	timeout time.Duration // the negotiated session timeout
 
-	roundTrip time.Duration // of a write, at the login
-	spacing   time.Duration // the time between replies to concurrent reads, at the login
-
 	lifetime       lifetime
+	gauge          gauge
 	batcher        batcher
 	queues         sharedread.Group[queue]
 	semaphoreNodes sharedread.Group[[]ticket]
@@ -79,6 +77,7 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 		return nil, err
 	}
 	c := &conn{addr: server.String(), root: s.root, clock: s.clock, watches: map[string]*watch{}}
+	c.gauge.timeout, c.gauge.report = s.timeout(), s.pace
 	c.ctx, c.fail = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	reply, err := c.handshake(raw, resume, s.sessionTimeout)
@@ -170,7 +169,7 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 	}
 	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond
 	c.lifetime.start(sent, c.timeout)
-	c.roundTrip = c.clock.Now().Sub(sent)
+	c.gauge.roundTrip = c.clock.Now().Sub(sent)
 	return reply, nil
 }
 
@@ -239,6 +238,7 @@ func (c *conn) multi(ops ...any) ([]zk.MultiResponse, error) {
 	switch {
 	case err == nil:
 		c.lifetime.confirm(sent)
+		c.gauge.observeWrite(c.clock.Now().Sub(sent))
 	case !isRejection(err):
 		c.fail(err)
 	}

@@ -65,7 +65,9 @@ func (c *conn) heartbeat() {
 		if backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout); !c.alive() {
 			return
 		}
-		beats.Go(c.beat)
+		if beats.Go(c.beat); c.gauge.needsProbe() {
+			beats.Go(func() { _ = c.probe(func() error { return nil }) })
+		}
 	}
 }
 

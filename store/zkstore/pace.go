@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// nearAttempts in flight keep a nearby server busy. One that is further away needs another
+	// nearAttempts in flight keep a nearby server busy. One that is further away needs an attempt
 	// for each attemptTime of its round trip, until the batches of writes are full.
 	nearAttempts = 32
 	maxAttempts  = 1024
@@ -15,6 +15,9 @@ const (
 
 	// An attempt on a new name causes about this many requests that no batch can combine.
 	requestsPerAttempt = 3
+
+	probeReads = 8
+	maxProbes  = 4 // for one connection
 )
 
 // Pace implements [driver.Pacer].
@@ -23,32 +26,76 @@ func (s *Store) Pace(set func(attempts int)) {
 	set(nearAttempts)
 }
 
-// measure commits a barrier, and sends a few reads beside it. One round trip cannot tell a distant
-// server from a slow one, but the replies of a distant one arrive together.
-func (c *conn) measure() error {
-	var replied [4]time.Duration
+// A gauge derives the limit that a burst starts from: as many attempts as the server's distance
+// calls for, but no more than it can answer in a third of the timeout. It keeps the best readings of
+// its connection, because the first ones are often taken while the process is busy starting.
+type gauge struct {
+	timeout time.Duration
+	report  func(attempts int)
+
+	mu        sync.Mutex
+	roundTrip time.Duration // of a write
+	spacing   time.Duration // how much each of several concurrent reads adds
+	probes    int
+	reported  int
+}
+
+// observeWrite records how long a write took.
+func (g *gauge) observeWrite(d time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if d < g.roundTrip {
+		g.roundTrip = d
+		g.reportLocked()
+	}
+}
+
+// observeProbe records when the first and the last read of a probe were answered. The gaps between
+// the replies would mislead, because a starved process gets them in clumps.
+func (g *gauge) observeProbe(first, last time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if spacing := (last - min(first, g.roundTrip)) / probeReads; g.probes == 0 || spacing < g.spacing {
+		g.spacing = spacing
+	}
+	g.probes++
+	g.reportLocked()
+}
+
+// needsProbe reports whether the server has looked slow, and deserves another chance.
+func (g *gauge) needsProbe() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.probes < maxProbes && g.reported < g.neededLocked()
+}
+
+func (g *gauge) neededLocked() int {
+	return int(min(max(g.roundTrip/attemptTime, nearAttempts), maxAttempts))
+}
+
+func (g *gauge) reportLocked() {
+	served := min(g.timeout/3/max(requestsPerAttempt*g.spacing, 1), maxAttempts)
+	if n := min(g.neededLocked(), max(int(served), 4)); g.probes > 0 && n != g.reported {
+		g.reported = n
+		g.report(n)
+	}
+}
+
+// probe calls request, and sends several reads beside it. One round trip cannot tell a distant server
+// from a slow one, but the replies of a distant one arrive together.
+func (c *conn) probe(request func() error) error {
+	var replied [probeReads]time.Duration
 	var reads sync.WaitGroup
 	start := time.Now()
 	for i := range replied {
 		reads.Go(func() {
-			_, _, _ = c.Exists(c.root) // the barrier reports any failure
+			_, _, _ = c.Exists(c.root) // any reply will do
 			replied[i] = time.Since(start)
 		})
 	}
-	err := c.barrier()
-	c.roundTrip = min(c.roundTrip, time.Since(start))
-	reads.Wait()
-	slices.Sort(replied[:])
-	gaps := []time.Duration{replied[1] - replied[0], replied[2] - replied[1], replied[3] - replied[2]}
-	slices.Sort(gaps)
-	c.spacing = gaps[1] // the barrier may have caused the longest
+	err := request()
+	if reads.Wait(); err == nil && c.alive() {
+		c.gauge.observeProbe(slices.Min(replied[:]), slices.Max(replied[:]))
+	}
 	return err
-}
-
-// attempts returns the limit that a burst starts from: as many as the distance calls for, but no
-// more than the server can answer in a third of the timeout.
-func (c *conn) attempts(timeout time.Duration) int {
-	needed := min(max(int(c.roundTrip/attemptTime), nearAttempts), maxAttempts)
-	served := timeout / 3 / max(requestsPerAttempt*c.spacing, time.Microsecond)
-	return int(min(time.Duration(needed), max(served, 4)))
 }

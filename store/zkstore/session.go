@@ -67,9 +67,6 @@ func (s *Store) startAttemptLocked() *attempt {
 			backoff.Sleep(s.tasks.Context(), redialDelay-time.Since(previous.ended))
 		}
 		c, err := s.connect(old)
-		if err == nil && s.pace != nil {
-			s.pace(c.attempts(s.timeout()))
-		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		a.conn, a.err, a.ended = c, err, time.Now()
@@ -212,11 +209,11 @@ func (s *Store) join(server hosts.Server, resume session, limit time.Duration) (
 // any password, so only the barrier's ACL check can detect a wrong one.
 func (s *Store) login(c *conn) (err error) {
 	if s.password == nil {
-		return c.measure()
+		return c.probe(c.barrier)
 	}
 	for _, password := range s.password.Candidates() {
 		if err = c.AddAuth("digest", []byte(s.user+":"+password)); err == nil {
-			err = c.measure()
+			err = c.probe(c.barrier)
 		}
 		if err == nil {
 			s.password.Accepted(password)

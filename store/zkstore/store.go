@@ -60,7 +60,7 @@ type Store struct {
 	info    driver.ClientInfo
 	record  []byte // info, as stored in a ticket
 	notify  func(driver.Event)
-	pace    func(attempts int) // may be nil
+	pace    func(attempts int)
 
 	tasks   *task.Group // Close holds mu while it stops the group
 	parents parentCache
@@ -119,7 +119,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 func newStore(c config) *Store {
 	s := &Store{config: c, clock: clock.SuspendAware(), tasks: task.NewGroup(), entries: map[entryKey]*entry{}}
-	s.profile = s.Profile()
+	s.profile, s.pace = s.Profile(), func(int) {}
 	s.Attach(driver.ClientInfo{}, func(driver.Event) {})
 	return s
 }
