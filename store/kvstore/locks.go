@@ -88,6 +88,10 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	_ = group.Wait()
 }
 
+// Pace implements driver.Pacer. The store's own slots limit its requests, so the engine's limit
+// matters only once timeouts have lowered it. Until then it leaves room for attempts that pause.
+func (s *Store) Pace(set func(attempts int)) { set(8 * maxRequests) }
+
 // PatientRenewals implements driver.Overlapper.
 func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
