@@ -39,6 +39,8 @@ type Link struct {
 	listener     net.Listener
 	closed       bool // the test has ended
 	delay        time.Duration
+	service      time.Duration // see Throttle
+	busyUntil    time.Time     // when the latest request has had that time
 	requestFault fault
 	replyFault   fault
 	conns        map[*linkConn]bool
@@ -160,6 +162,23 @@ func (l *Link) Connections() int {
 // Delay sets the latency that the link adds in each direction.
 func (l *Link) Delay(d time.Duration) { l.update(func() { l.delay = d }) }
 
+// Throttle passes at most perSecond requests a second, in the order of their arrival on any
+// connection, as a slow server does. Without a Framing, one read may contain many requests,
+// so each started kilobyte counts as one.
+func (l *Link) Throttle(perSecond int) {
+	l.update(func() { l.service = time.Second / time.Duration(perSecond) })
+}
+
+// throttle returns when a request of the given size has had its turn. The caller holds l.mu.
+func (l *Link) throttle(size int) time.Time {
+	cost := l.service
+	if l.framing.Read == nil {
+		cost *= time.Duration(1 + size/1024)
+	}
+	l.busyUntil = time.Now().Add(max(0, time.Until(l.busyUntil)) + cost)
+	return l.busyUntil
+}
+
 // DropRequests discards data from clients. It also hides from the server that a
 // client has closed its connection.
 func (l *Link) DropRequests(patterns ...string) {
@@ -204,7 +223,7 @@ func (l *Link) Heal() {
 	l.Accept()
 	l.Resume()
 	l.update(func() {
-		l.delay = 0
+		l.delay, l.service = 0, 0
 		for lc := range l.conns {
 			if lc.requests.lost || lc.replies.lost {
 				lc.reset()

@@ -114,6 +114,9 @@ func (lc *linkConn) enqueue(text []byte, fromClient bool) {
 	if fromClient && text != nil {
 		c.request = &request{text: string(text)}
 		lc.link.history = append(lc.link.history, c.request)
+		if lc.link.service > 0 {
+			c.arrived = lc.link.throttle(len(text))
+		}
 	}
 	if !fromClient {
 		for _, r := range lc.pending {

@@ -33,9 +33,26 @@ func (d Deployment) Remote(tb testing.TB) (Deployment, Link) {
 
 // Link returns a URL that reaches each server through a link of its own.
 func (d Deployment) Link(tb testing.TB) (url string, links []*servertest.Link) {
+	return d.framedLink(tb, servertest.Framing{})
+}
+
+// Throttled returns the deployment as clients reach it if each server handles only perSecond
+// requests a second.
+func (d Deployment) Throttled(tb testing.TB, perSecond int) Deployment {
+	tb.Helper()
+	d.Store.Need(tb, Network)
+	url, links := d.framedLink(tb, d.Store.framing)
+	for _, l := range links {
+		l.Throttle(perSecond)
+	}
+	d.URL = url
+	return d
+}
+
+func (d Deployment) framedLink(tb testing.TB, f servertest.Framing) (url string, links []*servertest.Link) {
 	var pairs []string
 	for _, server := range d.Servers {
-		link := servertest.NewLink(tb, server.Addr())
+		link := servertest.NewFramedLink(tb, server.Addr(), f)
 		links, pairs = append(links, link), append(pairs, server.Addr(), link.Addr())
 	}
 	return strings.NewReplacer(pairs...).Replace(d.URL), links

@@ -9,6 +9,8 @@ import (
 	"cmp"
 	"testing"
 	"time"
+
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // A Store is the fixture of a store, or of one of its variants.
@@ -31,6 +33,8 @@ type Store struct {
 	traits Trait
 	start  func(testing.TB, Options) Deployment
 	share  func(testing.TB) string // nil if each test needs its own servers
+
+	framing servertest.Framing // of the requests, if many small ones share a connection
 
 	erase  func(testing.TB, Deployment)
 	refuse func(testing.TB, Deployment) (url string, set func(on bool))

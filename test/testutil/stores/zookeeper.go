@@ -26,8 +26,9 @@ var zookeeper = Store{
 		"FailedWaiters":                  "a failed waiter keeps its place until its session ends",
 	},
 
-	share: func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
-	start: startZooKeeper, erase: deleteNodes, rotate: rotatePassword(changeACLs),
+	share:   func(tb testing.TB) string { return zktest.Shared(tb).URL(tb) },
+	framing: zktest.Framing,
+	start:   startZooKeeper, erase: deleteNodes, rotate: rotatePassword(changeACLs),
 	faults: serverFaults(single).with(restarts()).with(faults{
 		Unplanned:      replaceLeader(replicated, killLeader),
 		MissingPeers:   Trial{Finding: "quorum"}.on(replicated, killMajority),
