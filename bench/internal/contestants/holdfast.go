@@ -51,7 +51,9 @@ func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, e
 }
 
 func (h *holdfastLocker) Do(ctx context.Context, name string, fn func(context.Context, fence.Lease) error) error {
-	return h.client.Mutex(name, &h.options).Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error { return fn(ctx, lease) })
+	options := h.options
+	options.Wait = 5 * time.Second // as in the guide's sale
+	return h.client.Mutex(name, &options).Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error { return fn(ctx, lease) })
 }
 
 // lockShared is separate so that its frame does not count as a mutex waiter's stack.
