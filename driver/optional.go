@@ -219,8 +219,8 @@ type Overlapper interface {
 //
 // The engine then limits the calls of Try in flight, and sets Request.NotAfter when a call has its
 // turn. It raises the limit while replies are prompt, and lowers it after timeouts. If Try returns
-// ErrUnavailable without ErrTemporary before its context is done, the attempts that wait for their
-// turn fail with that error too.
+// ErrUnavailable without ErrTemporary before its context is done, and no other call in flight gets
+// a reply, the attempts that wait for their turn fail with that error too.
 type Pacer interface {
 	// Pace is called once, before any request. The store calls set with the limit that a burst
 	// should start from, which must keep a fast server busy at its distance. It may do so at once,

@@ -30,6 +30,7 @@ type pacer struct {
 	best      time.Duration      // the lowest latency since no attempt was in flight
 	repliedAt time.Time
 	cutAt     time.Time
+	outage    error // why an attempt could not reach the store since its latest reply, or nil
 }
 
 // The lines take turns, so that none can starve another.
@@ -137,7 +138,16 @@ func (p *pacer) lastReply() time.Time {
 
 // admitLocked gives the free slots to attempts in line.
 func (p *pacer) admitLocked() {
-	for p.inFlight < p.limit && len(p.byName) > 0 {
+	// One failed connection proves no outage, so the other attempts in flight decide.
+	if p.outage != nil && p.inFlight == 0 {
+		for i := range p.lines {
+			for line := &p.lines[i]; line.Len() > 0; {
+				line.Front().Value.(*slot).endWaitLocked(p.outage)
+			}
+		}
+		p.outage = nil
+	}
+	for p.outage == nil && p.inFlight < p.limit && len(p.byName) > 0 {
 		p.nextLine = (p.nextLine + 1) % lineCount
 		line := &p.lines[p.nextLine]
 		if line.Len() == 0 {
@@ -256,16 +266,12 @@ func (s *slot) record(ctx context.Context, latency time.Duration, err error) {
 	defer p.mu.Unlock()
 	switch {
 	case err == nil, busy, lockerr.IsPermanent(err), errors.Is(err, driver.ErrTemporary):
-		p.repliedAt = now
+		p.repliedAt, p.outage = now, nil
 		p.raiseLocked(s, latency)
 	case ctx.Err() == context.DeadlineExceeded:
 		p.cutLocked(s, latency, now)
 	case ctx.Err() == nil && errors.Is(err, driver.ErrUnavailable):
-		for i := range p.lines {
-			for line := &p.lines[i]; line.Len() > 0; {
-				line.Front().Value.(*slot).endWaitLocked(lockerr.FromStore(err))
-			}
-		}
+		p.outage = lockerr.FromStore(err)
 	}
 }
 

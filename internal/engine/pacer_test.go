@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -351,5 +352,22 @@ func TestHungNameLeavesSlotsToOthers(t *testing.T) {
 		hung := burst(8, func(string) error { return c.tryCycle(ctx)("hung") })
 		e.allSucceed(burst(1, c.tryCycle(ctx))(), 0)
 		hung()
+	})
+}
+
+func TestOneFailedAttemptFailsNoOthers(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.paced(4)
+		var failedOnce atomic.Bool
+		c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+			if call.Method == drivertest.Try && failedOnce.CompareAndSwap(false, true) {
+				return drivertest.Fault{Before: time.Millisecond, LoseRequest: true, Err: driver.ErrUnavailable}
+			}
+			return drivertest.Fault{After: 5 * time.Millisecond}
+		})
+		outcomes := burst(50, c.tryCycle(context.Background()))()
+		if failed := slices.DeleteFunc(outcomes, func(o outcome) bool { return o.err == nil }); len(failed) != 1 {
+			e.Errorf("%d calls failed, want 1: %.300v", len(failed), fmt.Sprint(failed))
+		}
 	})
 }
