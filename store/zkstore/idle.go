@@ -31,6 +31,7 @@ func (s *Store) endUnusedSession(c *conn, quiet *quietPeriod) {
 		*quiet = quietPeriod{time.Now(), s.use.ended.Load()}
 	} else if s.conn == c && time.Since(quiet.since) >= s.maxUnused && !s.tasks.Stopped() {
 		s.conn, unused = nil, true
+		s.lastServer.Store(&c.addr)
 	}
 	s.mu.Unlock()
 	if unused {

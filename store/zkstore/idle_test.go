@@ -54,3 +54,26 @@ func TestOnlyAnUnusedSessionEnds(t *testing.T) {
 		t.Errorf("the token %d follows %d, and the session %x follows %x", next.Hold.Token, first.Hold.Token, current(s).session.id, c.session.id)
 	}
 }
+
+func TestSessionAfterAnUnusedOneBeginsAtTheServerThatWorked(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	a, url := p.link()
+	b, _ := p.link()
+	s := openStore(t, url)
+	s.servers, s.maxUnused = []string{a.Addr(), b.Addr()}, time.Hour
+	a.Refuse()
+	check(t, s.Ping(t.Context()))
+	a.Accept()
+	for range 8 {
+		var quiet quietPeriod
+		c := current(s)
+		s.endUnusedSession(c, &quiet)
+		quiet.since = quiet.since.Add(-s.maxUnused)
+		s.endUnusedSession(c, &quiet)
+		check(t, s.Ping(t.Context()))
+		if next := current(s); next == c || next.addr != c.addr {
+			t.Fatalf("the session at %s was followed by one at %s", c.addr, next.addr)
+		}
+	}
+}

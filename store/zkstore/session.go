@@ -100,6 +100,9 @@ func (s *Store) connect(old *conn) (*conn, error) {
 	if old != nil {
 		first := 1 + slices.IndexFunc(servers, func(x hosts.Server) bool { return x.String() == old.addr })
 		resume, servers = old.session, slices.Concat(servers[first:], servers[:first])
+	} else if addr := s.lastServer.Load(); addr != nil { // It has worked, and an earlier one may hang.
+		first := max(0, slices.IndexFunc(servers, func(x hosts.Server) bool { return x.String() == *addr }))
+		servers = slices.Concat(servers[first:], servers[:first])
 	}
 	var failed hosts.Server
 	var cause error

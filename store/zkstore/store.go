@@ -68,7 +68,8 @@ type Store struct {
 
 	markerSweeper, valueSweeper sweeper
 
-	use callCount
+	use        callCount
+	lastServer atomic.Pointer[string] // of the latest unused session, or nil
 
 	mu      sync.Mutex
 	conn    *conn    // the latest connection, which may have failed since
