@@ -2,7 +2,9 @@ package holdfast
 
 import (
 	"context"
+	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 
 	"github.com/holdfast-go/holdfast/internal/deadlock"
@@ -42,12 +44,19 @@ func outlasts(ctx context.Context, l *Lease) bool {
 				return false
 			}
 		default:
-			if ctx.Done() == nil {
-				return true
+			if ctx.Done() == nil { // A context with two parents may have led the walk away from l.
+				return l.client.leaseFrom(ctx, l.Name()) != nil
 			}
 		}
 	}
 	return false
+}
+
+// namesWithoutCancel finds context.WithoutCancel below a context that hides its parent. Only calls for
+// permits use it, because they would otherwise fail.
+func namesWithoutCancel(ctx context.Context) bool {
+	name, ok := ctx.(fmt.Stringer)
+	return ok && strings.Contains(name.String(), ".WithoutCancel")
 }
 
 // parentFields caches the index of each context type's field Context, or nil if it has none.

@@ -80,7 +80,7 @@ func (s *Semaphore) permits(n int) *Mutex {
 
 // checkPermits returns an error if the permits that ctx holds leave too few for the call.
 func (m *Mutex) checkPermits(ctx context.Context) error {
-	if outer := m.client.leaseFrom(ctx, m.name); outer == nil || outlasts(ctx, outer) {
+	if outer := m.client.leaseFrom(ctx, m.name); outer == nil || outlasts(ctx, outer) || namesWithoutCancel(ctx) {
 		return nil
 	}
 	own := &permitsKey{leaseKey: leaseKey{client: m.client, name: m.name}}

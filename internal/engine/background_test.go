@@ -1,7 +1,9 @@
 package engine_test
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -18,6 +20,24 @@ func (unprintable) String() string { panic("a context's value was printed") }
 
 // frameworkContext is a context of another library.
 type frameworkContext struct{ context.Context }
+
+// mergedContext has the values of two contexts, and embeds the one without the lease.
+type mergedContext struct {
+	context.Context
+	other context.Context
+}
+
+func (c mergedContext) Done() <-chan struct{} { return c.other.Done() }
+func (c mergedContext) Value(key any) any     { return cmp.Or(c.Context.Value(key), c.other.Value(key)) }
+
+// namedContext hides its parent, except in its name.
+type namedContext struct{ parent context.Context }
+
+func (c namedContext) Deadline() (time.Time, bool) { return c.parent.Deadline() }
+func (c namedContext) Done() <-chan struct{}       { return c.parent.Done() }
+func (c namedContext) Err() error                  { return c.parent.Err() }
+func (c namedContext) Value(key any) any           { return c.parent.Value(key) }
+func (c namedContext) String() string              { return fmt.Sprint(c.parent, ".Named") }
 
 var reentrantOptions = &holdfast.MutexOptions{Reentrant: true}
 
@@ -110,6 +130,9 @@ func TestSharingALockThroughWithoutCancelIsReported(t *testing.T) {
 	check("not in a nested call", 0, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		return wrapped(e, ctx)
 	})
+	check("not in a merged context", 0, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return mergedContext{context.Background(), ctx}
+	})
 	check("not with the lease's context", 0, func(_ *env, _ *client, _ context.Context, l *holdfast.Lease) context.Context {
 		return l.Context()
 	})
@@ -124,6 +147,19 @@ func TestSharingALockThroughWithoutCancelIsReported(t *testing.T) {
 		e.noErr(err)
 		e.Cleanup(func() { l.Unlock() })
 		return l.Context()
+	})
+}
+
+func TestPermitsTellBackgroundWorkThroughOtherLibrariesContexts(t *testing.T) {
+	inBubble(t, func(e *env) {
+		s := e.open(nil).Semaphore("k", 1, &holdfast.SemaphoreOptions{Wait: time.Second})
+		e.noErr(s.Do(e.Context(), 1, func(ctx context.Context, _ *holdfast.Lease) error {
+			e.wantErr(s.Do(mergedContext{context.Background(), ctx}, 1, noop), holdfast.ErrDeadlock)
+			background, cancel := context.WithCancel(context.WithoutCancel(ctx))
+			defer cancel()
+			e.wantErr(s.Do(namedContext{background}, 1, noop), context.DeadlineExceeded)
+			return nil
+		}))
 	})
 }
 
