@@ -1,8 +1,8 @@
 -- Looks for the application's data at the key of a lock that is about to be released. It sets data
 -- to an empty table if fields or members were added, and to the value and its PTTL if the key is
--- a string other than the owner ID. Redisson's read-write lock adds "mode" and its own owner IDs
+-- a string other than an owner ID. Redisson's read-write lock adds "mode" and its own owner IDs
 -- even to a mutex. A large key is judged without a scan.
-local entries = {}
+local entries, ownerShape = {}, '%-%x%x%x%x%-%x+:%-?%d'
 if code == 'V' then
   entries = try('ZRANGE', lock, '0', '99')
 elseif hashLayout then
@@ -16,13 +16,14 @@ elseif hashLayout then
   end
 end
 for _, entry in ipairs(entries) do
-  if entry ~= 'mode' and not string.find(entry, '%-%x%x%x%x%-%x+:%-?%d') and not string.find(entry, '^semaphore:%d+$') then
+  if entry ~= 'mode' and not string.find(entry, ownerShape) and not string.find(entry, '^semaphore:%d+$') then
     data = {}
   end
 end
 if entries.err or not hashLayout and code ~= 'V' then
   local value = try('GET', lock)
-  if type(value) == 'string' and value ~= owner then
-    data = { string.sub(value, 1, 600), try('PTTL', lock) }
+  value = type(value) == 'string' and string.sub(value, 1, 600)
+  if value and not string.find(value, ownerShape) then
+    data = { value, try('PTTL', lock) }
   end
 end
