@@ -1,7 +1,7 @@
 // Package holdfast provides distributed locks. A mutex has one owner at a time across all
 // goroutines, processes and machines that share a store.
 //
-//	locks, err := sqlitestore.Open(ctx, "sqlite:", nil)
+//	locks, err := holdfast.Open(ctx, "sqlite:", nil) // the program imports sqlitestore
 //	if err != nil {
 //		return err
 //	}

@@ -148,7 +148,7 @@ func (m *Mutex) explainOwnHold(err error) error {
 	}
 	held.own = !held.Resting && !held.Reserved && !held.Erased && m.kind != driver.Permit
 	if held.own && m.opts.Reentrant {
-		held.remedy = "a nested call needs the context of its lease, as from Lease.Context"
+		held.remedy = "if the caller itself is the holder, give the nested call a context from Lease.Context"
 	}
 	return held
 }

@@ -49,10 +49,12 @@ func TestBackgroundWorkRunsAfterItsStarter(t *testing.T) {
 }
 
 func runAlone(ctx context.Context, locks *holdfast.Client, serve func(context.Context) error) error {
+	started := false
 	err := locks.TryDo(ctx, "lock:importer", func(ctx context.Context, _ *holdfast.Lease) error {
+		started = true
 		return serve(ctx)
 	})
-	if errors.Is(err, holdfast.ErrHeld) {
+	if !started && errors.Is(err, holdfast.ErrHeld) {
 		return fmt.Errorf("another instance is running: %w", err)
 	}
 	return err

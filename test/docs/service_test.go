@@ -55,10 +55,13 @@ func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
 		switch {
 		case sold: // the guard accepted the write, so it stands even after ErrLost
 			fmt.Fprintln(w, "sold")
-		case !started: // nothing was written
-			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
 		case err == nil:
 			http.Error(w, "sold out", http.StatusConflict)
+		case errors.Is(err, holdfast.ErrHeld):
+			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
+		case !started: // an outage, a deadline, a missing permission or an invalid name
+			slog.Error("lock", "error", err)
+			http.Error(w, "nothing was sold", http.StatusServiceUnavailable)
 		default:
 			slog.Error("sell", "error", err)
 			http.Error(w, "the sale was not confirmed", http.StatusInternalServerError)

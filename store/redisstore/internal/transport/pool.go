@@ -45,7 +45,7 @@ func (n *Node) blamePool(err error) error {
 	if err == nil || !errors.Is(err, context.DeadlineExceeded) || !n.poolExhausted() {
 		return err
 	}
-	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; give Holdfast a client of its own",
+	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; if the application keeps them busy, give Holdfast a client of its own",
 		err, dial.OptionsOf(n.rdb).PoolSize)
 }
 
