@@ -5,18 +5,17 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/outage"
 )
 
 // FailoverFinding says which TTL outlasts a failover of the given length. Settings names what decides
-// that length. If they could not be read, outage comes from the server's defaults.
+// that length. If they could not be read, it comes from the server's defaults.
 //
 // It is no warning, because the doctor does not know the TTLs in use, and monitors act on its exit code.
-func FailoverFinding(outage time.Duration, settings string, read bool) driver.Finding {
-	// A lease has over half of its TTL left when a renewal is due, and one request may time out
-	// after the outage.
-	const defaultTTL, timeout, step = 30 * time.Second, 3 * time.Second, 5 * time.Second
-	ttl := (2*(outage+timeout) + step - 1).Truncate(step)
-	found := fmt.Sprintf("a failover can take %v", outage.Round(time.Second))
+func FailoverFinding(length time.Duration, settings string, read bool) driver.Finding {
+	const defaultTTL = 30 * time.Second
+	ttl := outage.TTL(length)
+	found := fmt.Sprintf("a failover can take %v", length.Round(time.Second))
 	if !read {
 		found = "with the server's defaults, " + found
 	}
