@@ -29,7 +29,7 @@ func (e *nodesError) Is(target error) bool   { return slices.Contains(e.kinds, t
 
 // nodesError returns an error that appends each node's error to text. Nodes with the
 // same error are listed together. It also matches ErrRefused or ErrFull if that cause
-// alone leaves fewer nodes than needed.
+// alone leaves fewer nodes than needed, and ErrQuarantine if their quarantines keep enough nodes away.
 func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	var reasons []string
 	var setting string
@@ -56,9 +56,15 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
 	case count(errs, lockerr.AsksForRetry) > 0:
 		e.kinds = append(e.kinds, driver.ErrTemporary)
+	case count(errs, isOtherFailure) <= spare && count(errs, isQuarantine) > 0:
+		e.kinds = append(e.kinds, driver.ErrQuarantine)
 	}
 	return e
 }
+
+func isQuarantine(err error) bool { return errors.Is(err, driver.ErrQuarantine) }
+
+func isOtherFailure(err error) bool { return err != nil && !isQuarantine(err) }
 
 // noMajority returns the ErrNoQuorum "N of M nodes must <verb>". The error is nil for a
 // node that succeeded.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -80,6 +81,9 @@ func (s *Store) tooFewVoters(statuses []protocol.NodeStatus) error {
 			errs[i] = fmt.Errorf("in quarantine for at least %v because it may have lost locks", s.options.MaxTTL)
 		default:
 			errs[i] = fmt.Errorf("in quarantine%s because it may have lost locks", untilSuffix(x.Due))
+		}
+		if inQuarantine(x) {
+			errs[i] = lockerr.Matching(errs[i], driver.ErrQuarantine)
 		}
 	}
 	err := s.noMajority("vote", errs)
