@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/agentcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/croncmd"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/drillcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/handlecmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/inspectcmd"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli/latchcmd"
@@ -35,7 +36,7 @@ var subcommands = []func(*output.Printer) *cobra.Command{
 	latchcmd.NewLatch,
 	inspectcmd.NewLs, inspectcmd.NewShow, inspectcmd.NewJobs, inspectcmd.NewLeader,
 	unlockcmd.NewUnlock,
-	setupcmd.NewInit, setupcmd.NewDoctor,
+	setupcmd.NewInit, setupcmd.NewDoctor, drillcmd.NewDrill,
 	servecmd.NewServe, agentcmd.NewAgent,
 }
 

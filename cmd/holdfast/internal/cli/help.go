@@ -28,7 +28,7 @@ also shows who holds a lock, revokes stuck ones, and checks a store's settings.`
 const commandGroups = `Run jobs: run cron elect
 Lock from a script or another language: acquire renew release latch agent
 See locks and jobs, and free a stuck lock: ls show jobs leader serve unlock
-Set up a store: init doctor
+Set up a store: init doctor drill
 Other commands: completion version help`
 
 const topicGroups = `More on running a job, in holdfast help TOPIC: kinds signals lost-lock environment nesting events flock
@@ -49,6 +49,7 @@ const rootExamples = `  holdfast run backup -- ./backup.sh               wait fo
   holdfast unlock backup                           revoke a stuck lock
   holdfast serve                                   see the locks in a browser
   holdfast doctor                                  check the store
+  holdfast drill                                   measure a failover's cost
   holdfast help run                                flags, exit codes, examples`
 
 // Topics returns all help topics.

@@ -110,23 +110,25 @@ func Summary(findings []holdfast.Finding) string {
 
 // writeWrapped writes label and, beside it, the word-wrapped text.
 func writeWrapped(b *strings.Builder, label, text string, width int) {
-	line := ""
-	flush := func() {
-		if line != "" {
-			fmt.Fprintf(b, "%-*s%s\n", reportMargin, label, line)
-			label, line = "", ""
-		}
+	for _, line := range wrapWords(text, width-reportMargin) {
+		fmt.Fprintf(b, "%-*s%s\n", reportMargin, label, line)
+		label = ""
 	}
+}
+
+// Paragraph wraps text to the width of a report.
+func Paragraph(text string) string { return strings.Join(wrapWords(text, reportWidth), "\n") + "\n" }
+
+func wrapWords(text string, width int) (lines []string) {
 	for word := range strings.FieldsSeq(text) {
-		if line != "" && displayWidth(line)+1+displayWidth(word) > width-reportMargin {
-			flush()
+		last := len(lines) - 1
+		if last >= 0 && displayWidth(lines[last])+1+displayWidth(word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
 		}
-		if line != "" {
-			line += " "
-		}
-		line += word
 	}
-	flush()
+	return lines
 }
 
 // ReportJSON formats findings as one JSON object per line.

@@ -1,0 +1,32 @@
+package drillcmd
+
+const drillHelp = `Drill keeps taking locks of its own while you restart the store or fail it over,
+and then reports what that did to them. It causes no fault, touches no other
+lock, and releases its locks when it ends. Ctrl-C ends it early.`
+
+const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
+  holdfast drill --ttl 75s          # try the TTL that an earlier drill advised
+  holdfast drill --json | jq 'select(.event == "result")'`
+
+const drillNotes = `The result:
+  longest pause     the longest interruption: a time in which requests failed,
+                    or took more than 1s (2s on Kubernetes, S3 and MongoDB)
+  leases lost       leases that ended before their holder released them
+  second holders    leases that were valid together with another of their name
+  tokens gone back  grants whose token did not exceed that of an earlier one
+  locks stranded    locks without a live holder that the store still had 5s
+                    after it had recovered
+
+The load is fixed: five clients, a new one each second, 26 names, and about 70
+calls a second. On Kubernetes, S3 and MongoDB, it is three clients, a new one
+every 10s, the names NAME:1 to NAME:8, and about 6 calls a second.
+
+Exit codes (0 to 3 are like those of doctor):
+    0  the locks came through the interruptions of this run
+    1  a lease was lost, a lock was stranded, or the store did not recover
+    2  a lock had a second holder, or a token went back
+    3  the drill cannot tell: it saw no interruption, or stood still itself
+   64  invalid flag or value
+   69  the store is unreachable
+   75  another drill has the same --name
+   77  the store refused the request`

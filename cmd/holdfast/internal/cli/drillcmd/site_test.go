@@ -1,0 +1,118 @@
+package drillcmd
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/store/memstore"
+)
+
+// A site is a store in virtual time, with a link to each of a drill's clients.
+type site struct {
+	*testing.T
+	server *memstore.Server
+
+	mu    sync.Mutex
+	store func() driver.Store // for the next client
+	fault func(*drivertest.Faulty)
+	links []*drivertest.Faulty
+}
+
+func inSite(t *testing.T, f func(*site)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &site{T: t, server: memstore.NewServer()}
+		s.store = s.server.Store
+		f(s)
+	})
+}
+
+func (s *site) dial(_ context.Context, o holdfast.Options) (*holdfast.Client, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	link := drivertest.NewFaulty(s.store())
+	if s.fault != nil {
+		s.fault(link)
+	}
+	s.links = append(s.links, link)
+	return holdfast.New(link, &o)
+}
+
+func (s *site) route(store func() driver.Store) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.store = store
+}
+
+// cut makes all requests fail with err, or hang if that is nil, until the result is called.
+func (s *site) cut(err error) (heal func()) {
+	set := func(fault, now func(*drivertest.Faulty)) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.fault = fault
+		for _, link := range s.links {
+			now(link)
+		}
+	}
+	partition := func(link *drivertest.Faulty) { link.Partition(err) }
+	set(partition, partition)
+	return func() { set(nil, (*drivertest.Faulty).Heal) }
+}
+
+func (s *site) outage(err error, d time.Duration) {
+	defer s.cut(err)()
+	time.Sleep(d)
+}
+
+func (s *site) start(ttl time.Duration) *workload {
+	s.Helper()
+	w, err := startWorkload(s.Context(), "drill", ttl, s.dial)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return w
+}
+
+// drill lets operate run once the renewals have spread, and ends as the command does.
+func (s *site) drill(ttl time.Duration, operate func()) outcome {
+	s.Helper()
+	w := s.start(ttl)
+	time.Sleep(ttl/3 + 30*time.Millisecond)
+	operate()
+	w.ledger.noteEnd()
+	for end := time.Now().Add(w.plan.settleLimit()); !w.ledger.isSettled() && time.Now().Before(end); {
+		time.Sleep(tick)
+	}
+	return outcome{s.T, w.finish(), w.ledger.takeEvents()}
+}
+
+type outcome struct {
+	t *testing.T
+	result
+	events []event
+}
+
+func (o outcome) want(severity holdfast.Severity, words ...string) {
+	o.t.Helper()
+	text := strings.Join(strings.Fields(o.text()), " ")
+	missing := slices.DeleteFunc(words, func(w string) bool { return strings.Contains(text, w) })
+	if o.severity() != severity || len(missing) > 0 {
+		o.t.Errorf("the result is %v, want %v; it lacks %q:\n%s", o.severity(), severity, missing, o.text())
+	}
+}
+
+func (o outcome) count(kind string) (n int) {
+	for _, e := range o.events {
+		if e.Event == kind {
+			n++
+		}
+	}
+	return n
+}

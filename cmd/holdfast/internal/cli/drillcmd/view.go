@@ -1,0 +1,165 @@
+package drillcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+)
+
+// repeatAfter is how long the text omits further findings of one sort. The result counts them.
+const repeatAfter = 30 * time.Second
+
+// A view prints a drill's events and its result to standard output, and its progress to a terminal.
+type view struct {
+	out     *output.Printer
+	ledger  *ledger
+	began   time.Time
+	printed map[string]time.Time // when each sort of finding was last printed
+	err     error                // the first failure to write
+}
+
+func newView(out *output.Printer, l *ledger) *view {
+	return &view{out: out, ledger: l, began: time.Now(), printed: map[string]time.Time{}}
+}
+
+func (v *view) begin(p plan, store *connect.Store) {
+	text := fmt.Sprintf("Locking with %d clients and a TTL of %s%s.", p.holders+1, seconds(p.ttl), store.LocationSuffix())
+	switch {
+	case v.out.Quiet:
+	case v.out.JSON:
+		v.print(event{Time: time.Now(), Event: "started", Message: text})
+	default:
+		v.write(v.out.Sanitize(text) + "\nRestart the store or fail it over now. Ctrl-C ends the drill.\n")
+	}
+}
+
+// follow prints events until ctx ends, done reports true, or the output fails.
+func (v *view) follow(ctx context.Context, done func() bool, status func(elapsed time.Duration) string) {
+	for v.err == nil && !done() && sleep(ctx, 2*tick) {
+		v.printEvents()
+		if v.out.ShowsProgress() && !v.out.JSON {
+			t := v.ledger.counts()
+			v.out.SetStatus(fmt.Sprintf("%s; %d leases, %d lost", status(time.Since(v.began)), t.leases, t.lost()))
+		}
+	}
+}
+
+func (v *view) printEvents() {
+	for _, e := range v.ledger.takeEvents() {
+		v.print(e)
+	}
+}
+
+func (v *view) print(e event) {
+	e.Message, e.Error = v.out.Sanitize(e.Message), v.out.Sanitize(e.Error)
+	switch {
+	case v.out.Quiet:
+	case v.out.JSON:
+		e.Time = e.Time.UTC()
+		v.err = cmp.Or(v.err, output.WriteRecords(e))
+	case e.Name == "" || e.Time.Sub(v.printed[e.Event]) > repeatAfter:
+		v.printed[e.Event] = e.Time
+		v.write(e.text())
+	}
+}
+
+func (e event) text() string {
+	text := e.Time.Format(time.TimeOnly) + "  " + e.Message + "\n"
+	label := ""
+	if e.Event == "recovered" {
+		label = "last error: "
+	}
+	if e.Error != "" {
+		text += "          " + label + e.Error + "\n"
+	}
+	return text
+}
+
+func (v *view) write(text string) {
+	v.out.ClearStatus()
+	v.out.Flush()
+	v.err = cmp.Or(v.err, output.Write(text))
+}
+
+// end prints the last events and the result.
+func (v *view) end(r result) error {
+	v.printEvents()
+	if v.out.JSON {
+		return cmp.Or(v.err, output.WriteRecords(r.json()))
+	}
+	if !v.out.Quiet {
+		v.write("\n")
+	}
+	v.write(r.text())
+	return v.err
+}
+
+func (r result) text() string {
+	pause, stranded := "none", "0"
+	if r.interruptions > 0 {
+		pause = atLeast(r.unfinished) + seconds(r.longestPause)
+	}
+	if r.stranded > 0 {
+		stranded = fmt.Sprintf("%d, for %s%s", r.stranded, atLeast(r.stillStranded), seconds(r.longestStrand))
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "longest pause      %s\n", pause)
+	fmt.Fprintf(&b, "leases lost        %d of %d\n", r.lost(), r.leases)
+	fmt.Fprintf(&b, "second holders     %d\n", r.secondHolders)
+	fmt.Fprintf(&b, "tokens gone back   %d\n", r.tokensBack)
+	fmt.Fprintf(&b, "locks stranded     %s\n", stranded)
+	for _, text := range r.advice() {
+		b.WriteString("\n" + output.Paragraph(text))
+	}
+	return b.String()
+}
+
+func atLeast(open bool) string {
+	if open {
+		return "at least "
+	}
+	return ""
+}
+
+type resultJSON struct {
+	Time            time.Time `json:"time"`
+	Event           string    `json:"event"`
+	Severity        string    `json:"severity"`
+	Duration        *float64  `json:"duration"`
+	TTL             *float64  `json:"ttl"`
+	Interruptions   int       `json:"interruptions"`
+	LongestPause    *float64  `json:"longest_pause"`
+	Unfinished      bool      `json:"unfinished,omitempty"`
+	Leases          int       `json:"leases"`
+	LeasesLost      int       `json:"leases_lost"`
+	SecondHolders   int       `json:"second_holders"`
+	TokensGoneBack  int       `json:"tokens_gone_back"`
+	LocksStranded   int       `json:"locks_stranded"`
+	LongestStranded *float64  `json:"longest_stranded,omitempty"`
+	Stalled         *float64  `json:"stalled,omitempty"`
+	NeededTTL       *float64  `json:"needed_ttl,omitempty"`
+	Advice          []string  `json:"advice"`
+}
+
+func (r result) json() resultJSON {
+	optional := func(d time.Duration) *float64 {
+		if d == 0 {
+			return nil
+		}
+		return lockjson.Seconds(d)
+	}
+	return resultJSON{
+		Time: time.Now().UTC(), Event: "result", Severity: r.severity().String(),
+		Duration: lockjson.Seconds(r.length), TTL: lockjson.Seconds(r.ttl),
+		Interruptions: r.interruptions, LongestPause: lockjson.Seconds(r.longestPause), Unfinished: r.unfinished,
+		Leases: r.leases, LeasesLost: r.lost(), SecondHolders: r.secondHolders, TokensGoneBack: r.tokensBack,
+		LocksStranded: r.stranded, LongestStranded: optional(r.longestStrand),
+		Stalled: optional(r.stalled), NeededTTL: optional(r.neededTTL()), Advice: r.advice(),
+	}
+}

@@ -1,0 +1,251 @@
+package drillcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/store/quorum"
+)
+
+var outages = map[string]error{"refused": driver.ErrUnavailable, "silent": nil}
+
+func TestDrillWithoutAnInterruptionCannotTellAndLeavesNoLock(t *testing.T) {
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() { time.Sleep(time.Minute) })
+		o.want(holdfast.Unchecked, "longest pause none", "cannot tell whether anything was tested")
+		if len(o.events) > 0 {
+			s.Errorf("events: %+v", o.events)
+		}
+		c, _ := s.dial(s.Context(), holdfast.Options{})
+		defer c.Close(s.Context())
+		if left, err := c.Holders(s.Context()); len(left) > 0 || err != nil {
+			s.Errorf("left %+v, %v", left, err)
+		}
+	})
+}
+
+func TestBriefOutageIsMeasuredAndCostsNothing(t *testing.T) {
+	for name, err := range outages {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s *site) {
+				o := s.drill(defaultTTL, func() { s.outage(err, 6*time.Second) })
+				o.want(holdfast.Fine, "only of this run")
+				// A request that was sent into the silence may time out after it.
+				if o.interruptions != 1 || o.longestPause < 5500*time.Millisecond || o.longestPause > 9*time.Second {
+					s.Errorf("%d interruptions, of up to %v; want one of about 6s", o.interruptions, o.longestPause)
+				}
+				if o.count("interrupted") != 1 || o.count("recovered") != 1 {
+					s.Errorf("events: %+v", o.events)
+				}
+			})
+		})
+	}
+}
+
+func TestAdvisedTTLOutlastsTheOutageThatLostLeases(t *testing.T) {
+	for name, err := range outages {
+		t.Run(name, func(t *testing.T) {
+			var advised time.Duration
+			inSite(t, func(s *site) {
+				o := s.drill(defaultTTL, func() { s.outage(err, 33*time.Second) })
+				advised = o.neededTTL()
+				o.want(holdfast.Warning, "Try that with --ttl "+seconds(advised))
+				if o.expired < len(slotTags) || o.erased > 0 || o.stranded > 0 {
+					s.Errorf("want only expired leases, got %+v", o.tally)
+				}
+			})
+			inSite(t, func(s *site) {
+				s.drill(advised, func() { s.outage(err, 33*time.Second) }).want(holdfast.Fine)
+			})
+		})
+	}
+}
+
+// The first leases begin together. If they also renewed together, luck would decide the result.
+func TestOutageOfTwoThirdsOfTheTTLLosesLeasesAtAnyMoment(t *testing.T) {
+	for delay := time.Duration(0); delay < 10*time.Second; delay += 2 * time.Second {
+		inSite(t, func(s *site) {
+			s.drill(defaultTTL, func() { time.Sleep(delay); s.outage(driver.ErrUnavailable, 21*time.Second) }).want(holdfast.Warning)
+		})
+	}
+}
+
+func TestErasedStoreGivesSecondHolders(t *testing.T) {
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() { s.server.Forget(); time.Sleep(15 * time.Second) })
+		o.want(holdfast.Critical, "forgot locks", "A longer TTL does not help")
+		if o.secondHolders == 0 || o.erased == 0 || o.stranded > 0 {
+			s.Errorf("got %+v and the events %+v", o.tally, o.events)
+		}
+	})
+}
+
+func TestOnlyNewClientsReachASecondMaster(t *testing.T) {
+	inSite(t, func(s *site) {
+		other := memstore.NewServer()
+		o := s.drill(defaultTTL, func() {
+			s.route(other.Store)
+			time.Sleep(3 * time.Second)
+			s.route(s.server.Store)
+		})
+		o.want(holdfast.Critical, "two masters")
+		if o.secondHolders < len(slotTags) || o.lost() > 0 {
+			s.Errorf("got %+v", o.tally)
+		}
+	})
+}
+
+// rewound lowers the tokens of a store.
+type rewound struct {
+	driver.Store
+	by *atomic.Int64
+}
+
+func (r rewound) Try(ctx context.Context, req driver.Request) (driver.Grant, error) {
+	g, err := r.Store.Try(ctx, req)
+	if strings.HasSuffix(req.Name, ":26") {
+		shift := 1000 - r.by.Load()
+		g.First, g.Last = g.First+shift, g.Last+shift
+	}
+	return g, err
+}
+
+func TestTokenThatGoesBackIsOneFinding(t *testing.T) {
+	inSite(t, func(s *site) {
+		var by atomic.Int64
+		s.route(func() driver.Store { return rewound{s.server.Store(), &by} })
+		o := s.drill(defaultTTL, func() { by.Store(500); time.Sleep(10 * time.Second) })
+		o.want(holdfast.Critical, "tokens gone back 1 ", "raise the epoch")
+	})
+}
+
+// forgetful confirms a release that it has not made, as a lagging replica appears to.
+type forgetful struct {
+	*drivertest.Faulty
+	forget *atomic.Bool
+}
+
+func (f forgetful) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	if h.Name == "drill:3" && f.forget.CompareAndSwap(true, false) {
+		return driver.Released{}, nil
+	}
+	return f.Faulty.Release(ctx, h)
+}
+
+func TestLostReleaseStrandsALockForItsTTL(t *testing.T) {
+	inSite(t, func(s *site) {
+		var forget atomic.Bool
+		s.route(func() driver.Store { return forgetful{drivertest.NewFaulty(s.server.Store()), &forget} })
+		o := s.drill(defaultTTL, func() { forget.Store(true); time.Sleep(40 * time.Second) })
+		o.want(holdfast.Warning, "locks stranded 1, for 30s", "unlock --now")
+
+		o = s.drill(defaultTTL, func() { forget.Store(true); time.Sleep(10 * time.Second) })
+		o.want(holdfast.Warning, "locks stranded 1, for at least")
+	})
+}
+
+func TestStoreThatDoesNotRecoverIsAFindingWithoutATTL(t *testing.T) {
+	inSite(t, func(s *site) {
+		o := s.drill(5*time.Minute, func() { s.cut(driver.ErrUnavailable); time.Sleep(5 * time.Second) })
+		o.want(holdfast.Warning, "longest pause at least", "had not recovered")
+		if o.neededTTL() != 0 {
+			s.Errorf("it advises a TTL of %v", o.neededTTL())
+		}
+	})
+}
+
+func TestInterruptionAfterTheEndIsNoFinding(t *testing.T) {
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() {
+			s.outage(driver.ErrUnavailable, time.Second)
+			time.Sleep(3 * time.Second)
+			time.AfterFunc(time.Second, func() { s.cut(driver.ErrUnavailable) })
+		})
+		o.want(holdfast.Unchecked, "ended too soon")
+	})
+}
+
+func newQuorum(s *site, maxTTL time.Duration) []*memstore.Server {
+	nodes := []*memstore.Server{memstore.NewServer(), memstore.NewServer(), memstore.NewServer()}
+	s.route(func() driver.Store {
+		q, err := quorum.NewStore([]driver.Store{nodes[0].Store(), nodes[1].Store(), nodes[2].Store()}, &quorum.Options{MaxTTL: maxTTL})
+		if err != nil {
+			s.Error(err)
+		}
+		return q
+	})
+	return nodes
+}
+
+func TestQuarantineIsNoPauseAndStrandsNothing(t *testing.T) {
+	inSite(t, func(s *site) {
+		nodes := newQuorum(s, time.Minute)
+		o := s.drill(defaultTTL, func() {
+			heal := s.cut(driver.ErrUnavailable)
+			nodes[0].Restart()
+			nodes[1].Restart()
+			time.Sleep(2 * time.Second)
+			heal()
+			time.Sleep(90 * time.Second)
+		})
+		o.want(holdfast.Fine, "in quarantine")
+		if o.longestPause > 3*time.Second || o.count("quarantine") != 1 {
+			s.Errorf("a pause of %v, and the events %+v", o.longestPause, o.events)
+		}
+	})
+}
+
+func TestAdviceNamesTheSettingThatCapsTheTTL(t *testing.T) {
+	inSite(t, func(s *site) {
+		newQuorum(s, time.Minute)
+		s.drill(defaultTTL, func() { s.outage(driver.ErrUnavailable, 33*time.Second) }).want(holdfast.Warning, "raise max_ttl")
+	})
+	r := result{ttl: 2 * time.Minute, interruptions: 1, longestPause: 33 * time.Second, tally: tally{session: 40 * time.Second, expired: 1}}
+	outcome{t: t, result: r}.want(holdfast.Warning, "session timeout was 40s", "session_timeout", "maxSessionTimeout")
+}
+
+func TestSuspendIsNotBlamedOnTheStore(t *testing.T) {
+	var suspended atomic.Int64
+	defer func(source func(time.Time) time.Duration) { clock.SuspendSource = source }(clock.SuspendSource)
+	clock.SuspendSource = func(time.Time) time.Duration { return time.Duration(suspended.Load()) }
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() {
+			suspended.Add(int64(time.Minute))
+			s.outage(driver.ErrUnavailable, 2*time.Second) // The connections have not survived.
+			time.Sleep(10 * time.Second)
+		})
+		o.want(holdfast.Unchecked, "longest pause none", "suspended or starved for 60s")
+
+		o = s.drill(defaultTTL, func() {
+			defer s.cut(driver.ErrUnavailable)()
+			time.Sleep(2 * time.Second)
+			suspended.Add(int64(time.Minute))
+			time.Sleep(2 * time.Second)
+		})
+		o.want(holdfast.Unchecked, "cannot tell what the interruption did")
+		if o.longestPause > 5*time.Second {
+			s.Errorf("the pause of %v includes the suspend", o.longestPause)
+		}
+	})
+}
+
+func TestSecondDrillWithTheSameNameIsRefused(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.drill(defaultTTL, func() {
+			_, err := startWorkload(s.Context(), "drill", defaultTTL, s.dial)
+			if !errors.Is(err, holdfast.ErrHeld) || !strings.Contains(fmt.Sprint(err), "another drill") {
+				s.Errorf("the second drill: %v", err)
+			}
+		}).want(holdfast.Unchecked, "leases lost 0")
+	})
+}
