@@ -23,7 +23,7 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 cli:660 cron:600 clients:810 console:290 schedulers:60 examples:30)
+areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:600 cli:660 cron:600 clients:810 console:290 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
@@ -66,7 +66,7 @@ run_area() {
     kvstore) soak gotest ./store/kvstore/... ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
-    promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
+    promises | chaos | shards | drill) try_install_stores && soak gotest "./test/$1/..." ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
         gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast

@@ -166,6 +166,22 @@ func (a account) useOnlyJob() {
 	a.want(exit.Refused, "run other -- true", `"other" is forbidden`)
 }
 
+func TestPrintedRightsForEightNamesAllowADrill(t *testing.T) {
+	for name, newAccount := range map[string]func(*testing.T, string, func(string) string) account{"kubernetes": serviceAccount, "s3": minIOAccount} {
+		t.Run(name, func(t *testing.T) {
+			flags := ""
+			for _, n := range "12345678" {
+				flags += " --lock=drill:" + string(n)
+			}
+			a := newAccount(t, flags, func(rights string) string { return rights })
+			if out := a.run(3, "drill --name drill --for 12s"); !strings.Contains(out, "longest pause      none") {
+				t.Errorf("a request has failed:\n%s", out)
+			}
+			a.run(exit.Refused, "drill --for 1s")
+		})
+	}
+}
+
 func TestPrintedRoleWorksWithOnlyAnElectorsRights(t *testing.T) {
 	extras := regexp.MustCompile(`(?s), watch|      - "holdfast.values.*?\n(---)`)
 	a := serviceAccount(t, "--lock app", func(role string) string { return extras.ReplaceAllString(role, "$1") })
