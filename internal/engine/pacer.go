@@ -95,12 +95,15 @@ func (p *pacer) enter(name string, timeout time.Duration, line int) (s *slot, in
 	if p.inFlight == 0 {
 		// The server may have become slow since the last burst. After timeouts, however, the
 		// burst has not ended: its calls only pause before their retries.
-		if p.best = 0; p.limit > p.initial || s.start.Sub(p.cutAt) > 2*p.engine.timeout {
+		p.best = 0
+		burstEnded := s.start.Sub(p.cutAt) > 2*p.engine.timeout
+		if p.limit > p.initial || burstEnded {
 			p.limit = p.initial
 		}
 	}
 	// The calls for one name, whose requests may hang, must not keep out all others.
-	if p.inFlight < p.limit || p.sending[name] == 0 && len(p.sending) < min(p.limit, minSlots) {
+	crowdedOut := p.sending[name] == 0 && len(p.sending) < min(p.limit, minSlots)
+	if p.inFlight < p.limit || crowdedOut {
 		s.admitLocked()
 		return s, false
 	}
@@ -180,7 +183,8 @@ func (s *slot) joinLocked(line int) {
 func (s *slot) endWaitLocked(err error) {
 	p := s.pacer
 	p.lines[s.line].Remove(s.element)
-	if p.byName[s.name] = slices.DeleteFunc(p.byName[s.name], func(x *slot) bool { return x == s }); len(p.byName[s.name]) == 0 {
+	p.byName[s.name] = slices.DeleteFunc(p.byName[s.name], func(x *slot) bool { return x == s })
+	if len(p.byName[s.name]) == 0 {
 		delete(p.byName, s.name)
 	}
 	s.element, s.err = nil, err
@@ -235,7 +239,8 @@ func (s *slot) wait(ctx context.Context) bool {
 		case <-p.engine.tasks.open.Done():
 		case <-ctx.Done():
 		}
-		if timer.Stop(); ctx.Err() != nil {
+		timer.Stop()
+		if ctx.Err() != nil {
 			s.leave()
 			return false
 		}
@@ -251,7 +256,8 @@ func (s *slot) leave() {
 		s.endWaitLocked(nil)
 	} else if s.limit > 0 {
 		p.inFlight, s.limit = p.inFlight-1, 0
-		if p.sending[s.name]--; p.sending[s.name] == 0 {
+		p.sending[s.name]--
+		if p.sending[s.name] == 0 {
 			delete(p.sending, s.name)
 		}
 		p.admitLocked()
@@ -292,7 +298,9 @@ func (p *pacer) raiseLocked(s *slot, latency time.Duration) {
 // cuts deeply, because the server still has to work through them. An attempt that had little company
 // or little time says nothing about the load.
 func (p *pacer) cutLocked(s *slot, latency time.Duration, now time.Time) {
-	if p.inFlight > minSlots && latency >= s.timeout/2 && now.Sub(p.cutAt) >= max(latency, p.engine.timeout/3) {
+	showsLoad := p.inFlight > minSlots && latency >= s.timeout/2
+	sentAfterLastCut := now.Sub(p.cutAt) >= max(latency, p.engine.timeout/3)
+	if showsLoad && sentAfterLastCut {
 		p.limit, p.cutAt = min(p.limit, max(p.inFlight/4, minSlots)), now
 	}
 }

@@ -20,7 +20,8 @@ func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
 		line = resumedLine
 	}
 	now := time.Now()
-	if a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), line); inLine {
+	a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), line)
+	if inLine {
 		q.status.beginRequest()
 		q.status.slot, a.slot.discounted = a.slot, now
 	}

@@ -148,9 +148,12 @@ func (q *Queue[T]) next() ([]T, time.Duration) {
 	sleep := Never
 	if len(q.entries) > 0 {
 		sleep = max(q.origin.Add(q.entries[0].at).Sub(now), 1)
-	} else if q.poll = 0; !q.used {
-		q.running = false
-		return nil, 0
+	} else {
+		q.poll = 0
+		if !q.used {
+			q.running = false
+			return nil, 0
+		}
 	}
 	if q.poll > 0 {
 		sleep = min(sleep, q.poll)

@@ -68,7 +68,8 @@ func joinSpare(original *pgxpool.Pool, joined *sparePool) *sparePool {
 		spares.of[original] = s
 		go s.run()
 	}
-	if s.needed = time.Now(); s != joined {
+	s.needed = time.Now()
+	if s != joined {
 		s.clients++
 	}
 	return s

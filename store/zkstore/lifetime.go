@@ -65,7 +65,8 @@ func (c *conn) heartbeat() {
 		if backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout); !c.alive() {
 			return
 		}
-		if beats.Go(c.beat); c.gauge.needsProbe() {
+		beats.Go(c.beat)
+		if c.gauge.needsProbe() {
 			beats.Go(func() { _ = c.probe(func() error { return nil }) })
 		}
 	}

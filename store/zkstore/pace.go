@@ -94,7 +94,8 @@ func (c *conn) probe(request func() error) error {
 		})
 	}
 	err := request()
-	if reads.Wait(); err == nil && c.alive() {
+	reads.Wait()
+	if err == nil && c.alive() {
 		c.gauge.observeProbe(slices.Min(replied[:]), slices.Max(replied[:]))
 	}
 	return err

@@ -30,7 +30,8 @@ func (c *conn) readLoop() {
 			timeout = task.Timeout
 		}
 		m, err := dial.Receive(ctx, c.pubsub, timeout)
-		if silent += timeout; !isReadTimeout(err) {
+		silent += timeout
+		if !isReadTimeout(err) {
 			silent = 0
 		}
 		_, isReply := err.(redis.Error) // a wrapped reply comes from a failed connection setup
