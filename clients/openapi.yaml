@@ -66,7 +66,7 @@ paths:
       - $ref: "#/components/parameters/id"
     put:
       operationId: adopt
-      summary: Take over a detached lock, which uses up its handle. If nobody collects the lease, the lock is left to expire.
+      summary: Take over a detached lock, which uses up its handle. If nobody collects the lease within its TTL, the lock is released.
       requestBody:
         required: true
         content:
@@ -74,7 +74,7 @@ paths:
             schema: { $ref: "#/components/schemas/Adoption" }
       responses:
         "200": { $ref: "#/components/responses/Grant" }
-        "202": { description: Repeat the request within 3 s. }
+        "202": { description: Repeat the request. An agent up to v0.6.0 waits only 3 s for that. }
         default: { $ref: "#/components/responses/Problem" }
   /v1/leader:
     get:
@@ -254,7 +254,7 @@ components:
           type: string
           enum: [succeeded, failed, interrupted, not_started]
           default: interrupted
-          description: not_started uses up no attempt, and leaves an adopted lock to expire.
+          description: not_started uses up no attempt.
         details: { type: string, description: Up to 4096 bytes for operators }
         no_handle: { type: boolean, description: "The caller has given up on a detach, so release the lock even if it was detached." }
     Leader:

@@ -19,6 +19,7 @@ func TestFallback(t *testing.T) {
 	for name, test := range map[string]func(*testing.T){
 		"hosts":              TestCounterIsExactInEachHost,
 		"blocked_loops":      TestBlockedLoopIsPromisedFewFreeLocks,
+		"adoptions":          TestTasksThatAdoptRunAlthoughOneBlocksTheirLoop,
 		"node/thousands":     TestThousandsOfNodeCallsNeedFewDescriptors,
 		"node/pauses":        TestNodeLeasesOutlastPauses,
 		"node/waiters":       TestBlockedNodeWaitersDelayOthersOnlyBriefly,

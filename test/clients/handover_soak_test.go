@@ -14,6 +14,25 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
+// The longer block also outlasts the agent's memory of a poll, and the clients' limits on a request.
+func TestTasksThatAdoptRunAlthoughOneBlocksTheirLoop(t *testing.T) {
+	t.Parallel()
+	for _, store := range []string{"sqlite", "redis", "postgres"} {
+		for agent, wrapper := range wrappers {
+			seconds := "4"
+			if store == "redis" && agent == "shared" {
+				seconds = "35"
+			}
+			t.Run("python/"+store+"/"+agent, func(t *testing.T) {
+				newSite(t, store).run(wrapper + pythonScenario + "adopt_and_block " + seconds)
+			})
+			t.Run("node/"+store+"/"+agent, func(t *testing.T) {
+				newNodeSite(t, store).run(wrapper + "node scenarios.mjs adoptAndBlock " + seconds)
+			})
+		}
+	}
+}
+
 // exportsPrelude has what the guide's example leaves to its reader.
 const exportsPrelude = `import holdfast as locks, holdfast, os, pathlib, time
 

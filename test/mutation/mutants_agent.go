@@ -28,8 +28,11 @@ var agentAndShardMutants = []mutant{
 	{"an agent does not wait for an outcome", test{agent, "TestOutcomeIsAwaitedThroughAnOutage"}, []edit{
 		{agent + "call_end.go", "c.spec.Kind == kindOnce && r.matters()", "false"},
 	}},
-	{"an adoption that nobody collects is released", test{agent, "TestAdoptionThatNobodyCollectsExpires"}, []edit{
-		{agent + "call_end.go", `c.spec.handle != "" && r.Outcome == notStarted`, "false"},
+	{"an adoption is abandoned like a wait", test{agent, "TestAdoptionCanBeCollectedLate"}, []edit{
+		{agent + "call.go", "case c.spec.isAdoption():", "case false:"},
+	}},
+	{"an adoption that nobody collects delays a shutdown", test{agent, "TestAdoptionThatIsGivenUpReleasesItsLock"}, []edit{
+		{agent + "agent.go", "if c.spec.isAdoption() {", "if false {"},
 	}},
 	{"the wrapper takes a caller's pid on trust", test{"cmd/holdfast/", "TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant"}, []edit{
 		{"cmd/holdfast/internal/cli/agentcmd/program.go", " && proc.MayOwnConnection(pid, from, to)", ""},

@@ -78,8 +78,9 @@ test("a detach that fails releases the lock", async (t) => {
   await assertFree("failed");
 });
 
-test("an adoption that was abandoned or aborted is not repeated, and frees nothing", async (t) => {
-  const handles = [await holdfast.withLock("abandoned", detach), await holdfast.withLock("aborted", detach)];
+test("an adoption that was abandoned or aborted is not repeated, and frees its lock", async (t) => {
+  const long = { ttlMs: 600_000 };
+  const handles = [await holdfast.withLock("abandoned", detach, long), await holdfast.withLock("aborted", detach, long)];
   const stop = new AbortController();
   const faults = [() => problem(410, "abandoned"), () => stop.abort()];
   await relay(t, async (request) => {
@@ -89,7 +90,7 @@ test("an adoption that was abandoned or aborted is not repeated, and frees nothi
   await assert.rejects(holdfast.adopt(handles[0]), { name: "LostError", code: "abandoned" });
   assert.equal(faults.length, 1);
   await assert.rejects(holdfast.adopt(handles[1], { signal: stop.signal }), { name: "AbortError" });
-  for (const name of ["abandoned", "aborted"]) await assertHeld(name);
+  for (const name of ["abandoned", "aborted"]) await holdfast.withLock(name, () => {}, { waitMs: 15_000 });
 });
 
 test("no lease, event, warning or error shows a handle", async (t) => {

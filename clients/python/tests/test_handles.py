@@ -100,15 +100,15 @@ class Handles(WithTestStore):
                 lease.detach()
         holdfast.lock("k", wait=15).acquire().release()
 
-    def test_interrupted_adoption_leaves_the_lock_to_expire(self):
+    def test_interrupted_adoption_releases_the_lock(self):
         def interrupt(proceed):
             proceed()
             raise KeyboardInterrupt
 
-        handle = holdfast.lock("k").acquire().detach()
+        handle = holdfast.lock("k", ttl=600).acquire().detach()
         with self.intercept("adopt", interrupt):
             self.assertRaises(KeyboardInterrupt, holdfast.adopt(handle).acquire)
-        self.assertRaises(holdfast.HeldError, holdfast.lock("k", wait=0.1).acquire)
+        holdfast.lock("k", wait=15).acquire().release()
 
     def test_abandoned_adoption_is_not_tried_again(self):
         result = {"status": 410, "body": {"code": "abandoned", "error": "too late"}}

@@ -76,6 +76,21 @@ const scenarios = {
     setImmediate(() => execSync("touch started; while [ ! -e done ]; do sleep 0.1; done"));
   },
 
+  // Twelve tasks adopt a lock each. The first one to get its lock blocks the event loop.
+  async adoptAndBlock(seconds) {
+    const names = Array.from({ length: 12 }, (_, i) => `export${i}`);
+    const handles = [];
+    for (const name of names) handles.push(await holdfast.withLock(name, (lease) => lease.detach(), { ttlMs: 900_000 }));
+    const ran = [];
+    const task = (lease) => {
+      if (ran.length === 0) execSync(`sleep ${seconds}`);
+      ran.push(lease.name);
+    };
+    await Promise.all(handles.map((handle) => holdfast.withAdopted(handle, task)));
+    assert.deepEqual(ran.toSorted(), names.toSorted());
+    await holdfast.withLock(names, () => {}, { waitMs: 0 });
+  },
+
   async churn() {
     const cycles = async (_, i) => {
       while (!existsSync("done")) await holdfast.withLock(`node${i}`, () => sleep(20));

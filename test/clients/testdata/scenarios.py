@@ -176,4 +176,24 @@ def until_lost():
     holdfast.lock("k").acquire().release()
 
 
+def adopt_and_block(seconds):
+    """Start twelve tasks that adopt a lock each. The first one to get its lock blocks the event loop."""
+    names, ran = [f"export{i}" for i in range(12)], []
+
+    async def task(handle):
+        async with holdfast.adopt(handle) as lease:
+            time.sleep(0 if ran else float(seconds))
+            ran.append(lease.name)
+
+    async def main():
+        handles = [
+            await (await holdfast.lock(name, ttl=900).acquire_async()).detach_async() for name in names
+        ]
+        return await asyncio.gather(*map(task, handles), return_exceptions=True)
+
+    errors = [error for error in asyncio.run(main()) if error]
+    assert not errors and sorted(ran) == sorted(names), (errors, ran)
+    holdfast.lock(names, wait=0).acquire().release()
+
+
 globals()[sys.argv[1]](*sys.argv[2:])

@@ -77,7 +77,14 @@ func New(c Config) *Agent {
 }
 
 // Stop refuses new leases and ends all waits. The leases that were granted go on.
-func (a *Agent) Stop() { a.stop() }
+func (a *Agent) Stop() {
+	a.stop()
+	for _, c := range a.liveCalls() {
+		if c.spec.isAdoption() {
+			c.expire() // Its timer may wait for a whole TTL.
+		}
+	}
+}
 
 // Accepting returns a context that Stop ends.
 func (a *Agent) Accepting() context.Context { return a.accepting }

@@ -56,6 +56,7 @@ type call struct {
 	promised  bool
 	holdsFrom time.Time // about when max_hold began to count
 	endsAt    time.Time // if promised, or without an open request
+	collectBy time.Time // for an adoption, when the first TTL of its lease ends
 	timer     *time.Timer
 	ending    *problem
 }
@@ -114,6 +115,9 @@ func (c *call) decide(ctx context.Context) {
 	}
 	c.mu.Lock()
 	c.holdsFrom = granted
+	if err == nil && s.isAdoption() {
+		c.collectBy = c.lease.Deadline().Add(c.lease.Margin())
+	}
 	c.followPollerLocked()
 	close(c.decided)
 	c.mu.Unlock()
@@ -252,12 +256,16 @@ func (c *call) expire() {
 	defer c.mu.Unlock()
 	c.followPollerLocked()
 	switch {
+	case c.ending != nil:
 	case time.Now().Before(c.endsAt):
 		c.timer.Reset(time.Until(c.endsAt))
 	case c.promised:
 		c.silent.Store(true)
 		c.endLocked(errExpired, report{Details: "the caller stopped renewing"})
-	case c.polls == 0:
+	case c.polls > 0:
+	case c.spec.isAdoption():
+		c.expireAdoptionLocked()
+	default:
 		c.endLocked(errAbandoned, report{})
 	}
 }

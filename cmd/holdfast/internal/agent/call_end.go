@@ -59,10 +59,6 @@ func (c *call) endLease(reason *problem, r report) *problem {
 		return reason
 	case reason == errDetached:
 		return c.handOver()
-	case c.spec.handle != "" && r.Outcome == notStarted:
-		// The work that the lock stands for has not been done, so it is left to expire.
-		c.handOver()
-		return reason
 	}
 	return c.unlock(reason, r)
 }

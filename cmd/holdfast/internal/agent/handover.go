@@ -38,7 +38,9 @@ func (a adoption) spec() spec {
 	return s
 }
 
-// adopt goes on after the caller has left, because a canceled Adopt may release the lock.
+func (s spec) isAdoption() bool { return s.handle != "" }
+
+// adopt is never canceled, because that would leave it open whether the lock is still detached.
 func (s spec) adopt(ctx context.Context, locks *holdfast.Client) (*holdfast.Lease, error) {
 	return locks.Adopt(context.WithoutCancel(ctx), s.handle, &holdfast.AdoptOptions{TTL: s.TTL.duration(), MaxHold: s.MaxHold.duration()})
 }
@@ -50,6 +52,21 @@ func (a *Agent) adopt(r *http.Request) (int, any, *problem) {
 		return 0, nil, p
 	}
 	return a.awaitGrant(r.Context(), id, body.spec())
+}
+
+// expireAdoptionLocked handles an adoption whose caller is silent. Unlike a waiter, that caller cannot
+// start again, so it has one TTL to return. The lock would have stayed for that long anyway.
+func (c *call) expireAdoptionLocked() {
+	switch {
+	case c.agent.accepting.Err() != nil:
+		c.endLocked(errStopping, report{})
+	case !isClosed(c.decided):
+		c.timer.Reset(abandonAfter)
+	case time.Now().Before(c.collectBy):
+		c.timer.Reset(time.Until(c.collectBy))
+	default:
+		c.endLocked(errUncollected, report{})
+	}
 }
 
 type detachReply struct {

@@ -76,28 +76,90 @@ func TestSlowHandoverIsReportedByAPoll(t *testing.T) {
 	})
 }
 
-func TestAdoptionThatNobodyCollectsExpires(t *testing.T) {
-	for name, leave := range map[string]func(*rig){
-		"silent":    func(*rig) {},
-		"withdrawn": func(r *rig) { r.delete(1, "") },
-		"exited":    func(r *rig) { r.agent.Stop(); r.agent.Release(func(Lease) bool { return true }) },
-		"withdrawn after a lost grant": func(r *rig) {
-			time.Sleep(2 * time.Second)
-			r.want("200", r.adopt(1, r.agent.live[idOf(1)].spec.handle))
-			r.want("204", r.delete(1, `{"outcome": "not_started"}`))
-		},
-	} {
+// beginAdoption asks for an adoption that the store grants after the delay, and does not collect it.
+func (r *rig) beginAdoption(delay time.Duration) holdfast.Handle {
+	handle := r.detachedByGo()
+	r.client.Delay(delay)
+	r.caller(1).send("202", operation{Op: "adopt", ID: idOf(1), Body: []byte(adoptionOf(handle))})
+	return handle
+}
+
+func TestAdoptionCanBeCollectedLate(t *testing.T) {
+	for _, late := range []time.Duration{4 * time.Second, 4 * time.Minute} {
 		inBubble(t, func(r *rig) {
-			handle := r.detachedByGo()
-			r.client.Delay(time.Second)
-			r.caller(1).send("202", operation{Op: "adopt", ID: idOf(1), Body: []byte(adoptionOf(handle))})
-			leave(r)
-			time.Sleep(4 * time.Minute)
-			r.wantHeld(true, name)
-			time.Sleep(2 * time.Minute)
-			r.wantHeld(false, name+", after the TTL")
+			handle := r.beginAdoption(time.Second)
+			time.Sleep(late)
+			if got := r.want("200", r.adopt(1, handle)); got.Token != handle.Token() || got.validity() < 2*time.Minute {
+				t.Errorf("after %v: got %+v, want the handle's token and a renewed lease", late, got)
+			}
+			r.want("204", r.delete(1, ""))
+			r.wantHeld(false, "after the release")
 		})
 	}
+}
+
+func TestAdoptionOutlastsAnOutageWhileItsCallerIsBusy(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		handle := r.detachedByGo()
+		r.want("409 held", r.put(2, `{"name": "k", "wait": 0}`)) // A store that has never replied gets no retry.
+		r.client.Partition()
+		r.want("202", r.adopt(1, handle))
+		time.Sleep(10 * time.Second)
+		r.client.Heal()
+		time.Sleep(time.Minute)
+		r.want("200", r.adopt(1, handle))
+		r.want("204", r.delete(1, ""))
+	})
+}
+
+func TestAdoptionThatNobodyCollectsLastsForItsTTL(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		handle := r.beginAdoption(time.Second)
+		time.Sleep(4*time.Minute + 55*time.Second)
+		r.wantHeld(true, "within the TTL")
+		time.Sleep(10 * time.Second)
+		r.wantHeld(false, "after the TTL")
+		if got := r.want("410 abandoned", r.adopt(1, handle)); strings.Contains(got.Message, "try again") {
+			t.Errorf("got %q, but the handle is used up", got.Message)
+		}
+	})
+}
+
+func TestAdoptionThatIsGivenUpReleasesItsLock(t *testing.T) {
+	for name, leave := range map[string]func(*rig, holdfast.Handle){
+		"withdrawn": func(r *rig, _ holdfast.Handle) { r.delete(1, "") },
+		"withdrawn after a lost grant": func(r *rig, handle holdfast.Handle) {
+			time.Sleep(time.Second)
+			r.want("200", r.adopt(1, handle))
+			r.want("204", r.delete(1, `{"outcome": "not_started"}`))
+		},
+		"its caller has exited": func(r *rig, _ holdfast.Handle) { r.agent.Release(func(Lease) bool { return false }) },
+		"the agent stops":       func(r *rig, _ holdfast.Handle) { r.agent.Stop() },
+	} {
+		for _, after := range []time.Duration{0, time.Minute} { // during the adoption, and after it
+			inBubble(t, func(r *rig) {
+				handle := r.beginAdoption(500 * time.Millisecond)
+				time.Sleep(after)
+				r.client.Delay(0)
+				leave(r, handle)
+				time.Sleep(abandonAfter + time.Millisecond)
+				r.wantHeld(false, fmt.Sprint(name, " after ", after))
+				if live, _ := r.agent.Leases(); live > 0 {
+					t.Errorf("%s after %v: the call would delay a shutdown", name, after)
+				}
+			})
+		}
+	}
+}
+
+func TestStoppingAgentHandsOutAnAdoptionThatIsUnderWay(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		handle := r.beginAdoption(time.Second)
+		r.agent.Stop()
+		time.Sleep(2 * time.Second)
+		r.want("200", r.adopt(1, handle))
+		r.want("204", r.delete(1, ""))
+	})
 }
 
 func TestLockIsReleasedIfItsCallerHasGivenUpOnTheHandle(t *testing.T) {

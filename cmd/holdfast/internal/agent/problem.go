@@ -40,6 +40,7 @@ var (
 	errNotGranted  = invalid("the lease was not granted yet; repeat the PUT until it returns 200")
 	errExpired     = newProblem(http.StatusGone, "expired", "the lease was not renewed in time")
 	errAbandoned   = newProblem(http.StatusGone, "abandoned", "the request was not repeated within 3 s; try again with a new ID")
+	errUncollected = newProblem(http.StatusGone, "abandoned", "the program was blocked for a whole TTL during the adoption, so the lock was released")
 	errUnknown     = newProblem(http.StatusGone, "unknown", "the agent does not know this lease; it may have been restarted")
 	errStopping    = newProblem(http.StatusServiceUnavailable, "stopping", "the agent is stopping")
 	errFull        = newProblem(http.StatusServiceUnavailable, "full", "the agent has 10,000 leases and waiting calls; release some, or start another agent")

@@ -95,7 +95,7 @@ func (s spec) check() *problem {
 
 // acquire returns the lease, and its run if it is for a tick or a period.
 func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
-	if s.handle != "" {
+	if s.isAdoption() {
 		lease, err = s.adopt(ctx, locks)
 		return lease, nil, err
 	}
