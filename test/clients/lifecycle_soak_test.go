@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"sync"
 	"syscall"
@@ -106,6 +107,29 @@ func TestSIGTERMReachesAProgramBehindAWrapper(t *testing.T) {
 func TestAgentDoesNotWaitForTheLeasesOfACrashedCommand(t *testing.T) {
 	newSite(t, "sqlite").run(`holdfast agent -- python3 -c 'import holdfast, os; holdfast.lock("k", ttl=3600)(os._exit)(3)' || test $? = 3
 		holdfast run --wait 30s k -- true`)
+}
+
+// Root may not read them under Docker's defaults, once the program has changed its user.
+func TestAgentReleasesTheLeaseOfAProgramWhoseDescriptorsItMayNotRead(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" {
+		t.Skip("not applicable: only Linux shows descriptors")
+	}
+	const notDumpable = "ctypes.CDLL(None).prctl(4, 0, 0, 0, 0)"
+	prefix, hide := "", notDumpable
+	if os.Geteuid() == 0 {
+		testutil.NeedCommand(t, "setpriv")
+		prefix, hide = "setpriv --bounding-set=-sys_ptrace ", "os.setuid(65534)"
+	}
+	for _, store := range []string{"sqlite", "redis"} {
+		t.Run(store, func(t *testing.T) {
+			s := newSite(t, store)
+			// The other user may be unable to read Python's modules, so they are loaded first.
+			servertest.WriteFile(t, s.dir, "app.py", "import ctypes, encodings.idna, holdfast, os", hide, `holdfast.lock("k", ttl=3600)(os._exit)(3)`)
+			s.run("timeout -s KILL 60 " + prefix + `holdfast agent -- python3 app.py || test $? = 3
+				holdfast run --wait 10s k -- true`)
+		})
+	}
 }
 
 func TestClientsInstallFromAPathAndFromAPackage(t *testing.T) {
