@@ -86,19 +86,56 @@ func TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant(t *testing.T) {
 					return strings.Contains(askAgent(t, agent[0], agent[1], "POST /v1/batch "+batchOf(pid, id, "job")), `"token"`)
 				})
 				e.write("stop", "")
-				r.awaitStderr("leases that stay until their release or their TTL: 1")
-				if store != "sqlite" {
-					r.wantExit(0)
+				if r.wantExit(0); !strings.HasSuffix(r.err.String(), "leases that stay until their release or their TTL: 1\n") {
+					t.Errorf("got %q", r.err.String())
 				}
 				e.holdfast("--store", url, "--no-wait", "job", "--", "true").start().wantExit(exit.Held)
-				if store == "sqlite" { // Its exit would free the lock.
-					r.signal(syscall.SIGTERM)
-					r.awaitStderr("if they have stopped, send SIGKILL")
-					askAgent(t, agent[0], agent[1], "DELETE /v1/leases/"+id)
-					r.wantExit(0)
-				}
 			})
 		}
+	}
+}
+
+// agentWithStranger starts an agent whose command holds the lock job. The test, as a caller that is no
+// descendant, gets the lease that spec describes.
+func (e *testEnv) agentWithStranger(t *testing.T, spec string) *process {
+	r := e.agent(`echo $HOLDFAST_AGENT $HOLDFAST_AGENT_TOKEN >agent; take job && exec hold up stop`).start()
+	e.awaitPID("up")
+	agent := strings.Fields(e.read("agent"))
+	if reply := askAgent(t, agent[0], agent[1], "PUT /v1/leases/0123456789abcdef "+spec); !strings.Contains(reply, `"token"`) {
+		t.Fatal(reply)
+	}
+	return r
+}
+
+func TestAgentLeavesOnlyAStrangersLeaseOnSQLite(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"mutex", "read"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			r := e.agentWithStranger(t, `{"name": "other", "ttl": 3600, "kind": "`+kind+`"}`)
+			watchdog := parent(e.awaitPID("up"))
+			e.write("stop", "")
+			r.wantExit(0)
+			e.awaitDeath(watchdog)
+			e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
+			e.holdfast("--no-wait", "other", "--", "true").start().wantExit(exit.Held)
+		})
+	}
+}
+
+func TestKillingAnAgentWithAllItsProcessesFreesItsLocksOnSQLite(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.agentWithStranger(t, `{"name": "other", "ttl": 3600}`)
+	command := e.awaitPID("up")
+	watchdog := parent(command)
+	r.signal(os.Kill)
+	r.awaitExit()
+	e.awaitDeath(command)
+	e.awaitDeath(watchdog)
+	for _, name := range []string{"job", "other"} {
+		e.holdfast("--wait", "30s", name, "--", "true").start().wantExit(0)
 	}
 }
 

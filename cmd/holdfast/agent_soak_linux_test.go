@@ -130,3 +130,16 @@ func TestSignalEndsAnAgentsWaitForAnOutcome(t *testing.T) {
 	r.wantExit(0)
 	r.awaitStderr("runs that may run again: 1")
 }
+
+func TestAgentLeavesAStrangersReadLockWhileSQLiteIsBusy(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.agentWithStranger(t, `{"name": "other", "ttl": 3600, "kind": "read"}`)
+	writer := e.command("lockdb", e.storeDir()+"/locks.db", "busy", "idle").start()
+	e.awaitText("busy", "dblocked\n")
+	e.write("stop", "")
+	r.wantExit(0)
+	e.write("idle", "")
+	writer.wantExit(0)
+	e.holdfast("--no-wait", "other", "--", "true").start().wantExit(exit.Held)
+}

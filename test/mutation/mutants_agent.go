@@ -38,7 +38,7 @@ var agentAndShardMutants = []mutant{
 		{"cmd/holdfast/internal/cli/agentcmd/program.go", " && proc.MayOwnConnection(pid, from, to)", ""},
 	}},
 	{"the wrapper's exit frees another process's lock on SQLite", test{"cmd/holdfast/", "TestAgentKeepsTheLeaseOfACallerThatIsNoDescendant"}, []edit{
-		{"cmd/holdfast/internal/cli/agentcmd/program_supervisor.go", "if v.exitWouldFreeLeases() {", "if false {"},
+		{"cmd/holdfast/internal/cli/agentcmd/agent.go", "case promised > 0 && exitWouldFree:", "case promised < 0 && exitWouldFree:"},
 	}},
 	{"SQLite frees the locks of a killed private agent", test{"store/sqlitestore/", "TestKilledProxyKeepsItsLocksUntilTheyExpire"}, []edit{
 		{"store/sqlitestore/opendb.go", "if s.info.Proxy {", "if false {"},

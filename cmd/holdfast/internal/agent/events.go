@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/holdfast-go/holdfast"
@@ -32,7 +33,8 @@ func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
 		if e.Kind == holdfast.Released && c.silent.Load() {
 			e.Kind, e.Err = holdfast.Lost, errSilent
 		}
-		if e.Kind == holdfast.Lost {
+		exiting := errors.Is(e.Err, holdfast.ErrClosed) // The caller's lease still lasts until its deadline.
+		if e.Kind == holdfast.Lost && !exiting {
 			m.agent.config.Warn(fmt.Sprintf("the lease%s on %s has ended: %v", c.origin.describe(), quoteName(e.Name), e.Err))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
@@ -182,10 +183,27 @@ func (s *agentServer) beginDrain() <-chan time.Time {
 	return time.Tick(drainPoll)
 }
 
-// closeStore leaves remaining leases as a killed agent would. Closing a session could free them
-// while their callers work.
+// closeStore leaves remaining leases to expire. Closing a session could free them while their
+// callers work. On SQLite, it is the exit that would free them, unless the agent is private.
 func (s *agentServer) closeStore() {
-	if live, _ := s.agent.Leases(); live == 0 {
+	live, promised := s.agent.Leases()
+	exitWouldFree := storeurl.Lookup(s.URL()).Embedded && !s.private
+	switch {
+	case live == 0:
 		s.store.Close()
+	case promised > 0 && exitWouldFree:
+		closeWithoutReleases(s.Store.Client)
+	}
+}
+
+// closeWithoutReleases closes a client of SQLite, which then keeps its locks until they expire.
+func closeWithoutReleases(locks *holdfast.Client) {
+	files := locks.Inherit()
+	ended, end := context.WithCancel(context.Background())
+	end()
+	_ = locks.Close(ended) // Its error counts those locks.
+	// If the database is busy, the store keeps the file whose closing shows this process's death.
+	for _, f := range files {
+		_ = os.Remove(f.Name())
 	}
 }

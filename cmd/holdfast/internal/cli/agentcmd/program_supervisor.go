@@ -2,14 +2,12 @@ package agentcmd
 
 import (
 	"os"
-	"slices"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/agent"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/internal/duration"
-	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
 // These times count from the command's exit, and apply while some of its descendants run. Their
@@ -111,12 +109,7 @@ func (v *supervisor) forward(sig os.Signal) {
 }
 
 // hurry handles a request to stop that comes after the command's exit.
-func (v *supervisor) hurry() {
-	v.impatient = v.awaitsOutcomes
-	if !v.goneAt.IsZero() && v.exitWouldFreeLeases() {
-		v.Out.Warnf("still waiting, because an exit would free locks whose callers may still work; if they have stopped, send SIGKILL")
-	}
-}
+func (v *supervisor) hurry() { v.impatient = v.awaitsOutcomes }
 
 // finished is called after each event once the command has exited.
 func (v *supervisor) finished() bool {
@@ -170,22 +163,11 @@ func (v *supervisor) finishWithoutDescendants(proven bool) bool {
 		v.watchInterrupts()
 		v.poll = time.Tick(time.Millisecond)
 	}
-	if v.exitWouldFreeLeases() {
-		v.releaseBy, v.poll = time.Now().Add(releaseFor), time.Tick(drainPoll)
-		return false
-	}
 	if left := v.agent.Outcomes(); left > 0 {
 		return v.finishWithOutcomes(left)
 	}
 	live, promised := v.agent.Leases()
 	return live == promised || time.Now().After(v.releaseBy)
-}
-
-// exitWouldFreeLeases reports whether the agent must stay for its callers. SQLite keeps its locks
-// after its exit only for descendants.
-func (v *supervisor) exitWouldFreeLeases() bool {
-	ofOthers := slices.ContainsFunc(v.agent.Promised(), func(l agent.Lease) bool { return !l.OfDescendant })
-	return ofOthers && storeurl.Lookup(v.URL()).Embedded
 }
 
 // finishWithOutcomes reports whether to exit although the outcomes of some runs are not recorded yet.
