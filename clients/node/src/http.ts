@@ -3,6 +3,8 @@
 import { isIP, Socket } from "node:net";
 import * as tls from "node:tls";
 
+const statusesWithoutBody = [101, 204, 304];
+
 export interface Response {
   status: number;
   text: string;
@@ -20,7 +22,10 @@ export class Connection {
     this.#socket = unmocked(() => open(url));
     this.#socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     this.#socket.on("error", (error) => this.close(error));
-    this.#socket.on("end", () => this.close());
+    this.#socket.on("end", () => {
+      this.#deliver(true);
+      this.close();
+    });
     this.#socket.on("close", () => {
       this.close();
       onClose();
@@ -54,8 +59,14 @@ export class Connection {
   #receive(chunk: Buffer): void {
     if (!this.#waiting) return this.close(); // No request has asked for these bytes.
     this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;
+    this.#deliver(false);
+  }
+
+  /** Resolves the request if its response is complete. ended means that no more bytes will come. */
+  #deliver(ended: boolean): void {
+    if (!this.#waiting) return;
     try {
-      const response = parse(this.#received);
+      const response = parse(this.#received, ended);
       if (!response) return;
       this.#waiting.resolve(response);
     } catch (error) {
@@ -79,17 +90,19 @@ function open(url: URL): Socket {
 }
 
 /** Returns undefined until the response is complete. */
-function parse(data: Buffer): Response | undefined {
+function parse(data: Buffer, ended: boolean): Response | undefined {
   if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");
   const headEnd = data.indexOf("\r\n\r\n");
   if (headEnd < 0) return undefined;
   const head = data.toString("latin1", 0, headEnd);
   const rest = data.subarray(headEnd + 4);
   const status = Number(head.slice(9, 12));
-  const length = status === 204 ? "0" : /^content-length: *(\d+)/im.exec(head)?.[1];
+  const interim = status < 200 && status !== 101;
+  if (interim) return parse(rest, ended);
+  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\d+)/im.exec(head)?.[1];
   const chunked = /^transfer-encoding: *chunked/im.test(head);
-  // An agent always says where the body ends.
-  if (length === undefined && !chunked) return { status, text: "", reusable: false };
+  // A proxy may end the body by closing the connection. If that cuts it short, it is not valid JSON.
+  if (length === undefined && !chunked) return ended ? { status, text: rest.toString(), reusable: false } : undefined;
   const body = length === undefined ? chunkedBody(rest) : sizedBody(rest, Number(length));
   if (!body) return undefined;
   const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);

@@ -128,13 +128,15 @@ test("a test library that forbids HTTP requests does not affect locks", async (t
   assert.ok(await holdfast.withLock("mocked", token));
 });
 
-test("a reply may arrive in pieces", async (t) => {
+test("a reply may arrive in pieces, end with its connection, or follow interim ones", async (t) => {
   const json = Buffer.from('{"version":"v","holders":["ä"]}');
   const chunk = (bytes) => `${bytes.length.toString(16)}\r\n${bytes.toString("latin1")}\r\n`;
   let answer;
   const server = createServer({ noDelay: true }, (socket) =>
     socket.unref().on("error", () => {}).on("data", async () => {
-      for (const piece of answer.match(/.{1,5}/gs)) await sleep(1, socket.write(piece, "latin1"));
+      const sent = answer;
+      for (const piece of sent.match(/.{1,5}/gs)) await sleep(1, socket.write(piece, "latin1"));
+      if (sent.includes("Connection: close")) socket.end();
     }),
   );
   await once(server.unref().listen(0, "127.0.0.1"), "listening");
@@ -144,6 +146,8 @@ test("a reply may arrive in pieces", async (t) => {
   for (answer of [
     `HTTP/1.1 200 OK\r\nContent-Length: ${json.length}\r\n\r\n${json.toString("latin1")}`,
     `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${chunk(json.subarray(0, -4))}${chunk(json.subarray(-4))}0\r\n\r\n`,
+    `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${json.toString("latin1")}`,
+    `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: ${json.length}\r\n\r\n${json.toString("latin1")}`,
   ]) {
     assert.deepEqual(await holdfast.holders("k"), ["ä"]);
   }

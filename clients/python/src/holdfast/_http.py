@@ -8,10 +8,11 @@ import traceback
 
 from ._green import current_hub
 from ._threads import Task
-from ._transport import Broken, TLSTransport, Transport
+from ._transport import Broken, Closed, TLSTransport, Transport
 
 _MAX_HEAD = 64 << 10
 _MAX_BODY = 64 << 20
+_STATUSES_WITHOUT_BODY = (101, 204, 304)
 _SOCKET_MODULES = ("holdfast", "ssl")
 
 
@@ -102,10 +103,17 @@ class Connection:
         self._inode = _inode(self._transport)
         return self._transport
 
+    def _read_head(self, transport: Transport) -> tuple[int, dict[bytes, bytes]]:
+        """Return the status and the headers of the final reply, which interim ones may precede."""
+        while True:
+            first, *lines = self._read_until(transport, b"\r\n\r\n").lower().split(b"\r\n")
+            headers = {key: value.strip() for key, _, value in (line.partition(b":") for line in lines)}
+            status = _number(first[9:12] if first.startswith(b"http/1.") else b"", 10)
+            if status >= 200 or status == 101:
+                return status, headers
+
     def _read_reply(self, transport: Transport) -> tuple[int, bytes]:
-        first, *lines = self._read_until(transport, b"\r\n\r\n").lower().split(b"\r\n")
-        headers = {key: value.strip() for key, _, value in (line.partition(b":") for line in lines)}
-        status = _number(first[9:12] if first.startswith(b"http/1.") else b"", 10)
+        status, headers = self._read_head(transport)
         if headers.get(b"transfer-encoding") == b"chunked":
             body = bytearray()
             while size := _number(self._read_until(transport, b"\r\n").partition(b";")[0], 16):
@@ -115,11 +123,22 @@ class Connection:
             while self._read_until(transport, b"\r\n"):  # the trailer
                 pass
             return status, bytes(body)
+        if status not in _STATUSES_WITHOUT_BODY and b"content-length" not in headers:
+            return status, self._read_to_end(transport)
         text = self._read(transport, _number(headers.get(b"content-length", b"0"), 10))
-        delimited = status in (101, 204) or b"content-length" in headers
-        if self._buffer or not delimited or headers.get(b"connection") == b"close":
+        if self._buffer or headers.get(b"connection") == b"close":
             self.close()
         return status, text
+
+    def _read_to_end(self, transport: Transport) -> bytes:
+        """Read a body that a proxy ends by closing the connection. If that cuts it short, it is not JSON."""
+        with contextlib.suppress(Closed):
+            while len(self._buffer) <= _MAX_BODY:
+                self._buffer += transport.receive()
+            raise Broken("the reply is too large")
+        text = bytes(self._buffer)
+        self.close()
+        return text
 
     def _read_until(self, transport: Transport, end: bytes) -> bytes:
         while (length := self._buffer.find(end)) < 0:

@@ -19,6 +19,13 @@ class Broken(Exception):
         self.timed_out = timed_out
 
 
+class Closed(Broken):
+    """The peer has ended the connection in an orderly way."""
+
+    def __init__(self) -> None:
+        super().__init__("the connection was closed")
+
+
 class Transport:
     """A TCP connection."""
 
@@ -40,7 +47,7 @@ class Transport:
         if hub := current_hub():
             hub.await_input(self.socket.fileno(), self.socket.gettimeout() or 0, Broken("timed out", True))
         if not (data := self.socket.recv(CHUNK)):
-            raise Broken("the connection was closed")
+            raise Closed
         return data
 
 
@@ -76,7 +83,7 @@ class TLSTransport(Transport):
 
     def receive(self) -> bytes:
         if not (data := self._complete(lambda: self._tls.read(CHUNK))):
-            raise Broken("the connection was closed")
+            raise Closed
         return data
 
     def _complete(self, step: Callable[[], _T]) -> _T:
