@@ -1,5 +1,37 @@
 import { after, clearTimeout } from "./clock";
 
+interface Watch {
+  actions: Set<() => void>;
+  listener: () => void;
+}
+
+const watches = new WeakMap<AbortSignal, Watch>();
+
+function watchOf(signal: AbortSignal): Watch {
+  let watch = watches.get(signal);
+  if (!watch) {
+    const actions = new Set<() => void>();
+    watch = { actions, listener: () => [...actions].forEach((action) => action()) };
+    watches.set(signal, watch);
+  }
+  return watch;
+}
+
+/**
+ * Calls action when the signal is aborted, and returns a function that cancels that. All calls share
+ * one listener, because Node warns of a leak if a program's signal has more than ten.
+ */
+export function onAbort(signal: AbortSignal | undefined, action: () => void): () => void {
+  if (!signal) return () => {};
+  const { actions, listener } = watchOf(signal);
+  if (actions.size === 0) signal.addEventListener("abort", listener);
+  actions.add(action);
+  return () => {
+    actions.delete(action);
+    if (actions.size === 0) signal.removeEventListener("abort", listener);
+  };
+}
+
 /** Returns the result of a promise, or throws the signal's reason as soon as it is aborted. */
 export function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise<T> {
   return signal ? raceAbort(promise, signal) : promise;
@@ -9,11 +41,11 @@ async function raceAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T
   let wake = (): void => {};
   const aborted = new Promise<void>((resolve) => (wake = resolve));
   if (signal.aborted) wake();
-  signal.addEventListener("abort", wake);
+  const stopWatching = onAbort(signal, wake);
   try {
     await Promise.race([promise, aborted]);
   } finally {
-    signal.removeEventListener("abort", wake);
+    stopWatching();
   }
   signal.throwIfAborted();
   return promise;

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 
+import { onAbort } from "./abort";
 import { now, timeLimit } from "./clock";
 import { UnavailableError } from "./errors";
 import { Connection } from "./http";
@@ -45,13 +46,12 @@ export class Connections {
     signal?.throwIfAborted();
     const sent = now();
     const connection = this.#take();
-    const abort = (): void => connection.close();
     const giveUp = (): void => {
       connection.close(new Error("timed out"));
       this.closeIdle();
     };
     const stopTimer = timeLimit(timeout, giveUp, !background);
-    signal?.addEventListener("abort", abort);
+    const stopWatching = onAbort(signal, () => connection.close());
     try {
       const { status, text, reusable } = await connection.exchange(this.#format(request));
       const reply = { status, body: parse<T>(text), sent };
@@ -65,7 +65,7 @@ export class Connections {
       throw this.noReply(message || String(code));
     } finally {
       stopTimer();
-      signal?.removeEventListener("abort", abort);
+      stopWatching();
     }
   }
 

@@ -1,5 +1,6 @@
 // Several names that are held together.
 
+import { onAbort } from "./abort";
 import { acquire, type Call } from "./acquire";
 import { now, since } from "./clock";
 import { HoldfastError, type LostError, UnavailableError } from "./errors";
@@ -47,9 +48,8 @@ async function acquireInOrder(names: string[], specOf: (name: string) => Spec, c
   let [granted, longestWait] = [now(), 0];
   const leases: RenewedLease[] = [];
   const waiting = new AbortController();
-  const cancel = (): void => waiting.abort(call.signal?.reason);
   call.signal?.throwIfAborted();
-  call.signal?.addEventListener("abort", cancel);
+  const stopWatching = onAbort(call.signal, () => waiting.abort(call.signal?.reason));
   try {
     for (const name of names) {
       const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases });
@@ -69,7 +69,7 @@ async function acquireInOrder(names: string[], specOf: (name: string) => Spec, c
     if (lost) return { loss: error as LostError, longestWait };
     throw error;
   } finally {
-    call.signal?.removeEventListener("abort", cancel);
+    stopWatching();
   }
 }
 

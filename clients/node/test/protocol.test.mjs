@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import http from "node:http";
 import { createServer } from "node:net";
 import { test } from "node:test";
@@ -35,6 +35,26 @@ test("many waits share a few connections, and delay no other name", async (t) =>
   });
   assert.equal(new Set(await Promise.all(waits)).size, 40);
   assert.ok(connections.peak < 20, `${connections.peak} connections`);
+});
+
+test("one signal serves any number of calls, without a warning or a leftover listener", async (t) => {
+  const warn = t.mock.method(process, "emitWarning", () => {});
+  const shutdown = new AbortController();
+  const { signal } = shutdown;
+  const callsOf = (name) => [
+    ...range(15).map(() => elsewhere(holdfast.withLock, name, token, { signal })),
+    ...range(15).map((i) => elsewhere(holdfast.withLock, [name, `${name}${i}`], () => {}, { signal })),
+    ...range(15).map(() => holdfast.holders(name, { signal })),
+  ];
+  await Promise.all(callsOf("signaled"));
+  assert.equal(getEventListeners(signal, "abort").length, 0);
+  await holdfast.withLock("signaled", async () => {
+    const calls = callsOf("signaled");
+    await Promise.all(calls.splice(30));
+    shutdown.abort(new RangeError());
+    await Promise.all(calls.map((call) => assert.rejects(call, RangeError)));
+  });
+  assert.deepEqual(warn.mock.calls.map((call) => String(call.arguments[0])), []);
 });
 
 test("a bad call fails alone in its batch", async () => {
