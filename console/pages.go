@@ -31,7 +31,9 @@ func (x *exchange) listPage() {
 	}
 	s := x.reader.Visit(x.r.Context())
 	found, err := x.reader.Search(x.r.Context(), s, q)
-	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: view.NewList(q, snapshot.Fold(found), err, page)})
+	list := view.NewList(q, snapshot.Fold(found), err, page)
+	list.MayMissLocks = x.locks.Store() == "redis" || x.locks.Store() == "quorum"
+	x.sendLive(s, view.Page{Template: "list", Title: "Locks", Content: list})
 }
 
 func (x *exchange) jobsPage() {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
@@ -42,7 +43,11 @@ func TestEveryStore(t *testing.T) {
 			d := s.StartWith(t, stores.Options{Password: password})
 			url := d.URL
 			e.startOn(e.connect(url, ""), console.Options{AllowRevoke: true, Refresh: 200 * time.Millisecond, Store: url})
-			e.get("/").status(200).shows("No locks are held")
+			empty := "No locks are held"
+			if storeurl.Lookup(url).PartialList {
+				empty = "No locks are listed This list misses a lock that was acquired in the last second or by another library."
+			}
+			e.get("/").status(200).shows(empty)
 
 			holder := e.connect(url, "the-holder")
 			lease := e.keep(holder.Mutex(name, nil).Lock(ctx))

@@ -15,6 +15,8 @@ type List struct {
 	SearchErr error
 	Locks     []*snapshot.Lock // those on this page
 	Pager     Pager
+
+	MayMissLocks bool // the store lists neither the newest locks nor those of other libraries
 }
 
 // NewList returns the given page of the results of a search, or else the last page.
