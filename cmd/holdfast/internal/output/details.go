@@ -128,7 +128,7 @@ func describeState(h holdfast.Holder) string {
 
 func describeToken(h holdfast.Holder) string {
 	if h.Foreign {
-		return "none: the holder does not use Holdfast"
+		return "unknown: the holder does not use Holdfast"
 	}
 	return formatToken(h)
 }
