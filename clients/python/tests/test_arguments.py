@@ -2,8 +2,10 @@
 
 import asyncio
 import contextlib
+import copy
 import datetime
 import enum
+import pickle
 import types
 import unittest
 from unittest import mock
@@ -19,6 +21,24 @@ class Arguments(unittest.TestCase):
         self.addCleanup(self.stack.close)
         self.locks = self.stack.enter_context(holdfast.testing.store())
         self.stack.enter_context(mock.patch.dict(holdfast._report._warned, clear=True))
+
+    def test_client_of_connect_cannot_be_pickled_and_says_what_to_pass(self):
+        with holdfast.connect("redis://:secret@localhost") as locks, locks.lock("k") as lease:
+            for value in (locks, locks.lock, locks.lock("k"), lease):
+                for duplicate in (pickle.dumps, copy.deepcopy):
+                    with self.assertRaisesRegex(TypeError, "pass the store's URL") as caught:
+                        duplicate(value)
+                    self.assertNotIn("secret", str(caught.exception))
+
+    def test_copies_and_pickles_that_need_no_connection_work(self):
+        def pickled(value):
+            return pickle.loads(pickle.dumps(value))
+
+        copies = [pickled(holdfast.lock("k")), pickled(holdfast.lock)("k"), copy.deepcopy(holdfast.lock("k"))]
+        copies += [copy.copy(self.locks).lock("k"), copy.copy(self.locks.lock("k"))]
+        for lock in copies:
+            with lock as lease:
+                self.assertEqual((lease.name, len(holdfast.holders("k"))), ("k", 1))
 
     def test_lease_is_a_block(self):
         with self.assertRaises(KeyError), holdfast.lock("k").acquire() as lease:

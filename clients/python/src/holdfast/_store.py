@@ -5,6 +5,7 @@ import contextlib
 import os
 import re
 import sys
+from typing import NoReturn
 
 from ._agent import Agent, encode
 from ._caller import flush
@@ -28,6 +29,14 @@ class Store:
         self._folder: str | None = None
         self._users = 0
         self._reset()
+
+    def __reduce__(self) -> NoReturn:
+        """Refuse to pickle or deep-copy whatever uses a store. That would include the URL's password."""
+        raise TypeError(
+            "a client from connect, its locks and any lease cannot be pickled or deep-copied; "
+            "pass the store's URL and the lock's name, and call connect in the other process, "
+            "or pass a lease's token or the handle from its detach"
+        )
 
     def _reset(self) -> None:
         self._mutex = _thread.RLock()  # guards _users and the fields below
