@@ -49,14 +49,7 @@ func TestDjangoViewHandsItsLockToACeleryTask(t *testing.T) {
 			s, addr := newHostSite(t)
 			broker := redistest.Start(t, redistest.Spec{})
 			s.env = append(s.env, "BROKER="+broker.URL())
-			guide, err := os.ReadFile(root + "/docs/guides/python.md")
-			servertest.Check(t, err)
-			examples := fencedBlocks(string(guide), "python")
-			i := slices.IndexFunc(examples, func(block string) bool { return strings.Contains(block, "def start_export") })
-			if i < 0 {
-				t.Fatal("the guide has no view named start_export")
-			}
-			servertest.WriteFile(t, s.dir, "exports.py", exportsPrelude, examples[i])
+			servertest.WriteFile(t, s.dir, "exports.py", exportsPrelude, s.namedExample("exports.py"))
 			request := func(when string, want int) {
 				t.Helper()
 				if status, body, err := fetch("http://" + addr); status != want {
@@ -89,6 +82,79 @@ func TestDjangoViewHandsItsLockToACeleryTask(t *testing.T) {
 			if logs := s.run("cat django.log celery.log"); strings.Contains(logs, "hf1_") {
 				t.Error("a log shows the handle")
 			}
+		})
+	}
+}
+
+// plannedPrelude lets the examples' work end as the file plan says.
+const plannedPrelude = `import holdfast as locks, holdfast
+from planned import attempt as write_export, attempt as write_index`
+
+// startCelery starts a worker for the guide's tasks, whose retries come at once.
+func startCelery(t *testing.T) *site {
+	s, _ := newHostSite(t)
+	s.env = append(s.env, "BROKER="+redistest.Start(t, redistest.Spec{}).URL())
+	for _, file := range []string{"exports.py", "indexes.py"} {
+		servertest.WriteFile(t, s.dir, file, plannedPrelude, s.namedExample(file))
+	}
+	s.run("touch celery.log")
+	s.startHost("celery.log", "celery -A export_site:app worker --include indexes --concurrency 2 --loglevel INFO")
+	return s
+}
+
+// followPlan makes a call that queues a task, waits until Celery logs its end, and returns the token of each attempt.
+func (s *site) followPlan(plan, call, end string) []string {
+	s.Helper()
+	read := func(file string) string { text, _ := os.ReadFile(s.dir + "/" + file); return string(text) }
+	before := strings.Count(read("celery.log"), end)
+	servertest.WriteFile(s, s.dir, "plan", plan)
+	servertest.WriteFile(s, s.dir, "attempts")
+	s.run("python3 -c 'import export_site, exports, indexes; " + call + "'")
+	testutil.Eventually(s, "Celery logs "+end, func() bool { return strings.Count(read("celery.log"), end) > before })
+	return strings.Fields(read("attempts"))
+}
+
+func TestCeleryTaskKeepsItsLockThroughRetries(t *testing.T) {
+	s := startCelery(t)
+	const start = "assert exports.start_export(None).status_code == 202" // So each case has freed the lock.
+	for _, c := range []struct{ plan, end string }{
+		{"fail fail succeed", "succeeded"},
+		{"fail fail fail fail", "raised unexpected: ConnectionError"},
+		{"crash", "WorkerLostError"},
+	} {
+		tokens := s.followPlan(c.plan, start, c.end)
+		if len(tokens) != len(strings.Fields(c.plan)) || len(slices.Compact(slices.Clone(tokens))) != 1 {
+			t.Errorf("%s: got the tokens %q, want the same one for each attempt", c.plan, tokens)
+		}
+	}
+	s.run(`holdfast run --no-wait export -- false || test $? = 75
+		holdfast unlock --now --yes export`)
+	s.followPlan("succeed", start, "succeeded")
+	if strings.Contains(s.run("cat celery.log"), "hf1_") {
+		t.Error("the log shows a handle")
+	}
+}
+
+func TestCeleryTaskThatLocksByNameOutlastsAFailureAndACrash(t *testing.T) {
+	if tokens := startCelery(t).followPlan("fail crash succeed", "indexes.refresh_index.delay()", "succeeded"); len(tokens) != 3 {
+		t.Errorf("got the tokens %q, want three attempts", tokens)
+	}
+}
+
+func TestExamplesOfTheNodeGuideRunInBullMQ(t *testing.T) {
+	t.Parallel()
+	// Retries come at once, and BullMQ notices a dead worker soon.
+	hurried := strings.NewReplacer("backoff: 60_000", "backoff: 50", "}, { connection }", "}, workerOptions", "}), { connection }", "}), workerOptions")
+	const prelude = "const workerOptions = { connection, lockDuration: 5000, stalledInterval: 1000, maxStalledCount: 5 };"
+	for _, scenario := range []string{"handles", "names"} {
+		t.Run(scenario, func(t *testing.T) {
+			s, _ := newHostSite(t)
+			s.env = append(s.env, "BROKER="+redistest.Start(t, redistest.Spec{}).URL())
+			for file, names := range map[string]string{"exports.mjs": "queue, requestExport, exporter", "indexes.mjs": "indexer"} {
+				servertest.WriteFile(t, s.dir, file, prelude, hurried.Replace(s.namedExample(file)), "export { "+names+" };")
+			}
+			s.run(`mkdir node_modules; ln -s "$ROOT/clients/node" node_modules/holdfast; ln -s "$ROOT/build/hosts/node_modules/bullmq" node_modules
+				cp "$HOSTS/export_jobs.mjs" .; node export_jobs.mjs ` + scenario)
 		})
 	}
 }

@@ -4,6 +4,7 @@ package clients
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,26 +86,21 @@ func TestNodeFence(t *testing.T) {
 
 // usesOfTheNodeGuide supplies and calls the functions of the guide's examples.
 const usesOfTheNodeGuide = `
-const done = [], queued = [];
-const sendInvoices = () => done.push("invoices"), writeExport = (id) => done.push(id);
+const done = [];
+const sendInvoices = () => done.push("invoices");
 await task.execute();
 await task.execute();
 await task.destroy();
-const queue = { add: () => Promise.reject(new RangeError()) };
-await assert.rejects(requestExport(7), RangeError);
-queue.add = (_, job) => queued.push(JSON.stringify(job));
-await requestExport(7);
-await assert.rejects(requestExport(7), holdfast.HeldError);
-await runExport(JSON.parse(queued[0]));
-await assert.rejects(runExport(JSON.parse(queued[0])), holdfast.LostError);
-assert.deepEqual(done, ["invoices", 7]);`
+assert.deepEqual(done, ["invoices"]);`
 
 func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	s, database := newSite(t, "redis"), pgtest.Shared(t).DatabaseURL(t)
 	s.env = append(s.env, "DATABASE_URL="+database)
 	pgtest.Exec(t, database, "CREATE TABLE invoices AS SELECT 42 AS id, false AS paid")
 	s.linkNodePackages()
-	servertest.WriteFile(t, s.dir, "guide.mjs", append(s.nodeExamples("docs/guides/node.md"), usesOfTheNodeGuide)...)
+	needsFramework := func(block string) bool { return strings.HasPrefix(block, "// ") } // The soak runs those.
+	examples := slices.DeleteFunc(s.nodeExamples("docs/guides/node.md"), needsFramework)
+	servertest.WriteFile(t, s.dir, "guide.mjs", append(examples, usesOfTheNodeGuide)...)
 	servertest.WriteFile(t, s.dir, "readme.mjs", s.nodeExamples("clients/node/README.md")...)
 	if out := s.run("node guide.mjs; node readme.mjs"); strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
 		t.Errorf("want three tokens and an event in:\n%s", out)

@@ -1,17 +1,17 @@
 """Runs the examples of the Python guide that need a framework. They are files in the working directory."""
 
-import asyncio
 import datetime
+import importlib
 import logging
 import queue
+import sys
 import threading
-import time
 import unittest
 from unittest import mock
 
-import api
 import celery
 import exports
+import fastapi
 import httpx
 import jobs
 from apscheduler.events import EVENT_JOB_ERROR, EVENT_JOB_EXECUTED
@@ -25,23 +25,25 @@ settings.configure()
 
 
 class FastAPI(unittest.IsolatedAsyncioTestCase):
-    async def pay(self):
-        async with httpx.AsyncClient(transport=httpx.ASGITransport(api.app), base_url="http://app") as client:
-            return (await client.post("/invoices/42/pay")).status_code
-
-    async def test_more_requests_than_threads_take_turns(self):
-        tokens = []
-        api.charge = lambda number, token: (time.sleep(0.002), tokens.append(token))
-        self.assertEqual(await asyncio.gather(*(self.pay() for _ in range(60))), [200] * 60)
-        self.assertEqual(tokens, sorted(set(tokens)))
+    """Another test runs this example on real databases."""
 
     async def test_busy_and_lost_locks_have_their_statuses(self):
+        app, sessions = fastapi.FastAPI(), mock.MagicMock()
+        myapp = mock.Mock(app=app, sessions=sessions, current_user=lambda: None, db=lambda: mock.AsyncMock())
+        with mock.patch.dict(sys.modules, myapp=myapp):
+            api = importlib.import_module("api")
+
+        async def add_fee():
+            async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app") as client:
+                return (await client.post("/invoices/42/fees")).status_code
+
         with holdfast.testing.store() as store:
-            api.charge = lambda number, token: store.lose("lock:invoice:42")
-            self.assertEqual(await self.pay(), 503)
+            self.assertEqual(await add_fee(), 200)
+            sessions.begin.return_value.__aexit__.side_effect = lambda *_: store.lose("lock:invoice:42")
+            self.assertEqual(await add_fee(), 503)
             with mock.patch.object(api.locks, "lock", lambda name, wait: store.lock(name, wait=0)):
                 with store.busy("lock:invoice:42"):
-                    self.assertEqual(await self.pay(), 409)
+                    self.assertEqual(await add_fee(), 409)
 
 
 class Scheduler(unittest.TestCase):
@@ -79,4 +81,11 @@ class Exports(unittest.TestCase):
         with mock.patch.object(exports, "export") as export:
             export.apply_async.side_effect = OSError
             self.assertRaises(OSError, exports.start_export, None)
+        self.assertEqual(exports.locks.holders("export"), [])
+
+    def test_lock_is_released_if_the_retry_cannot_be_queued(self):
+        exports.write_export = mock.Mock(side_effect=ConnectionError)
+        handle = exports.locks.lock("export", ttl=900).acquire().detach()
+        with mock.patch.object(exports.export, "retry", side_effect=OSError("no broker")):
+            self.assertRaisesRegex(OSError, "no broker", exports.export, handle)
         self.assertEqual(exports.locks.holders("export"), [])

@@ -11,6 +11,7 @@ from django.urls import path
 
 logging.basicConfig(level=logging.INFO)
 app = celery.Celery(broker=os.environ["BROKER"])
+app.conf.task_annotations = {"*": {"default_retry_delay": 0.1}}
 urlpatterns = [path("", exports.start_export)]
 settings.configure(ROOT_URLCONF=__name__, ALLOWED_HOSTS=["127.0.0.1"])
 site = get_wsgi_application()
