@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
@@ -142,4 +144,30 @@ func TestAgentLeavesAStrangersReadLockWhileSQLiteIsBusy(t *testing.T) {
 	e.write("idle", "")
 	writer.wantExit(0)
 	e.holdfast("--no-wait", "other", "--", "true").start().wantExit(exit.Held)
+}
+
+// The test is the caller here, and claims the pid of a command whose descriptors the agent may not read.
+func TestAgentKeepsTheLeaseOfAnotherUserThanItsDescendants(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("not applicable: only root can change its user")
+	}
+	testutil.NeedCommand(t, "setpriv")
+	e := newTestEnv(t)
+	const script = `echo $HOLDFAST_AGENT $HOLDFAST_AGENT_TOKEN >agent; echo $$ >up; exec setpriv --reuid 65534 sleep 600`
+	r := e.command("setpriv", "--bounding-set=-sys_ptrace", "holdfast", "agent", "--", "sh", "-c", script)
+	r.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	r.start()
+	pid := e.awaitPID("up")
+	testutil.Eventually(t, "the command has changed its user", func() bool {
+		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+		return string(name) == "sleep\n"
+	})
+	agent := strings.Fields(e.read("agent"))
+	testutil.Eventually(t, "the lock is granted", func() bool {
+		return strings.Contains(askAgent(t, agent[0], agent[1], "POST /v1/batch "+batchOf(pid, "0123456789abcdef", "job")), `"token"`)
+	})
+	e.kill(pid, syscall.SIGKILL)
+	r.awaitExit()
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
 }
