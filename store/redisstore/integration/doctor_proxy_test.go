@@ -105,8 +105,10 @@ func TestDoctorOnWrappedClients(t *testing.T) {
 	}
 	found := diagnose(redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), ReadTimeout: waitTimeout}))
 	checkFinding(t, found, "cluster", 0, "")
+	checkFinding(t, found, "failover-time", 0, "")
 	found = diagnose(redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), ReadTimeout: waitTimeout}))
 	checkFinding(t, found, "cluster", driver.Fine, "all slots are served")
+	checkFinding(t, found, "failover-time", driver.Fine, "lower cluster-node-timeout")
 }
 
 func TestDoctorNamesRenamedCommands(t *testing.T) {

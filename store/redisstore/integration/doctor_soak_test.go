@@ -50,6 +50,9 @@ func TestDoctorCluster(t *testing.T) {
 			t.Errorf("%v: the %s finding has the per-node detail %q, which prevents merging", got, check, detail)
 		}
 	}
+	if got := nodesReporting("failover-time", "a failover can take 20m0s"); len(got) != 1 {
+		t.Errorf("%d findings have twice the node timeout, want one", len(got))
+	}
 	e := newEnv(t, c.Nodes[0], redisstore.HashLayout)
 	if f := e.finding(e.newStore(), "cluster"); f.Severity != driver.Critical || f.Settings[0].Line != "redis+cluster://"+e.Addr() {
 		t.Errorf("finding for a single-server URL = %+v, want Critical with a cluster URL", f)

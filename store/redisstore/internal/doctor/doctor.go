@@ -42,7 +42,7 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	var findings []driver.Finding
-	var sample *snapshot
+	var examined []*snapshot
 	failed := 0
 	for _, m := range masters {
 		snapshots, err := d.takeSnapshots(ctx, m)
@@ -54,8 +54,8 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		}
 		for _, s := range snapshots {
 			findings = append(findings, s.findings()...)
-			sample = s
 		}
+		examined = append(examined, snapshots...)
 		if err == nil {
 			continue
 		}
@@ -68,6 +68,8 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 			Remedy: "Start the server or promote a replica.",
 		})
 	}
+	sample := examined[len(examined)-1]
+	findings = append(findings, checkClusterFailoverTime(examined)...)
 	findings = append(findings, d.checkSentinels(ctx, sample)...)
 	findings = append(findings, d.checkCounters(ctx)...)
 	return append(findings, d.checkPermissions(ctx, sample)...), nil

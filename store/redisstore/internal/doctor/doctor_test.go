@@ -164,3 +164,21 @@ func TestMemoryFindingNamesTokenKeys(t *testing.T) {
 		t.Errorf("memory finding = %+v", f)
 	}
 }
+
+func TestClusterFailoverTakesTwiceTheLongestNodeTimeout(t *testing.T) {
+	for want, timeouts := range map[string][]string{
+		"a failover can take 10s, which the default TTL outlasts":                                                       {"5000", "5000"},
+		"a failover can take 30s; to keep locks through it, use a TTL of at least 1m10s, or lower cluster-node-timeout": {"5000", "15000", ""},
+		"with the server's defaults, a failover can take 30s;":                                                          {""},
+	} {
+		var masters []*snapshot
+		for _, timeout := range timeouts {
+			masters = append(masters, &snapshot{
+				viaCluster: true, info: serverinfo.Fields{"cluster_enabled": "1"}, config: serverinfo.Fields{nodeTimeoutSetting: timeout},
+			})
+		}
+		if f := finding(checkClusterFailoverTime(masters), "failover-time"); f.Severity != driver.Fine || !strings.HasPrefix(f.Found, want) {
+			t.Errorf("node timeouts %q: %+v, want a fine finding with %q", timeouts, f, want)
+		}
+	}
+}

@@ -3,9 +3,12 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // inCluster reports whether the server is part of a Redis Cluster. INFO is not enough,
@@ -37,6 +40,21 @@ func (s *snapshot) checkCluster() []driver.Finding {
 		f.Remedy, f.Settings = "Start the nodes that are down. To find the missing slots:", []driver.Setting{{Where: "shell", Line: "redis-cli --cluster check HOST:PORT"}}
 	}
 	return []driver.Finding{f}
+}
+
+const nodeTimeoutSetting = "cluster-node-timeout"
+
+// checkClusterFailoverTime takes the longest setting, because any master may have to report the failure.
+func checkClusterFailoverTime(masters []*snapshot) []driver.Finding {
+	if !slices.ContainsFunc(masters, (*snapshot).inCluster) {
+		return nil
+	}
+	const usual = 15 * time.Second
+	var longest time.Duration
+	for _, s := range masters {
+		longest = max(longest, time.Duration(s.config.Int(nodeTimeoutSetting))*time.Millisecond)
+	}
+	return []driver.Finding{storeutil.FailoverFinding(2*cmp.Or(longest, usual), nodeTimeoutSetting, longest > 0)}
 }
 
 // checkReplicas checks whether a failover would lose locks, and whether the loss of a

@@ -45,7 +45,7 @@ type snapshot struct {
 // does not support.
 var configNames = []string{
 	"save", "appendfsync", "stop-writes-on-bgsave-error", "min-replicas-to-write", "min-replicas-max-lag",
-	"timeout", "active-replica", "multi-master",
+	"timeout", "active-replica", "multi-master", nodeTimeoutSetting,
 }
 
 // takeSnapshots returns a snapshot of the master at an address, or one of each shard if
