@@ -23,8 +23,9 @@ func TestTTLGuide(t *testing.T) {
 func TestHolderSurvivesAnOutage(t *testing.T) {
 	for ttl, outage := range map[time.Duration]time.Duration{
 		10 * time.Second: 2 * time.Second,
-		30 * time.Second: 10 * time.Second,
-		2 * time.Minute:  40 * time.Second,
+		30 * time.Second: 12 * time.Second,
+		70 * time.Second: 32 * time.Second,
+		90 * time.Second: 42 * time.Second,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			lab := holdfasttest.New()
