@@ -90,7 +90,7 @@ test_versions() {
 
 test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
-    gotest "${flags[@]}" -run '^TestDocumentedFailovers' ./test/clients &&
+    try_install haproxy && gotest "${flags[@]}" -run '^TestDocumentedFailovers' ./test/clients &&
     { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr; }
 }
 

@@ -44,7 +44,10 @@ func TestPlannedFailoversCostNoLock(t *testing.T) {
 				}
 				for round := range testutil.Rounds(t, 1, 5) {
 					leader := g.Sentinels[(i+round)%len(g.Sentinels)]
-					v := failOverUnderLoad(t, g, holders, func(*redistest.Server) { leader.Do("SENTINEL", "FAILOVER", redistest.GroupName) })
+					v := failOverUnderLoad(t, g, holders, func(*redistest.Server) bool {
+						leader.Do("SENTINEL", "FAILOVER", redistest.GroupName)
+						return true
+					})
 					v.forbid(t, overlap, lostLease, strandedLock, failedCall, idleHolder)
 				}
 			})

@@ -5,84 +5,274 @@ package clients
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-// The release check also runs this test on other versions of Redis, and on Valkey.
-func TestDocumentedFailoversProtectOwnClients(t *testing.T) {
-	t.Parallel()
-	for name, p := range map[string]struct {
-		command, server string
-		version         []int
-	}{
-		"pause":       {"CLIENT PAUSE", "Redis 6.2", []int{6, 2}},
-		"coordinated": {"COORDINATED", "Valkey 9", []int{9}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			script := documentedFailover(t, p.command)
-			servertest.Program(t, "HOLDFAST_REDIS_SERVER", "redis-server")
-			if !redistest.AtLeast(p.version...) {
-				t.Skipf("not applicable: it needs %s or later", p.server)
-			}
-			failOverOwnClients(t, script).forbid(t, overlap, lostLease, strandedLock, idleHolder)
+// The exit codes of the Redis page's script.
+const (
+	masterReplaced = 0
+	masterKept     = 1
+	outcomeUnknown = 3
+)
+
+// This test and the next are not parallel, because the promise needs replicas that keep up.
+// The release check also runs this one on other versions of Redis, and on Valkey.
+func TestDocumentedFailoversCostNoLock(t *testing.T) {
+	type trial struct {
+		setup
+		coordinated bool
+	}
+	sideBySide(t, map[string]trial{
+		"down after 5 s":  {setup: setup{downAfter: 5 * time.Second}},
+		"down after 10 s": {setup: setup{downAfter: 10 * time.Second}},
+		"down after 30 s": {setup: setup{downAfter: 30 * time.Second}},
+		"one replica":     {setup: setup{downAfter: 10 * time.Second, replicas: 1}},
+		"coordinated":     {setup: setup{downAfter: 10 * time.Second}, coordinated: true},
+	}, func(t *testing.T, c trial) {
+		needRedis(t, 6, 2)
+		procedure := func(d *deployment) { d.runScript("", masterReplaced, "has replaced") }
+		if c.coordinated {
+			needRedis(t, 9)
+			procedure = func(d *deployment) { d.runCommands(documented(t, "redis.md", "sh", "COORDINATED")) }
+		}
+		c.advised = true
+		d := deploy(t, c.setup)
+		if c.replicas != 1 { // With one, the doctor asks for a second.
+			d.checkDoctorIsContent()
+		}
+		copies := d.fullCopies()
+		v := failOverUnderLoad(t, d.group, d.startHolders(), func(*redistest.Server) bool {
+			procedure(d)
+			return true
+		})
+		v.forbid(t, overlap, lostLease, strandedLock, idleHolder)
+		awaitSettled(t, d.group)
+		if now := d.fullCopies(); now != copies {
+			t.Errorf("the servers' counts of full copies went from %s to %s", copies, now)
+		}
+	})
+}
+
+func TestFailoverScriptSurvivesFaults(t *testing.T) {
+	needRedis(t, 6, 2)
+	harmless := []string{overlap, lostLease, strandedLock, idleHolder}
+	underLoad := func(d *deployment, changes bool, procedure func()) verdict {
+		return failOverUnderLoad(d, d.group, d.startHolders(), func(*redistest.Server) bool {
+			procedure()
+			return changes
 		})
 	}
+	completes := func(hook string) func(*deployment) {
+		return func(d *deployment) {
+			underLoad(d, true, func() { d.runScript(hook, masterReplaced, "has replaced") }).forbid(d, harmless...)
+		}
+	}
+	sideBySide(t, map[string]func(*deployment){
+		"Ctrl-C and a lost reply": completes(`kill -INT -$SCRIPT; "$CLI" "$@" >/dev/null; exit 1`),
+		"INPROG":                  completes(`"$CLI" "$@" >/dev/null`),
+		"NOGOODSLAVE": func(d *deployment) {
+			d.setPriority(d.group.Servers[1], "0")
+			d.setPriority(d.group.Servers[2], "0")
+			underLoad(d, false, func() { d.runScript("", masterKept, "NOGOODSLAVE") }).forbid(d, harmless...)
+		},
+		"an abort, and a promotion after it": func(d *deployment) {
+			chosen := d.group.Servers[1]
+			d.setPriority(chosen, "1")
+			underLoad(d, false, func() {
+				d.runScript(fmt.Sprint("kill -STOP ", chosen.Pid()), masterKept, "no replica was promoted")
+				chosen.Thaw()
+				eventually(d, "the replica has been promoted", func() bool { return info(chosen, "role") == "master" })
+			}).forbid(d, harmless...)
+			if d.group.Master() != d.group.Servers[0] {
+				d.Error("the master has changed after the abort")
+			}
+		},
+		// The others replace the paused master, which can take longer than a lease survives.
+		"the sentinel dies": func(d *deployment) {
+			underLoad(d, true, func() {
+				d.runScript(fmt.Sprintf(`"$CLI" "$@"; kill -KILL %d; exit`, d.group.Sentinels[0].Pid()), masterReplaced, "has replaced")
+			}).forbid(d, overlap)
+		},
+	}, func(t *testing.T, trial func(*deployment)) {
+		trial(deploy(t, setup{downAfter: 5 * time.Second, advised: true}))
+	})
+}
+
+func TestFailoverScriptChangesNothingIfItCannotStart(t *testing.T) {
+	t.Parallel()
+	needRedis(t, 6, 2)
+	type obstacle struct {
+		put     func(g *redistest.Group)
+		message string
+	}
+	sideBySide(t, map[string]obstacle{
+		"a dead sentinel":  {func(g *redistest.Group) { g.Sentinels[0].Kill() }, "names no master"},
+		"a silent peer":    {func(g *redistest.Group) { g.Sentinels[1].Freeze() }, "is not ready"},
+		"a silent replica": {func(g *redistest.Group) { g.Servers[1].Freeze() }, "has not caught up"},
+		"a replica that lags": {func(g *redistest.Group) {
+			g.DisconnectReplicas(g.Servers[0])
+			g.Servers[0].Do("SET", "k", "v")
+		}, "has not caught up"},
+		"another sentinel's failover": {func(g *redistest.Group) {
+			g.Servers[1].Freeze()
+			g.Servers[2].Freeze()
+			g.Sentinels[1].Do("SENTINEL", "FAILOVER", redistest.GroupName)
+		}, "is not ready"},
+		"a password is missing": {func(g *redistest.Group) { g.Servers[0].Do("CONFIG", "SET", "requirepass", "secret") }, "NOAUTH"},
+	}, func(t *testing.T, o obstacle) {
+		d := deploy(t, setup{})
+		awaitSettled(t, d.group)
+		o.put(d.group)
+		d.runScript("", masterKept, o.message)
+	})
+}
+
+// The other sentinels do not replace the master in this time, and the dead one might have.
+func TestFailoverScriptKeepsThePauseIfTheOutcomeIsUnknown(t *testing.T) {
+	t.Parallel()
+	needRedis(t, 6, 2)
+	d := deploy(t, setup{downAfter: 10 * time.Minute})
+	awaitSettled(t, d.group)
+	d.runScript(fmt.Sprint("kill -KILL ", d.group.Sentinels[0].Pid()), outcomeUnknown, "the outcome is unknown")
+}
+
+func TestFailoverScriptUsesPasswordsAndTLS(t *testing.T) {
+	t.Parallel()
+	needRedis(t, 6, 2)
+	g := redistest.StartGroup(t, redistest.Spec{Defaults: true, TLS: true, Password: "of the sentinels", ACL: []string{"admin on >secret +@all"}})
+	d := &deployment{site: siteAt(t, g.URL(), root, t.TempDir()), group: g}
+	old := awaitSettled(t, g)
+	tls := fmt.Sprintf("--tls --cacert %s --cert %s --key %s", old.CAFile(), old.CertFile(), old.KeyFile())
+	d.env = append(d.env, "SERVER_PASSWORD=secret", "SERVER_OPTIONS=--user admin "+tls, "SENTINEL_PASSWORD=of the sentinels", "SENTINEL_OPTIONS="+tls)
+	d.runScript("", masterReplaced, "has replaced")
 }
 
 // This is the control for the workload and its checks.
 func TestPlainFailoverOfOwnClientsIsCaught(t *testing.T) {
-	v := failOverOwnClients(t, "redis-cli -h sentinel.example -p 26379 SENTINEL FAILOVER mymaster")
+	t.Parallel()
+	d := deploy(t, setup{})
+	var holders []holder
+	for i := range 5 {
+		holders = append(holders, d.startHolder(fmt.Sprint("client ", i), holderProgram(t)+" own"))
+	}
+	v := failOverUnderLoad(t, d.group, holders, func(*redistest.Server) bool {
+		d.group.Sentinels[0].Do("SENTINEL", "FAILOVER", redistest.GroupName)
+		return true
+	})
 	if t.Log(v); len(v.findings[lostLease]) == 0 || len(v.findings[strandedLock]) == 0 {
 		t.Error("want lost leases and stranded locks")
 	}
 }
 
-// documentedFailover returns the shell block of the Redis page that has a command.
-func documentedFailover(t *testing.T, command string) string {
-	page, err := os.ReadFile(root + "/docs/stores/redis.md")
-	servertest.Check(t, err)
-	_, section, _ := strings.Cut(string(page), "\n### Planned failover\n")
-	section, _, _ = strings.Cut(section, "\n##")
-	for _, block := range fencedBlocks(section, "sh") {
-		if strings.Contains(block, command) {
-			return block
+func needRedis(t *testing.T, version ...int) {
+	stores.SkipUnlessSelected(t, "redis")
+	testutil.NeedCommand(t, "redis-cli")
+	servertest.Program(t, "HOLDFAST_REDIS_SERVER", "redis-server")
+	if !redistest.AtLeast(version...) {
+		t.Skipf("not applicable: it needs a server of version %v or later", version)
+	}
+}
+
+// startHolders returns clients that connect in each way.
+func (d *deployment) startHolders() []holder {
+	program, proxied := holderProgram(d), commandSite(d.T, d.proxyURL(d.startProxy()))
+	return []holder{
+		d.startHolder("Sentinel URL", program+" url"),
+		proxied.startHolder("proxy 1", program+" url"),
+		d.startHolder("own client", program+" own"),
+		proxied.startHolder("proxy 2", program+" url"),
+	}
+}
+
+func (d *deployment) checkDoctorIsContent() {
+	findings, err := d.client().Diagnose(d.Context())
+	servertest.Check(d, err)
+	for _, f := range findings {
+		if f.Severity == driver.Warning || f.Severity == driver.Critical {
+			d.Errorf("a remedy has not been applied: %+v", f)
 		}
 	}
-	t.Fatalf("the section on planned failover in docs/stores/redis.md has no block with %s", command)
-	return ""
+}
+
+func (d *deployment) fullCopies() (counts string) {
+	for _, s := range d.group.Servers {
+		counts += "[" + info(s, "sync_full") + "]"
+	}
+	return counts
+}
+
+// runScript runs the Redis page's script on the first sentinel, and checks its result. The shell
+// code in hook runs before its SENTINEL FAILOVER, with that command in "$CLI" "$@" and the
+// script's process group in $SCRIPT.
+func (d *deployment) runScript(hook string, code int, message string) {
+	cli, err := exec.LookPath("redis-cli")
+	servertest.Check(d, err)
+	bin := d.TempDir()
+	if hook != "" {
+		wrapper := servertest.WriteFile(d, bin, "redis-cli", "#!/bin/sh", `case "$*" in *"SENTINEL FAILOVER"*) `+hook+`;; esac`, `exec "$CLI" "$@"`)
+		servertest.Check(d, os.Chmod(wrapper, 0o700))
+	}
+	servertest.WriteFile(d, d.dir, "failover.sh", documented(d, "redis.md", "sh", "#!/bin/sh"))
+	old, leader := d.group.Servers[0], d.group.Sentinels[0]
+	pings := fmt.Sprint(old.Do("CONFIG", "GET", "repl-ping-replica-period"))
+
+	cmd := d.command(fmt.Sprintf("CLI=%s SCRIPT=$$ PATH=%s:$PATH exec sh failover.sh %s %s", cli, bin, leader.Addr(), redistest.GroupName))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	began := time.Now()
+	out, _ := cmd.CombinedOutput()
+	d.Logf("the script took %v", time.Since(began).Round(time.Millisecond))
+	if got := cmd.ProcessState.ExitCode(); got != code || !strings.Contains(string(out), message) {
+		d.Errorf("the script exited with %d, want %d and %q:\n%s", got, code, message, out)
+	}
+
+	d.checkWrite(old, code)
+	if now := fmt.Sprint(old.Do("CONFIG", "GET", "repl-ping-replica-period")); now != pings {
+		d.Errorf("the script has changed %s to %s", pings, now)
+	}
+	if reply, err := leader.TryDo("SENTINEL", "MASTER", redistest.GroupName); err != nil {
+		d.group.Sentinels = d.group.Sentinels[1:] // The test has killed it.
+	} else if timeout := fields(reply)["failover-timeout"]; timeout != "180000" {
+		d.Errorf("the script has left failover-timeout at %v", timeout)
+	}
+}
+
+// checkWrite checks that the old master accepts, refuses or delays a write, as the script's exit code says.
+func (d *deployment) checkWrite(old *redistest.Server, code int) {
+	began := time.Now()
+	_, err := old.TryDo("DEL", "nothing")
+	took := time.Since(began)
+	if paused := took > 3*time.Second; paused != (code == outcomeUnknown) {
+		d.Errorf("a write to the old master took %v", took)
+	}
+	if refused := err != nil && strings.Contains(err.Error(), "READONLY"); refused != (code == masterReplaced) {
+		d.Errorf("a write to the old master: %v", err)
+	}
 }
 
 // localCommand matches a command that can reach only the test's servers.
 var localCommand = regexp.MustCompile(`^redis-cli -h 127\.0\.0\.1 -p \d+( \w+)+$`)
 
-// failOverOwnClients runs the commands of script while programs lock through their own go-redis clients.
-func failOverOwnClients(t *testing.T, script string) verdict {
-	stores.SkipUnlessSelected(t, "redis")
-	testutil.NeedCommand(t, "redis-cli")
-	t.Parallel()
-	g := redistest.StartGroup(t, redistest.Spec{Defaults: true})
-	s := siteAt(t, g.URL(), root, t.TempDir())
-	var holders []holder
-	for i := range 5 {
-		holders = append(holders, s.startHolder(fmt.Sprint("client ", i), holderProgram(t)+" own"))
-	}
-	return failOverUnderLoad(t, g, holders, func(master *redistest.Server) {
-		at := func(s *redistest.Server) string { return "-h 127.0.0.1 -p " + servertest.Port(s.Addr()) }
-		local := strings.NewReplacer("-h master.example -p 6379", at(master), "-h sentinel.example -p 26379", at(g.Sentinels[0]))
-		for line := range strings.SplitSeq(strings.TrimSpace(local.Replace(script)), "\n") {
-			if !localCommand.MatchString(line) {
-				t.Fatalf("%q is not a command for the test's servers", line)
-			}
-			if reply := s.run(line); reply != "OK\n" {
-				t.Fatalf("%s: %s", line, reply)
-			}
+// runCommands runs lines of redis-cli on the first server and the first sentinel.
+func (d *deployment) runCommands(lines string) {
+	at := func(s *redistest.Server) string { return "-h 127.0.0.1 -p " + servertest.Port(s.Addr()) }
+	local := strings.NewReplacer("-h master.example -p 6379", at(d.group.Servers[0]), "-h sentinel.example -p 26379", at(d.group.Sentinels[0]))
+	for line := range strings.SplitSeq(strings.TrimSpace(local.Replace(lines)), "\n") {
+		if !localCommand.MatchString(line) {
+			d.Fatalf("%q is not a command for the test's servers", line)
 		}
-	})
+		if reply := d.run(line); reply != "OK\n" {
+			d.Fatalf("%s: %s", line, reply)
+		}
+	}
 }

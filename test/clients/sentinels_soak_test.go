@@ -4,6 +4,7 @@ package clients
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -24,7 +25,7 @@ func eventually(tb testing.TB, what string, cond func() bool) {
 // awaitSettled waits until an operator would start a failover, and returns the master.
 func awaitSettled(tb testing.TB, g *redistest.Group) (master *redistest.Server) {
 	tb.Helper()
-	eventually(tb, "every sentinel sees two healthy replicas", func() bool {
+	eventually(tb, "every sentinel sees only healthy replicas", func() bool {
 		if master = agreedMaster(g); master == nil {
 			return false
 		}
@@ -46,7 +47,7 @@ func agreedMaster(g *redistest.Group) *redistest.Server {
 	var ports []any
 	for _, s := range g.Sentinels {
 		master := fields(s.Do("SENTINEL", "MASTER", redistest.GroupName))
-		if master["flags"] != "master" || master["num-slaves"] != "2" {
+		if master["flags"] != "master" || master["num-slaves"] != strconv.Itoa(len(g.Servers)-1) {
 			return nil
 		}
 		ports = append(ports, master["port"])

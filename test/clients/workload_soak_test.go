@@ -45,7 +45,8 @@ type workload struct {
 }
 
 // failOverUnderLoad calls command under load, when the group has settled, and judges the leases.
-func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, command func(master *redistest.Server)) verdict {
+// Command reports whether the master is going to change.
+func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, command func(master *redistest.Server) bool) verdict {
 	old := awaitSettled(tb, g)
 	w := &workload{TB: tb, holders: holders, prefix: rand.Text()[:4] + "-", stop: make(chan struct{}), stopLong: make(chan struct{})}
 	tb.Cleanup(func() { w.starting.Wait(); w.calls.Wait() })
@@ -53,11 +54,13 @@ func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, comm
 	time.Sleep(time.Second)
 
 	from := monotonic()
-	command(old)
-	var master *redistest.Server
+	changes := command(old)
+	commanded, master := monotonic(), old
 	eventually(tb, "the failover has ended", func() bool {
-		master = successor(g, old)
-		return master != nil && monotonic()-from > recoveryTime
+		if changes {
+			master = successor(g, old)
+		}
+		return master != nil && monotonic()-commanded > recoveryTime
 	})
 	until := monotonic()
 	close(w.stop)

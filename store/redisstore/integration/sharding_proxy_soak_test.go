@@ -4,14 +4,12 @@ package integration
 
 import (
 	"crypto/rand"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
-	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
@@ -59,26 +57,5 @@ func TestRealProxyConformance(t *testing.T) {
 	concurrently(t, map[string]func(*testing.T){
 		"envoy":   func(t *testing.T) { checkAddress("redis://" + redistest.StartEnvoy(t, server(t), server(t)))(t) },
 		"haproxy": func(t *testing.T) { checkAddress("redis://" + redistest.StartHAProxy(t, server(t)))(t) },
-	})
-}
-
-// TestRealProxyC001FailoverBehindHAProxy checks that held locks, a waiter and new locks
-// all follow a planned failover.
-func TestRealProxyC001FailoverBehindHAProxy(t *testing.T) {
-	spec := redistest.Spec{Args: []string{"--repl-diskless-sync-delay", "0"}}
-	master, replica := redistest.Start(t, spec), redistest.Start(t, spec)
-	host, port, _ := net.SplitHostPort(master.Addr())
-	replica.Do("REPLICAOF", host, port)
-	waitFor := func(state string) {
-		testutil.Eventually(t, "the first server reports "+state, func() bool {
-			return strings.Contains(master.Do("INFO", "replication").(string), state)
-		})
-	}
-	waitFor("state=online")
-	const ttl = 6 * time.Second
-	useTwentyLocks(t, "redis://"+redistest.StartHAProxy(t, master, replica), ttl, func() {
-		master.Do("FAILOVER")
-		waitFor("master_link_status:up")
-		time.Sleep(ttl)
 	})
 }

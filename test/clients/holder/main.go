@@ -22,6 +22,7 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strconv"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -39,8 +40,12 @@ func main() {
 	case "url":
 		serve(holdfast.Open(context.Background(), url, nil))
 	case "own":
+		url, replicas, _ := strings.Cut(url, "?replicas=")
 		hosts, master, _ := strings.Cut(strings.TrimPrefix(url, "redis+sentinel://"), "/")
-		serve(redisstore.New(redis.NewFailoverClient(&redis.FailoverOptions{MasterName: master, SentinelAddrs: strings.Split(hosts, ",")}), nil))
+		rdb := redis.NewFailoverClient(&redis.FailoverOptions{MasterName: master, SentinelAddrs: strings.Split(hosts, ",")})
+		var o redisstore.Options
+		o.Replicas, _ = strconv.Atoi(replicas)
+		serve(redisstore.New(rdb, &o))
 	case "job":
 		work()
 	}

@@ -23,11 +23,17 @@ func StartEnvoy(tb testing.TB, servers ...*Server) string {
 	return startRealProxy(tb, "envoy.yaml", servers, "envoy", "--concurrency", "1", "--disable-hot-restart", "-l", "error", "-c")
 }
 
-// StartHAProxy starts HAProxy in TCP mode and returns its address. New connections
-// go to the first server that is a master, and open ones are left alone.
+// StartHAProxy starts HAProxy in TCP mode and returns its address. Connections go
+// to any server that calls itself a master, and are closed when it stops doing so.
 func StartHAProxy(tb testing.TB, servers ...*Server) string {
 	tb.Helper()
-	return startRealProxy(tb, "haproxy.cfg", servers, "haproxy", "-db", "-f")
+	return startRealProxy(tb, "haproxy.cfg", servers, HAProxy(tb), "-db", "-f")
+}
+
+// HAProxy returns the path of that program.
+func HAProxy(tb testing.TB) string {
+	tb.Helper()
+	return servertest.Program(tb, "HOLDFAST_HAPROXY", "haproxy", "/usr/sbin/haproxy")
 }
 
 // startRealProxy runs a command with the path of its configuration as the last

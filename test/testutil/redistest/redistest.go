@@ -42,7 +42,7 @@ type Spec struct {
 	// make tests quick, but also shorten the faults that users meet.
 	Defaults bool
 
-	// Replicas is the number of replicas of each master in a Cluster. The default is 1.
+	// Replicas is the number of replicas of each master. The default is 1 in a Cluster, and 2 in a Group.
 	Replicas int
 
 	// SlowClock runs the wall clock at a twentieth of its speed, so that expiries of a few

@@ -1,6 +1,7 @@
 package redistest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -17,7 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// A Group is a local Sentinel deployment: one master, two replicas and three
+// A Group is a local Sentinel deployment: one master, its replicas and three
 // sentinels. Each is a [Server], so faults such as clock skew can be injected
 // into one process. A Group is not safe for concurrent use.
 type Group struct {
@@ -30,7 +31,7 @@ type Group struct {
 // GroupName is the master name in the sentinels' configuration.
 const GroupName = "mymaster"
 
-// groupSize is both the number of servers and the number of sentinels.
+// groupSize is the number of sentinels, and by default that of the servers.
 const groupSize = 3
 
 // Values of Sentinel's down-after-milliseconds. The long one is the default and
@@ -120,7 +121,8 @@ func startGroup(spec Spec) (*Group, string, error) {
 
 func (g *Group) launch(spec Spec, dir string) error {
 	secret := newSecret()
-	for i := range 2 * groupSize {
+	servers := 1 + cmp.Or(spec.Replicas, groupSize-1)
+	for i := range servers + groupSize {
 		s := &Server{spec: spec, dir: filepath.Join(dir, fmt.Sprint(i)), secret: secret}
 		var err error
 		if s.addr, err = servertest.ReserveAddr(); err != nil {
@@ -130,7 +132,7 @@ func (g *Group) launch(spec Spec, dir string) error {
 			return err
 		}
 		switch {
-		case i >= groupSize:
+		case i >= servers:
 			s.sentinelConf = filepath.Join(s.dir, "sentinel.conf")
 			g.Sentinels = append(g.Sentinels, s)
 			continue
