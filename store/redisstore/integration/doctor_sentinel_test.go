@@ -30,7 +30,7 @@ func plannedFindings(t *testing.T, c *holdfast.Client) (text string) {
 func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 	t.Parallel()
 	g := redistest.StartGroup(t, redistest.Spec{})
-	procedure := "CLIENT PAUSE 22000 WRITE"
+	procedure := "the script in docs/stores/redis.md"
 	if strings.Contains(g.Servers[0].Do("INFO", "server").(string), "valkey_version:9") {
 		procedure = "COORDINATED"
 	}
@@ -42,7 +42,8 @@ func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 		}
 	}
 	fromURL := openURL(t, "redis+sentinel://"+g.Sentinels[0].Addr()+"/"+redistest.GroupName)
-	check(fromURL, "fine", "SENTINEL FAILOVER "+redistest.GroupName)
+	check(fromURL, "fine", "this client pauses")
+	check(openURL(t, g.URL()+"?replicas=1"), "fine", "with replicas=1, a plain SENTINEL FAILOVER")
 
 	o := failoverOptions(g)
 	o.ReadTimeout = waitTimeout
@@ -61,10 +62,16 @@ func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 		t.Errorf("findings without sentinels: %s", got)
 	}
 
+	g.Servers[0].Do("CONFIG", "SET", "min-replicas-to-write", 1)
+	const setting = "with min-replicas-to-write 1, a plain SENTINEL FAILOVER"
+	check(fromURL, "fine", setting)
+	check(own, "warning", setting)
+
 	unlisted := g.Sentinels[2]
 	unlisted.Do("ACL", "SETUSER", "default", "-subscribe")
 	check(fromURL, "warning "+unlisted.Addr(), "ACL SETUSER default +subscribe")
 	unlisted.Kill()
 	check(fromURL, "warning "+unlisted.Addr(), "cannot listen")
+	check(fromURL, "warning "+unlisted.Addr(), setting)
 	check(openURL(t, g.URL()), "warning "+unlisted.Addr(), "cannot listen")
 }

@@ -182,3 +182,10 @@ func TestClusterFailoverTakesTwiceTheLongestNodeTimeout(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingThatNeedsAReplicaIsNamedWithoutConfig(t *testing.T) {
+	s := &snapshot{requiredReplicas: 2, info: serverinfo.Fields{"min_slaves_good_slaves": "2"}}
+	if got := s.fullCopyRisk(); !strings.HasPrefix(got, "with min-replicas-to-write and replicas=2,") {
+		t.Errorf("got %q, want both settings", got)
+	}
+}

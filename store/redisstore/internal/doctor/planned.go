@@ -18,9 +18,13 @@ const (
 
 // checkAnnouncements checks that the client would hear of a failover from each sentinel.
 func (d *Doctor) checkAnnouncements(surveys []survey, master *snapshot) (findings []driver.Finding) {
-	procedure := master.safeFailover(d.Sentinels.Name)
+	procedure, copyRisk := master.safeFailover(d.Sentinels.Name), master.fullCopyRisk()
+	risk := plannedRisk + " To avoid that, " + procedure + "."
+	if copyRisk != "" {
+		risk = plannedRisk + " Also, " + copyRisk + ". To avoid both, " + procedure + "."
+	}
 	for _, s := range surveys {
-		f := driver.Finding{Check: plannedCheck, Severity: driver.Warning, Node: s.addr, Risk: plannedRisk + " To avoid that, " + procedure + "."}
+		f := driver.Finding{Check: plannedCheck, Severity: driver.Warning, Node: s.addr, Risk: risk}
 		missing := s.missingPermissions()
 		switch {
 		case s.err != nil:
@@ -38,6 +42,9 @@ func (d *Doctor) checkAnnouncements(surveys []survey, master *snapshot) (finding
 		return findings
 	}
 	found := "this client pauses for SENTINEL FAILOVER; for those that do not, " + procedure
+	if copyRisk != "" {
+		found = copyRisk + "; " + procedure
+	}
 	return []driver.Finding{{Check: plannedCheck, Severity: driver.Fine, Found: found}}
 }
 
@@ -59,22 +66,45 @@ func (s *snapshot) checkUnannounced() []driver.Finding {
 	if !s.watched {
 		return nil
 	}
-	return []driver.Finding{{
+	procedure := s.safeFailover("NAME")
+	f := driver.Finding{
 		Check: plannedCheck, Severity: driver.Warning, Risk: plannedRisk,
 		Found:  "sentinels watch this server, but the client cannot hear when they begin a failover",
-		Remedy: "Open the client from a redis+sentinel:// URL. Otherwise, " + s.safeFailover("NAME") + ".",
-	}}
+		Remedy: "Open the client from a redis+sentinel:// URL. Otherwise, " + procedure + ".",
+	}
+	if copyRisk := s.fullCopyRisk(); copyRisk != "" {
+		f.Risk += " Also, " + copyRisk + "."
+		f.Remedy = "To avoid both, " + procedure + "."
+	}
+	return []driver.Finding{f}
+}
+
+// fullCopyRisk names the settings with which renewals need a replica, and is empty if there are none.
+// After a plain SENTINEL FAILOVER, the new master has no replica until one has loaded a full copy.
+func (s *snapshot) fullCopyRisk() string {
+	var settings []string
+	_, counted := s.info["min_slaves_good_slaves"] // INFO has this field only if the setting is in force.
+	if counted {
+		settings = append(settings, strings.TrimSpace("min-replicas-to-write "+s.config["min-replicas-to-write"]))
+	}
+	if s.requiredReplicas > 0 {
+		settings = append(settings, fmt.Sprintf("replicas=%d", s.requiredReplicas))
+	}
+	if len(settings) == 0 {
+		return ""
+	}
+	return "with " + strings.Join(settings, " and ") + ", a plain SENTINEL FAILOVER stops all renewals until a replica has loaded a full copy"
 }
 
 // safeFailover returns the procedure that protects every client of this server.
 func (s *snapshot) safeFailover(name string) string {
 	valkey, redis := s.info["valkey_version"], s.info["redis_version"]
-	paused := fmt.Sprintf("send CLIENT PAUSE 22000 WRITE to the master before SENTINEL FAILOVER %s", name)
+	const script = "fail over with the script in docs/stores/redis.md"
 	switch {
 	case valkey != "" && !serverinfo.Older(valkey, "9.0"):
 		return fmt.Sprintf("fail over with SENTINEL FAILOVER %s COORDINATED", name)
 	case strings.HasPrefix(redis, "6.0."):
-		return "upgrade to Redis 6.2, and then " + paused
+		return "upgrade to Redis 6.2, and then " + script
 	}
-	return paused
+	return script
 }
