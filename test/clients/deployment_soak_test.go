@@ -96,6 +96,15 @@ func (d *deployment) setPriority(replica *redistest.Server, priority string) {
 	})
 }
 
+// awaitSuccessor waits until all sentinels name another master, and returns it.
+func (d *deployment) awaitSuccessor(old *redistest.Server) (master *redistest.Server) {
+	eventually(d, "the sentinels have replaced the master", func() bool {
+		master = d.group.Master()
+		return master != old
+	})
+	return master
+}
+
 // proxyURL returns the URL for a proxy's address.
 func (d *deployment) proxyURL(addr string) string { return "redis://" + addr + d.query }
 

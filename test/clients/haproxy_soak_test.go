@@ -102,16 +102,12 @@ func (d *deployment) crashAndReturn(proxy string) {
 }
 
 // awaitReplacement waits until the sentinels have replaced a master by themselves.
-func (d *deployment) awaitReplacement(old *redistest.Server) (master *redistest.Server) {
+func (d *deployment) awaitReplacement(old *redistest.Server) *redistest.Server {
 	// A split vote is repeated after twice this time, which is six minutes by default.
 	for _, s := range d.group.Sentinels {
 		s.Do("SENTINEL", "SET", redistest.GroupName, "failover-timeout", 10000)
 	}
-	eventually(d, "the sentinels have replaced the master", func() bool {
-		master = d.group.Master()
-		return master != old
-	})
-	return master
+	return d.awaitSuccessor(old)
 }
 
 // countGrants lets new clients try a name until twenty have been answered.

@@ -26,6 +26,9 @@ const (
 	outcomeUnknown = 3
 )
 
+// harms are the findings that a planned failover must not have. Calls may fail while the master changes.
+var harms = []string{overlap, lostLease, strandedLock, idleHolder}
+
 // This test and the next are not parallel, because the promise needs replicas that keep up.
 // The release check also runs this one on other versions of Redis, and on Valkey.
 func TestDocumentedFailoversCostNoLock(t *testing.T) {
@@ -52,11 +55,7 @@ func TestDocumentedFailoversCostNoLock(t *testing.T) {
 			d.checkDoctorIsContent()
 		}
 		copies := d.fullCopies()
-		v := failOverUnderLoad(t, d.group, d.startHolders(), func(*redistest.Server) bool {
-			procedure(d)
-			return true
-		})
-		v.forbid(t, overlap, lostLease, strandedLock, idleHolder)
+		d.underLoad(true, func() { procedure(d) }).forbid(t, harms...)
 		awaitSettled(t, d.group)
 		if now := d.fullCopies(); now != copies {
 			t.Errorf("the servers' counts of full copies went from %s to %s", copies, now)
@@ -66,16 +65,9 @@ func TestDocumentedFailoversCostNoLock(t *testing.T) {
 
 func TestFailoverScriptSurvivesFaults(t *testing.T) {
 	needRedis(t, 6, 2)
-	harmless := []string{overlap, lostLease, strandedLock, idleHolder}
-	underLoad := func(d *deployment, changes bool, procedure func()) verdict {
-		return failOverUnderLoad(d, d.group, d.startHolders(), func(*redistest.Server) bool {
-			procedure()
-			return changes
-		})
-	}
 	completes := func(hook string) func(*deployment) {
 		return func(d *deployment) {
-			underLoad(d, true, func() { d.runScript(hook, masterReplaced, "has replaced") }).forbid(d, harmless...)
+			d.underLoad(true, func() { d.runScript(hook, masterReplaced, "has replaced") }).forbid(d, harms...)
 		}
 	}
 	sideBySide(t, map[string]func(*deployment){
@@ -84,23 +76,23 @@ func TestFailoverScriptSurvivesFaults(t *testing.T) {
 		"NOGOODSLAVE": func(d *deployment) {
 			d.setPriority(d.group.Servers[1], "0")
 			d.setPriority(d.group.Servers[2], "0")
-			underLoad(d, false, func() { d.runScript("", masterKept, "NOGOODSLAVE") }).forbid(d, harmless...)
+			d.underLoad(false, func() { d.runScript("", masterKept, "NOGOODSLAVE") }).forbid(d, harms...)
 		},
 		"an abort, and a promotion after it": func(d *deployment) {
 			chosen := d.group.Servers[1]
 			d.setPriority(chosen, "1")
-			underLoad(d, false, func() {
+			d.underLoad(false, func() {
 				d.runScript(fmt.Sprint("kill -STOP ", chosen.Pid()), masterKept, "no replica was promoted")
 				chosen.Thaw()
 				eventually(d, "the replica has been promoted", func() bool { return info(chosen, "role") == "master" })
-			}).forbid(d, harmless...)
+			}).forbid(d, harms...)
 			if d.group.Master() != d.group.Servers[0] {
 				d.Error("the master has changed after the abort")
 			}
 		},
 		// The others replace the paused master, which can take longer than a lease survives.
 		"the sentinel dies": func(d *deployment) {
-			underLoad(d, true, func() {
+			d.underLoad(true, func() {
 				d.runScript(fmt.Sprintf(`"$CLI" "$@"; kill -KILL %d; exit`, d.group.Sentinels[0].Pid()), masterReplaced, "has replaced")
 			}).forbid(d, overlap)
 		},
@@ -184,15 +176,23 @@ func needRedis(t *testing.T, version ...int) {
 	}
 }
 
-// startHolders returns clients that connect in each way.
-func (d *deployment) startHolders() []holder {
-	program, proxied := holderProgram(d), commandSite(d.T, d.proxyURL(d.startProxy()))
-	return []holder{
+// underLoad runs a procedure among clients that connect in each way.
+func (d *deployment) underLoad(changesMaster bool, procedure func()) verdict {
+	proxy := d.startProxy()
+	program, proxied := holderProgram(d), commandSite(d.T, d.proxyURL(proxy))
+	holders := []holder{
 		d.startHolder("Sentinel URL", program+" url"),
 		proxied.startHolder("proxy 1", program+" url"),
 		d.startHolder("own client", program+" own"),
 		proxied.startHolder("proxy 2", program+" url"),
 	}
+	return failOverUnderLoad(d, d.group, holders, func(old *redistest.Server) bool {
+		procedure()
+		if changesMaster {
+			d.awaitProxy(proxy, d.awaitSuccessor(old))
+		}
+		return changesMaster
+	})
 }
 
 func (d *deployment) checkDoctorIsContent() {
@@ -233,7 +233,7 @@ func (d *deployment) runScript(hook string, code int, message string) {
 	out, _ := cmd.CombinedOutput()
 	d.Logf("the script took %v", time.Since(began).Round(time.Millisecond))
 	if got := cmd.ProcessState.ExitCode(); got != code || !strings.Contains(string(out), message) {
-		d.Errorf("the script exited with %d, want %d and %q:\n%s", got, code, message, out)
+		d.Fatalf("the script exited with %d, want %d and %q:\n%s", got, code, message, out)
 	}
 
 	d.checkWrite(old, code)
