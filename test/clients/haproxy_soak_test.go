@@ -5,6 +5,7 @@ package clients
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,21 +85,20 @@ func (d *deployment) secondHolders(proxy string) (n int, lost error) {
 	servertest.Check(d, err)
 	defer lease.Unlock()
 	d.group.WaitReady()
-	d.crashAndReturn(proxy)
+	d.group.Partition(d.crashAndReturn(proxy)) // The clients must not race with its demotion.
 	n = countGrants(d, url, "held")
 	return n, context.Cause(lease.Context())
 }
 
-// crashAndReturn kills the master, and starts it again as an empty master when it has been
-// replaced. The sentinels cannot demote it, so that the trial does not race with them.
-func (d *deployment) crashAndReturn(proxy string) {
-	old := d.group.Servers[0]
+// crashAndReturn kills the master, and starts it again as an empty master when it has been replaced.
+func (d *deployment) crashAndReturn(proxy string) (old *redistest.Server) {
+	old = d.group.Servers[0]
 	old.Wipe()
 	master := d.awaitReplacement(old)
 	d.awaitProxy(proxy, master)
-	eventually(d, "the new master has a replica", func() bool { return master.Do("WAIT", 1, 100) != int64(0) })
+	eventually(d, "the new master has a replica", func() bool { return strings.Contains(info(master, "slave0"), "state=online") })
 	old.Restart()
-	d.group.Partition(old)
+	return old
 }
 
 // awaitReplacement waits until the sentinels have replaced a master by themselves.
