@@ -26,7 +26,7 @@ func TestDrillTellsSafeFailoversFromUnsafeOnes(t *testing.T) {
 			time.Sleep(3 * time.Second) // the lag
 			d.group.Sentinels[0].Do("SENTINEL", "FAILOVER", redistest.GroupName)
 			d.awaitDemotion(old)
-			wantLostLeases(t, drill.End())
+			wantHarm(t, drill.End())
 		},
 		"finds a plain failover that needs a full copy": func(t *testing.T) {
 			d := deploy(t, setup{advised: true})
@@ -45,7 +45,7 @@ func TestDrillTellsSafeFailoversFromUnsafeOnes(t *testing.T) {
 			d.group.Servers[0].Do("CLIENT", "PAUSE", 22000, "WRITE")
 			d.group.Sentinels[0].Do("SENTINEL", "FAILOVER", redistest.GroupName)
 			d.awaitDemotion(d.group.Servers[0])
-			wantLostLeases(t, drill.End())
+			wantHarm(t, drill.End())
 		},
 		"finds a proxy that checks only the role": func(t *testing.T) {
 			d := deploy(t, setup{downAfter: 5 * time.Second})
@@ -93,10 +93,10 @@ func summary(r drilltest.Result) string {
 		r.Code, r.LongestPause, r.LeasesLost, r.Leases, r.SecondHolders, r.LocksStranded)
 }
 
-// wantLostLeases is for faults in which a second holder depends on when the first one renews.
-func wantLostLeases(t *testing.T, r drilltest.Result) {
-	if t.Log(summary(r)); !r.HasFinding() || r.LeasesLost == 0 {
-		t.Errorf("want lost leases, got %v", r)
+// wantHarm is for faults that show as a lost lease or a second holder, whichever client acts first.
+func wantHarm(t *testing.T, r drilltest.Result) {
+	if t.Log(summary(r)); !r.HasFinding() || r.LeasesLost+r.SecondHolders == 0 {
+		t.Errorf("want lost leases or second holders, got %v", r)
 	}
 }
 

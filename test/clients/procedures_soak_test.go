@@ -29,7 +29,7 @@ const (
 // harms are the findings that a planned failover must not have. Calls may fail while the master changes.
 var harms = []string{overlap, lostLease, strandedLock, idleHolder}
 
-// This test and the next are not parallel, because the promise needs replicas that keep up.
+// The script's tests are not parallel, because it refuses servers that are slow to answer.
 // The release check also runs this one on other versions of Redis, and on Valkey.
 func TestDocumentedFailoversCostNoLock(t *testing.T) {
 	type trial struct {
@@ -96,13 +96,19 @@ func TestFailoverScriptSurvivesFaults(t *testing.T) {
 				d.runScript(fmt.Sprintf(`"$CLI" "$@"; kill -KILL %d; exit`, d.group.Sentinels[0].Pid()), masterReplaced, "has replaced")
 			}).forbid(d, overlap)
 		},
+		"the sentinel dies, and the others are patient": func(d *deployment) {
+			awaitSettled(d, d.group)
+			for _, s := range d.group.Sentinels {
+				s.Do("SENTINEL", "SET", redistest.GroupName, "down-after-milliseconds", 600000)
+			}
+			d.runScript(fmt.Sprint("kill -KILL ", d.group.Sentinels[0].Pid()), outcomeUnknown, "the outcome is unknown")
+		},
 	}, func(t *testing.T, trial func(*deployment)) {
 		trial(deploy(t, setup{downAfter: 5 * time.Second, advised: true}))
 	})
 }
 
 func TestFailoverScriptChangesNothingIfItCannotStart(t *testing.T) {
-	t.Parallel()
 	needRedis(t, 6, 2)
 	type obstacle struct {
 		put     func(g *redistest.Group)
@@ -130,17 +136,7 @@ func TestFailoverScriptChangesNothingIfItCannotStart(t *testing.T) {
 	})
 }
 
-// The other sentinels do not replace the master in this time, and the dead one might have.
-func TestFailoverScriptKeepsThePauseIfTheOutcomeIsUnknown(t *testing.T) {
-	t.Parallel()
-	needRedis(t, 6, 2)
-	d := deploy(t, setup{downAfter: 10 * time.Minute})
-	awaitSettled(t, d.group)
-	d.runScript(fmt.Sprint("kill -KILL ", d.group.Sentinels[0].Pid()), outcomeUnknown, "the outcome is unknown")
-}
-
 func TestFailoverScriptUsesPasswordsAndTLS(t *testing.T) {
-	t.Parallel()
 	needRedis(t, 6, 2)
 	g := redistest.StartGroup(t, redistest.Spec{Defaults: true, TLS: true, Password: "of the sentinels", ACL: []string{"admin on >secret +@all"}})
 	d := &deployment{site: siteAt(t, g.URL(), root, t.TempDir()), group: g}

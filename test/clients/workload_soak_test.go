@@ -25,8 +25,8 @@ const (
 	recoveryTime = 5 * time.Second
 )
 
-// bursts admits one workload at a time to its densest seconds, so that groups which run side by
-// side do not starve their servers.
+// bursts admits one workload at a time to its densest seconds and its command, so that groups which
+// run side by side do not starve their servers.
 var bursts sync.Mutex
 
 // A workload is the use of locks around one failover. The holders take turns on a busy name, and
@@ -36,6 +36,7 @@ type workload struct {
 	holders []holder
 	prefix  string
 
+	commanded       chan struct{} // closed when the command has returned
 	stop, stopLong  chan struct{} // end the new calls, and the long leases
 	starting, calls sync.WaitGroup
 	long            []*lease
@@ -48,13 +49,19 @@ type workload struct {
 // Command reports whether the master is going to change.
 func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, command func(master *redistest.Server) bool) verdict {
 	old := awaitSettled(tb, g)
-	w := &workload{TB: tb, holders: holders, prefix: rand.Text()[:4] + "-", stop: make(chan struct{}), stopLong: make(chan struct{})}
+	w := &workload{
+		TB: tb, holders: holders, prefix: rand.Text()[:4] + "-",
+		commanded: make(chan struct{}), stop: make(chan struct{}), stopLong: make(chan struct{}),
+	}
 	tb.Cleanup(func() { w.starting.Wait(); w.calls.Wait() })
 	w.start()
 	time.Sleep(time.Second)
 
 	from := monotonic()
-	changes := command(old)
+	changes := func() bool {
+		defer close(w.commanded)
+		return command(old)
+	}()
 	commanded, master := monotonic(), old
 	eventually(tb, "the failover has ended", func() bool {
 		if changes {
@@ -95,7 +102,7 @@ func (w *workload) start() {
 		for _, l := range brief {
 			w.await(nil, l)
 		}
-		bursts.Unlock()
+		w.calls.Go(func() { <-w.commanded; bursts.Unlock() })
 		for i := burstSize; w.pause(time.Second); i++ {
 			w.startBrief(i)
 			w.startLong(i)
