@@ -17,9 +17,9 @@ const drillNotes = `The result:
   locks stranded    locks without a live holder that the store still had 5s
                     after it had recovered
 
-The load is fixed: five clients, a new one each second, 26 names, and about 70
-calls a second. On Kubernetes, S3 and MongoDB, it is three clients, a new one
-every 10s, the names NAME:1 to NAME:8, and about 5 calls a second.
+The load is fixed: five clients, one or two new ones each second, 26 names, and
+about 70 calls a second. On Kubernetes, S3 and MongoDB, it is three clients, new
+ones every 10s, the names NAME:1 to NAME:8, and about 5 calls a second.
 
 Exit codes (0 to 3 are like those of doctor):
     0  the locks came through the interruptions of this run

@@ -281,17 +281,26 @@ func (w *workload) tryHeld(c *holdfast.Client) {
 // visit connects anew, which is the only way to find a second master behind a proxy. A new client
 // also has no token that it must exceed, so it shows whether the store's tokens grow.
 func (w *workload) visit() {
+	// A proxy that picks its servers in turn would otherwise give every visitor the same one.
+	if rand.N(2) == 0 {
+		w.withNewClient(func(*holdfast.Client) {})
+	}
+	w.withNewClient(func(c *holdfast.Client) {
+		w.tryHeld(c)
+		w.holdFor(w.try(c, w.plan.visited, false), 0)
+	})
+}
+
+func (w *workload) withNewClient(f func(*holdfast.Client)) {
 	var c *holdfast.Client
 	err := w.ledger.call(w.running, false, func() (err error) {
 		c, err = w.open(w.running)
 		return err
 	})
-	if err != nil {
-		return
+	if err == nil {
+		f(c)
+		closeAll(c)
 	}
-	defer closeAll(c)
-	w.tryHeld(c)
-	w.holdFor(w.try(c, w.plan.visited, false), 0)
 }
 
 // findStranded looks up the names that have had no lease for too long.
