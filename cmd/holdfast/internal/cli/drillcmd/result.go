@@ -33,7 +33,7 @@ func (r result) severity() holdfast.Severity {
 		return holdfast.Critical
 	case r.lost() > 0, r.stranded > 0, r.unfinished:
 		return holdfast.Warning
-	case r.interruptions == 0, r.blurred, r.excused > 0, r.unsettled:
+	case r.interruptions == 0, r.blurred, r.excused > 0, r.unsettled, r.neededTTL() > 0:
 		return holdfast.Unchecked
 	}
 	return holdfast.Fine
@@ -86,6 +86,8 @@ func (r result) advice() (list []string) {
 		list = append(list, "The drill saw no interruption, so it cannot tell whether anything was tested. A very brief one can pass unseen.")
 	case r.unsettled:
 		list = append(list, "The drill ended too soon after an interruption to tell what that did. Repeat it, and let it run longer.")
+	case !r.blurred && r.excused == 0:
+		list = append(list, "No lease was lost, but at another moment the same pause may end some. The drill cannot tell that this TTL is enough.")
 	default:
 		list = append(list, "The drill therefore cannot tell what the interruption did. Repeat it on a machine that is not busy.")
 	}

@@ -249,3 +249,10 @@ func TestSecondDrillWithTheSameNameIsRefused(t *testing.T) {
 		}).want(holdfast.Unchecked, "leases lost 0")
 	})
 }
+
+func TestPauseThatOnlyLuckOutlastedIsNoCleanResult(t *testing.T) {
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() { s.outage(driver.ErrUnavailable, 14*time.Second) })
+		o.want(holdfast.Unchecked, "leases lost 0", "--ttl 35s", "at another moment")
+	})
+}
