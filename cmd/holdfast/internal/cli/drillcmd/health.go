@@ -33,7 +33,7 @@ type health struct {
 	interruptions int
 	longest       time.Duration
 	stalled       time.Duration // the sum of all stalls
-	blurred       bool          // a long stall came too near to an interruption to measure it
+	blurred       bool          // stalls came too near to an interruption to measure it
 }
 
 type request struct {
@@ -59,8 +59,15 @@ func (h *health) readClock() {
 	h.stalled += stall
 	if stall >= longStall {
 		h.stallAt = now
-		h.blurred = h.blurred || h.open != nil
 		h.emit(stalledEvent(stall))
+	}
+	h.noteBlur()
+}
+
+// noteBlur notes if the stalls within an interruption add up to a long one.
+func (h *health) noteBlur() {
+	if h.open != nil && h.stalled-h.open.first.stalled >= longStall {
+		h.blurred = true
 	}
 }
 
@@ -124,6 +131,7 @@ func (h *health) noteTrouble(r *request, cause error) {
 	}
 	h.troubleAt = h.now
 	h.open.pause = h.age(&h.open.first)
+	h.noteBlur()
 	h.longest = max(h.longest, h.open.pause)
 }
 

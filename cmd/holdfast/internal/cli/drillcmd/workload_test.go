@@ -236,6 +236,14 @@ func TestSuspendIsNotBlamedOnTheStore(t *testing.T) {
 		if o.longestPause > 5*time.Second {
 			s.Errorf("the pause of %v includes the suspend", o.longestPause)
 		}
+
+		s.drill(defaultTTL, func() {
+			defer s.cut(driver.ErrUnavailable)()
+			for range 10 {
+				time.Sleep(300 * time.Millisecond)
+				suspended.Add(int64(700 * time.Millisecond))
+			}
+		}).want(holdfast.Unchecked, "cannot tell what the interruption did")
 	})
 }
 
