@@ -124,9 +124,9 @@ func (d *command) run() error {
 	w.ledger.noteEnd()
 	view.follow(settling, w.ledger.isSettled, func(time.Duration) string { return "ending after the last checks; Ctrl-C skips them" })
 
-	r := w.finish()
-	if err := view.end(r); err != nil {
-		return err
+	r, events := w.finish()
+	if err := view.end(r, events); err != nil {
+		return &exit.Error{Code: exit.ForSeverity(holdfast.Unchecked), Err: err} // The usual code would mean a lost lease.
 	}
 	return exit.Silent(exit.ForSeverity(r.severity()))
 }

@@ -22,13 +22,13 @@ type event struct {
 
 func interruptedEvent(ago time.Duration, cause error, slow time.Duration) event {
 	if cause == nil {
-		return event{Event: "interrupted", ago: ago, Message: fmt.Sprintf("the store stopped answering within %v", slow)}
+		return event{Event: "interrupted", ago: ago, Message: fmt.Sprintf("requests began to take more than %v", slow)}
 	}
 	return event{Event: "interrupted", ago: ago, Message: "requests began to fail", Error: cause.Error()}
 }
 
 func recoveredEvent(ago time.Duration, i *interruption) event {
-	e := event{Event: "recovered", ago: ago, Duration: lockjson.Seconds(i.pause), Message: "the store answers again, after " + seconds(i.pause)}
+	e := event{Event: "recovered", ago: ago, Duration: lockjson.Seconds(i.pause), Message: "the store answers again, after " + pauseText(i.pause)}
 	if i.cause != nil {
 		e.Error = i.cause.Error()
 	}

@@ -25,7 +25,7 @@ Exit codes (0 to 3 are like those of doctor):
     0  the locks came through the interruptions of this run
     1  a lease was lost, a lock was stranded, or the store did not recover
     2  a lock had a second holder, or a token went back
-    3  the drill cannot tell: it saw no interruption, or stood still itself
+    3  the drill cannot tell, and says why, as when it saw no interruption
    64  invalid flag or value
    69  the store is unreachable
    75  another drill has the same --name

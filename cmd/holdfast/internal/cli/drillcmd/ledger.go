@@ -3,6 +3,7 @@ package drillcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +22,7 @@ type ledger struct {
 
 	began         time.Time
 	interruptedAt *interruption // the one that was open at the end
+	unfinished    bool          // its requests still failed when the workload stopped
 }
 
 // An account is the state of one name.
@@ -106,7 +108,7 @@ func (l *ledger) call(ctx context.Context, timed bool, f func() error) error {
 	leave()
 	err := f()
 	defer l.enter()()
-	if ctx.Err() != nil {
+	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		delete(l.health.inFlight, r)
 	} else {
 		l.health.receive(r, err)
@@ -226,7 +228,7 @@ func (l *ledger) noteHold(name, fingerprint string) {
 	default:
 		a.strandsAt = l.freeSince(a)
 		l.tally.stranded++
-		l.emit(event{Event: "stranded", Name: name, Message: "the store keeps a lock whose lease has ended"})
+		l.emit(event{Event: "stranded", Name: name, Message: fmt.Sprintf("the store keeps %q, whose lease has ended", name)})
 	}
 }
 
@@ -250,7 +252,15 @@ func (l *ledger) noteEnd() {
 	l.interruptedAt = l.health.open
 }
 
-// result returns the findings so far.
+// noteStop records whether that interruption goes on. If so, some pulse fails in each beat.
+func (l *ledger) noteStop() {
+	defer l.enter()()
+	h := &l.health
+	failing := h.now.Sub(h.troubleAt) <= h.plan.beat+tick
+	l.unfinished = h.open != nil && h.open == l.interruptedAt && failing
+}
+
+// result returns the findings.
 func (l *ledger) result() result {
 	settled := l.isSettled()
 	defer l.enter()()
@@ -258,7 +268,7 @@ func (l *ledger) result() result {
 	r := result{
 		ttl: h.plan.ttl, length: h.now.Sub(l.began), interruptions: h.interruptions, longestPause: h.longest,
 		stalled: h.stalled, blurred: h.blurred, quarantined: !h.quarantine.IsZero(), unsettled: !settled,
-		unfinished: h.open != nil && h.open == l.interruptedAt,
+		unfinished: l.unfinished, stillQuarantined: h.now.Sub(h.quarantine) < recoveryLimit, prefix: h.plan.prefix,
 	}
 	r.starved = !h.stallAt.IsZero() || h.stalled > r.length/10
 	for _, a := range l.names {
@@ -266,5 +276,6 @@ func (l *ledger) result() result {
 		l.endStrand(a)
 	}
 	r.tally = l.tally
+	r.leftLocks = r.stillStranded || h.open != nil
 	return r
 }

@@ -11,18 +11,21 @@ import (
 // A result is what a drill has found.
 type result struct {
 	tally
+	prefix        string
 	ttl, length   time.Duration
 	interruptions int
 	longestPause  time.Duration
 	stalled       time.Duration
 
-	unfinished    bool // the store had not recovered at the end
-	unsettled     bool // the drill ended too soon after an interruption to see its consequences
-	stillStranded bool // a lock was stranded at the end
-	quarantined   bool
-	starved       bool // the stalls are worth a word
-	blurred       bool // see health.blurred
-	ttlRefused    bool // the store does not allow the TTL that the longest pause needs
+	unfinished       bool // the store had not recovered at the end
+	unsettled        bool // the drill ended too soon after an interruption to see its consequences
+	stillStranded    bool // a lock was stranded at the end
+	quarantined      bool
+	stillQuarantined bool
+	leftLocks        bool // some locks may not have been released
+	starved          bool // the stalls are worth a word
+	blurred          bool // see health.blurred
+	ttlRefused       bool // the store does not allow the TTL that the longest pause needs
 }
 
 func (t tally) lost() int { return t.erased + t.expired }
@@ -33,7 +36,7 @@ func (r result) severity() holdfast.Severity {
 		return holdfast.Critical
 	case r.lost() > 0, r.stranded > 0, r.unfinished:
 		return holdfast.Warning
-	case r.interruptions == 0, r.blurred, r.excused > 0, r.unsettled, r.neededTTL() > 0:
+	case r.interruptions == 0, r.blurred, r.excused > 0, r.unsettled, r.stillQuarantined, r.neededTTL() > 0:
 		return holdfast.Unchecked
 	}
 	return holdfast.Fine
@@ -61,7 +64,7 @@ func (r result) advice() (list []string) {
 	}
 	add(r.secondHolders > 0 || r.erased > 0, "The store forgot locks that were held: it lost data, a replica lagged, or it had two masters. "+
 		"Run holdfast doctor, and follow the store's page in docs/stores for restarts, failovers and proxies. "+
-		"A longer TTL does not help, and only fencing tokens protect your data from a second holder.")
+		"A forgotten lock can get a second holder even if this run had none. A longer TTL does not help; fencing tokens protect your data.")
 	add(r.tokensBack > 0, "A fenced resource rejects a holder whose token went back. "+
 		"If the store has lost its data for good, raise the epoch, as docs/guides/change-store.md describes.")
 	add(r.unfinished, "The store had not recovered when the drill ended, so the pause is longer than shown. "+
@@ -75,6 +78,7 @@ func (r result) advice() (list []string) {
 		"The usual cause is a release that a restart or a lagging replica has lost. Run holdfast doctor.")
 	add(r.quarantined, "Too many servers were in quarantine to grant locks, which is no part of the pause. "+
 		"Restart one server at a time, and continue when holdfast doctor reports that it votes again.")
+	add(r.leftLocks, "Some of the drill's own locks, %s:*, may stay for their TTL.", r.prefix)
 	add(r.starved, "The drill itself was suspended or starved for %s, which is not counted against the store.", seconds(r.stalled))
 	add(r.excused > 0, "Leases that ran out because of that: %d.", r.excused)
 
@@ -82,6 +86,8 @@ func (r result) advice() (list []string) {
 	case severity == holdfast.Fine:
 		list = append(list, "The locks came through. That speaks only of this run: another fault, or another moment, can end differently.")
 	case severity != holdfast.Unchecked:
+	case r.stillQuarantined:
+		list = append(list, "The quarantine had not ended, so the drill cannot tell what is granted after it. Repeat the drill, and let it run longer.")
 	case r.interruptions == 0:
 		list = append(list, "The drill saw no interruption, so it cannot tell whether anything was tested. A very brief one can pass unseen.")
 	case r.unsettled:
@@ -104,6 +110,13 @@ func (r result) ttlAdvice(needed time.Duration) string {
 		return text + " First raise max_ttl in the URL of every client."
 	}
 	return text
+}
+
+func pauseText(d time.Duration) string {
+	if d < 50*time.Millisecond {
+		return "less than 0.1s"
+	}
+	return seconds(d)
 }
 
 // seconds formats d in a form that the flags accept. It keeps a tenth of a second below ten.

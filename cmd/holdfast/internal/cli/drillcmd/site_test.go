@@ -90,7 +90,8 @@ func (s *site) drill(ttl time.Duration, operate func()) outcome {
 	for end := time.Now().Add(w.plan.settleLimit()); !w.ledger.isSettled() && time.Now().Before(end); {
 		time.Sleep(tick)
 	}
-	return outcome{s.T, w.finish(), w.ledger.takeEvents()}
+	r, events := w.finish()
+	return outcome{s.T, r, events}
 }
 
 type outcome struct {

@@ -42,7 +42,7 @@ func (v *view) begin(p plan, store *connect.Store) {
 // follow prints events until ctx ends, done reports true, or the output fails.
 func (v *view) follow(ctx context.Context, done func() bool, status func(elapsed time.Duration) string) {
 	for v.err == nil && !done() && sleep(ctx, 2*tick) {
-		v.printEvents()
+		v.printAll(v.ledger.takeEvents())
 		if v.out.ShowsProgress() && !v.out.JSON {
 			t := v.ledger.counts()
 			v.out.SetStatus(fmt.Sprintf("%s; %d leases, %d lost", status(time.Since(v.began)), t.leases, t.lost()))
@@ -50,8 +50,8 @@ func (v *view) follow(ctx context.Context, done func() bool, status func(elapsed
 	}
 }
 
-func (v *view) printEvents() {
-	for _, e := range v.ledger.takeEvents() {
+func (v *view) printAll(events []event) {
+	for _, e := range events {
 		v.print(e)
 	}
 }
@@ -88,8 +88,8 @@ func (v *view) write(text string) {
 }
 
 // end prints the last events and the result.
-func (v *view) end(r result) error {
-	v.printEvents()
+func (v *view) end(r result, events []event) error {
+	v.printAll(events)
 	if v.out.JSON {
 		return cmp.Or(v.err, output.WriteRecords(r.json()))
 	}
@@ -103,10 +103,16 @@ func (v *view) end(r result) error {
 func (r result) text() string {
 	pause, stranded := "none", "0"
 	if r.interruptions > 0 {
-		pause = atLeast(r.unfinished) + seconds(r.longestPause)
+		pause = pauseText(r.longestPause)
+	}
+	if r.unfinished {
+		pause = "at least " + seconds(r.longestPause)
 	}
 	if r.stranded > 0 {
-		stranded = fmt.Sprintf("%d, for %s%s", r.stranded, atLeast(r.stillStranded), seconds(r.longestStrand))
+		stranded = fmt.Sprintf("%d, for %s", r.stranded, seconds(r.longestStrand))
+	}
+	if r.stillStranded {
+		stranded = fmt.Sprintf("%d, for at least %s", r.stranded, seconds(r.longestStrand))
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "longest pause      %s\n", pause)
@@ -118,13 +124,6 @@ func (r result) text() string {
 		b.WriteString("\n" + output.Paragraph(text))
 	}
 	return b.String()
-}
-
-func atLeast(open bool) string {
-	if open {
-		return "at least "
-	}
-	return ""
 }
 
 type resultJSON struct {

@@ -79,7 +79,7 @@ func (w *workload) prepare(ctx context.Context) (long []*holdfast.Lease, err err
 		lease, err := w.mutex(c, name).TryLock(ctx)
 		switch {
 		case errors.Is(err, holdfast.ErrHeld):
-			return long, fmt.Errorf("%w; another drill has this --name, or was killed less than a TTL ago", err)
+			return long, fmt.Errorf("%w; another drill has this --name, or has left this lock until its TTL ends", err)
 		case err != nil:
 			return long, err
 		case laneIndex >= 0:
@@ -132,16 +132,17 @@ func (w *workload) start(long []*holdfast.Lease) {
 	w.every(w.plan.visit, 0, w.visit)
 }
 
-// finish releases the locks, closes the clients, and returns the result.
-func (w *workload) finish() result {
-	r := w.ledger.result() // It ignores the interruptions that follow.
-	r.ttlRefused = !w.allows(outage.TTL(r.longestPause))
+// finish releases the locks and closes the clients. It returns the result and the last events.
+func (w *workload) finish() (result, []event) {
+	w.ledger.noteStop()
 	w.stop()
 	w.workers.Wait()
 	w.watcher()
+	r := w.ledger.result()
+	r.ttlRefused = !w.allows(outage.TTL(r.longestPause))
+	events := w.ledger.takeEvents() // The time that closing takes is no stall.
 	closeAll(w.clients...)
-	r.tally = w.ledger.counts() // A release can find a loss.
-	return r
+	return r, events
 }
 
 // allows reports whether the store accepts a TTL. A call checks its options before its context.

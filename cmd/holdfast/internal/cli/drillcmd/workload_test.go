@@ -150,7 +150,7 @@ func TestLostReleaseStrandsALockForItsTTL(t *testing.T) {
 		o.want(holdfast.Warning, "locks stranded 1, for 30s", "unlock --now")
 
 		o = s.drill(defaultTTL, func() { forget.Store(true); time.Sleep(10 * time.Second) })
-		o.want(holdfast.Warning, "locks stranded 1, for at least")
+		o.want(holdfast.Warning, "locks stranded 1, for at least", "drill:*, may stay")
 	})
 }
 
@@ -202,6 +202,13 @@ func TestQuarantineIsNoPauseAndStrandsNothing(t *testing.T) {
 		if o.longestPause > 3*time.Second || o.count("quarantine") != 1 {
 			s.Errorf("a pause of %v, and the events %+v", o.longestPause, o.events)
 		}
+
+		s.drill(defaultTTL, func() {
+			defer s.cut(driver.ErrUnavailable)()
+			nodes[0].Restart()
+			nodes[1].Restart()
+			time.Sleep(time.Second)
+		}).want(holdfast.Unchecked, "quarantine had not ended")
 	})
 }
 
@@ -262,5 +269,34 @@ func TestPauseThatOnlyLuckOutlastedIsNoCleanResult(t *testing.T) {
 	inSite(t, func(s *site) {
 		o := s.drill(defaultTTL, func() { s.outage(driver.ErrUnavailable, 14*time.Second) })
 		o.want(holdfast.Unchecked, "leases lost 0", "--ttl 35s", "at another moment")
+	})
+}
+
+func TestStoreThatFailsAtTheLastMomentGivesNoCleanResult(t *testing.T) {
+	for name, err := range outages {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s *site) {
+				o := s.drill(defaultTTL, func() {
+					s.outage(driver.ErrUnavailable, time.Second)
+					time.Sleep(10 * time.Second)
+					s.cut(err)
+				})
+				o.want(holdfast.Unchecked, "ended too soon", "may stay")
+				if o.count("stalled") > 0 {
+					s.Errorf("events: %+v", o.events)
+				}
+			})
+		})
+	}
+}
+
+func TestHurriedEndJustAfterTheRecoveryIsNoFinding(t *testing.T) {
+	inSite(t, func(s *site) {
+		w := s.start(defaultTTL)
+		s.outage(driver.ErrUnavailable, 2*time.Second)
+		time.Sleep(1500 * time.Millisecond)
+		w.ledger.noteEnd()
+		r, _ := w.finish()
+		outcome{t: t, result: r}.want(holdfast.Unchecked, "ended too soon")
 	})
 }
