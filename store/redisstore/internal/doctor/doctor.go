@@ -41,6 +41,9 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(masters) == 0 {
+		return nil, fmt.Errorf("%w: the cluster has no slots; create it with redis-cli --cluster create", driver.ErrUnavailable)
+	}
 	var findings []driver.Finding
 	var examined []*snapshot
 	failed := 0
