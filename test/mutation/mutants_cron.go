@@ -22,8 +22,8 @@ var cronMutants = []mutant{
 	{"a job that cannot start is not reported", test{cron, "TestJobThatNoReplicaCanStartIsReportedAndStillRuns"}, []edit{
 		{cron + "follower.go", "f.reportUnstarted()", ""},
 	}},
-	{"a shortage of others holds a job back", test{cron, "TestWaitForRoom"}, []edit{
-		{cron + "room.go", "reserve = minFree", ""},
+	{"a shortage of others holds a job back", test{cron + "connlimit/", "TestWaitForRoom"}, []edit{
+		{cron + "connlimit/connlimit.go", "reserve = minFree", ""},
 	}},
 	{"a successor drops a waiting tick", test{cron, "TestSuccessorTakesOverAWaitingTick"}, []edit{
 		{cron + "waiting.go", "state.Wait.IsFor(tick, attempts)", "state == nil"},

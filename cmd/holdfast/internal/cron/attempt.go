@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // attempt makes an attempt once the replica has room for it.
@@ -23,26 +26,26 @@ func (f *follower) attempt() verdict {
 	}
 	queued := f.wait.enterQueue(f.ctx)
 	defer f.wait.leaveQueue()
-	if !f.jobs.tryAcquire() {
+	if !f.jobs.TryAcquire() {
 		f.blockedBy("this replica had no room within --max-jobs")
-		if !f.jobs.acquire(queued) {
+		if !f.jobs.Acquire(queued) {
 			return pending
 		}
 	}
-	defer f.jobs.release()
+	defer f.jobs.Release()
 	f.blockedBy(busyStarting)
-	var seat *seat
+	var seat *connlimit.Seat
 	if !f.job().Unlocked() { // Such a job has no connection of its own.
-		seat = f.room.enter(queued, f.tick.Next.Sub(f.Now())/2)
+		seat = f.room.Enter(queued, f.tick.Next.Sub(f.Now())/2)
 		if seat == nil {
 			return pending
 		}
-		defer seat.leave()
+		defer seat.Leave()
 	}
-	if !f.starting.acquire(queued) {
+	if !f.starting.Acquire(queued) {
 		return pending
 	}
-	started := sync.OnceFunc(f.starting.release)
+	started := sync.OnceFunc(f.starting.Release)
 	defer started()
 	if time.Since(looked) > minPoll/10 {
 		if v := f.look(f.daemonCtx); v != due {
@@ -61,7 +64,7 @@ func (f *follower) attempt() verdict {
 	return f.start(func() {
 		f.wait.end(f.used)
 		started()
-		seat.start()
+		seat.Start()
 	})
 }
 
@@ -105,4 +108,26 @@ func (f *follower) start(started func()) verdict {
 		}
 	}
 	return pending
+}
+
+func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
+	c, err := d.Client()
+	if err != nil {
+		return driver.Connections{}, err
+	}
+	return c.Connections(ctx)
+}
+
+// takeTurn keeps the replicas from each taking the same last connections. Without the group's
+// record, it is always their turn.
+func (d *Daemon) takeTurn(ctx context.Context) bool {
+	taken := false
+	err := d.updateGroup(ctx, func(g *record.GroupState, now time.Time) bool {
+		taken = now.Sub(g.Turn).Abs() > connlimit.TurnTime
+		if taken {
+			g.Turn = now
+		}
+		return taken
+	})
+	return taken || err != nil
 }

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -84,11 +86,11 @@ type Daemon struct {
 	entries  map[string]*entry // used only by the goroutine of Run
 	latest   time.Time         // the latest reading of the clock, likewise
 	tasks    sync.WaitGroup
-	running  sync.Map  // the names that have an attempt on this replica
-	jobs     semaphore // nil without MaxJobs
-	room     *room
-	starting semaphore
-	writes   semaphore
+	running  sync.Map       // the names that have an attempt on this replica
+	jobs     sema.Semaphore // nil without MaxJobs
+	room     *connlimit.Room
+	starting sema.Semaphore
+	writes   sema.Semaphore
 	warned   sync.Map // see warnAboutState
 	spread   spread
 	member   *member
@@ -113,11 +115,11 @@ var (
 
 // New returns a Daemon.
 func New(c Config) *Daemon {
-	d := &Daemon{Config: c, reader: newReader(c.Client, c.Log), starting: make(semaphore, maxStarting), writes: make(semaphore, maxWrites)}
-	d.room = newRoom(d.connections, d.takeTurn, c.Log)
+	d := &Daemon{Config: c, reader: newReader(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting), writes: make(sema.Semaphore, maxWrites)}
+	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
 	d.member = newMember(d)
 	if c.MaxJobs > 0 {
-		d.jobs = make(semaphore, c.MaxJobs)
+		d.jobs = make(sema.Semaphore, c.MaxJobs)
 	}
 	return d
 }
@@ -220,34 +222,4 @@ func latestTick(job *crontab.Job, now time.Time) holdfast.Tick {
 		return job.Schedule.Tick(tick.Previous)
 	}
 	return tick
-}
-
-// A semaphore that is nil has no limit.
-type semaphore chan struct{}
-
-func (s semaphore) acquire(ctx context.Context) bool {
-	if s == nil || ctx.Err() != nil {
-		return ctx.Err() == nil
-	}
-	select {
-	case s <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-func (s semaphore) tryAcquire() bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	default:
-		return s == nil
-	}
-}
-
-func (s semaphore) release() {
-	if s != nil {
-		<-s
-	}
 }

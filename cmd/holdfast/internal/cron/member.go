@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -28,8 +29,8 @@ type member struct {
 	id       string
 	started  time.Time
 	table    atomic.Pointer[table] // the latest
-	reloaded signal
-	beaten   signal
+	reloaded sema.Signal
+	beaten   sema.Signal
 
 	passNeeded atomic.Bool // some job may not be registered
 
@@ -46,23 +47,13 @@ type view struct {
 	news  string             // changes when the jobs' states may need to be corrected
 }
 
-// A signal has room for one value, so that it can be given without blocking.
-type signal chan struct{}
-
-func (s signal) give() {
-	select {
-	case s <- struct{}{}:
-	default:
-	}
-}
-
 func newMember(d *Daemon) *member {
-	return &member{Daemon: d, id: rand.Text()[:12], started: time.Now(), reloaded: make(signal, 1), beaten: make(signal, 1)}
+	return &member{Daemon: d, id: rand.Text()[:12], started: time.Now(), reloaded: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
 }
 
 func (m *member) load(t *table) {
 	m.table.Store(t)
-	m.reloaded.give()
+	m.reloaded.Give()
 }
 
 // run gives signs of life, and keeps the jobs registered, until ctx is done.
@@ -104,7 +95,7 @@ func (m *member) keepBeating(running, requests context.Context) {
 		if errors.Is(m.beat(requests, false), holdfast.ErrUnavailable) {
 			pause = beatRetry
 		}
-		m.beaten.give()
+		m.beaten.Give()
 		select {
 		case <-time.After(pause):
 		case <-m.reloaded:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -19,7 +20,7 @@ const maxReads = 4
 type reader struct {
 	client func() (*holdfast.Client, error)
 	log    func(output.Event)
-	reads  semaphore
+	reads  sema.Semaphore
 
 	mu      sync.Mutex // guards the fields below
 	failure error      // nil unless the store is down
@@ -27,7 +28,7 @@ type reader struct {
 }
 
 func newReader(client func() (*holdfast.Client, error), log func(output.Event)) *reader {
-	return &reader{client: client, log: log, reads: make(semaphore, maxReads)}
+	return &reader{client: client, log: log, reads: make(sema.Semaphore, maxReads)}
 }
 
 // record returns the record of a job's ticks, which is zero if none has run.
@@ -42,10 +43,10 @@ func (r *reader) jobState(ctx context.Context, name string) (holdfast.JobState, 
 
 func read[T any](ctx context.Context, r *reader, get func(*holdfast.Client) (T, error), showsOutage bool) (result T, _ error) {
 	asked := time.Now()
-	if !r.reads.acquire(ctx) {
+	if !r.reads.Acquire(ctx) {
 		return result, ctx.Err()
 	}
-	defer r.reads.release()
+	defer r.reads.Release()
 	if changed, err := r.state(); err != nil && changed.After(asked) { // Do not wait for one timeout per job.
 		return result, err
 	}

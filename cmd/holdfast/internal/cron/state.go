@@ -117,10 +117,10 @@ func (d *Daemon) write(running context.Context, name string, limit time.Duration
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if !d.writes.acquire(ctx) {
+	if !d.writes.Acquire(ctx) {
 		return ctx.Err()
 	}
-	defer d.writes.release()
+	defer d.writes.Release()
 	for {
 		c, err := d.Client()
 		if err == nil {

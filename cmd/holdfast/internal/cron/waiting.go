@@ -111,7 +111,7 @@ func (w *watcher) check() time.Duration {
 // currentWait also says why the queue of starts does not move, which the follower in it cannot see.
 func (f *follower) currentWait() waitState {
 	s := f.wait.get()
-	if s.obstacle == busyStarting && f.room.wasFullWithin(waitNotice) {
+	if s.obstacle == busyStarting && f.room.WasFullWithin(waitNotice) {
 		s.obstacle = "the store had no connections to spare"
 	}
 	return s
@@ -151,10 +151,10 @@ func (f *follower) recordWait(ctx context.Context, s waitState) bool {
 	ctx, cancel := context.WithTimeout(ctx, statePatience)
 	defer cancel()
 	wait := record.Wait{Tick: f.tick.Time, Attempts: s.attempts, Since: s.since, Until: f.deadline(), Host: f.Host, Reason: s.obstacle}
-	if !f.writes.acquire(ctx) {
+	if !f.writes.Acquire(ctx) {
 		return false
 	}
-	defer f.writes.release()
+	defer f.writes.Release()
 	err := f.updateState(ctx, f.name, func(s *record.JobState, now time.Time) { s.NoteWait(wait, now) })
 	return ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable)
 }
@@ -172,10 +172,10 @@ func (f *follower) waitsElsewhere(last holdfast.RunInfo) bool {
 // because the next one would take the tick over.
 func (d *Daemon) isWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {
 	records, err := d.records(record.JobPrefix + name)
-	if err != nil || !d.reader.reads.acquire(ctx) {
+	if err != nil || !d.reader.reads.Acquire(ctx) {
 		return false
 	}
-	defer d.reader.reads.release()
+	defer d.reader.reads.Release()
 	state, err := records.GetJob(ctx, name, 0)
 	return err == nil && state.Wait.IsFor(tick, attempts)
 }

@@ -1,4 +1,9 @@
-package cron
+// Package connlimit makes the attempts of a cron daemon wait while the store's server has no
+// connections to spare.
+//
+// An attempt enters its replica's room, and has a seat there until it ends. When only the last
+// connections are left, the replicas take turns, so that they do not all count on the same ones.
+package connlimit
 
 import (
 	"context"
@@ -8,10 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 const (
@@ -24,8 +29,8 @@ const (
 	// burstTime is how close together the attempts of one burst become due.
 	burstTime = 30 * time.Second
 
-	// turnTime is how long one replica has to connect, when only the last connections are left.
-	turnTime = settleTime + 500*time.Millisecond
+	// TurnTime is how long one replica has to connect, when only the last connections are left.
+	TurnTime = settleTime + 500*time.Millisecond
 
 	// assumedReplicas stands for the unknown number of replicas that start attempts at once. Each
 	// leaves the others their share of what a count has found.
@@ -36,62 +41,40 @@ const (
 	countPause = 5 * time.Second // after a count without a result
 )
 
-// A room makes attempts wait while the store's server has no connections to spare. A replica's
-// first job never waits, so no shortage stops them all.
-type room struct {
+// A Room has the attempts of one replica. Its first job never waits, so no shortage stops them all.
+type Room struct {
 	count    func(context.Context) (driver.Connections, error)
 	takeTurn func(context.Context) bool
 	log      func(output.Event)
-	freed    signal // an attempt has started its job or has ended
+	freed    sema.Signal // an attempt has started its job or has ended
 
-	front       semaphore // held by the first attempt that waits; guards the fields below
+	front       sema.Semaphore // held by the first attempt that waits; guards the fields below
 	pausedUntil time.Time
 
 	mu       sync.Mutex // guards the fields below, and those of the seats
 	lastFull time.Time
-	seats    map[*seat]bool
+	seats    map[*Seat]bool
 }
 
-// A seat is an attempt that has been let in.
-type seat struct {
-	room    *room
+// A Seat is an attempt that has been let in.
+type Seat struct {
+	room    *Room
 	asked   time.Time
 	started time.Time // zero until its job runs
 }
 
-func newRoom(count func(context.Context) (driver.Connections, error), takeTurn func(context.Context) bool, log func(output.Event)) *room {
-	return &room{count: count, takeTurn: takeTurn, log: log, freed: make(signal, 1), front: make(semaphore, 1), seats: map[*seat]bool{}}
+// NewRoom returns an empty room. The function takeTurn reports whether it is this replica's turn.
+func NewRoom(count func(context.Context) (driver.Connections, error), takeTurn func(context.Context) bool, log func(output.Event)) *Room {
+	return &Room{count: count, takeTurn: takeTurn, log: log, freed: make(sema.Signal, 1), front: make(sema.Semaphore, 1), seats: map[*Seat]bool{}}
 }
 
-func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
-	c, err := d.Client()
-	if err != nil {
-		return driver.Connections{}, err
-	}
-	return c.Connections(ctx)
-}
-
-// takeTurn keeps the replicas from each taking the same last connections. Without the group's
-// record, it is always their turn.
-func (d *Daemon) takeTurn(ctx context.Context) bool {
-	taken := false
-	err := d.updateGroup(ctx, func(g *record.GroupState, now time.Time) bool {
-		taken = now.Sub(g.Turn).Abs() > turnTime
-		if taken {
-			g.Turn = now
-		}
-		return taken
-	})
-	return taken || err != nil
-}
-
-// enter returns a seat once there is room, or else after limit. It returns nil if ctx is done.
-func (r *room) enter(ctx context.Context, limit time.Duration) *seat {
+// Enter returns a seat once there is room, or else after limit. It returns nil if ctx is done.
+func (r *Room) Enter(ctx context.Context, limit time.Duration) *Seat {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	s := &seat{room: r, asked: time.Now()}
-	if r.front.acquire(waiting) {
-		defer r.front.release()
+	s := &Seat{room: r, asked: time.Now()}
+	if r.front.Acquire(waiting) {
+		defer r.front.Release()
 		for waiting.Err() == nil && !r.hasSpace(waiting, s) {
 			select {
 			case <-r.freed:
@@ -108,7 +91,7 @@ func (r *room) enter(ctx context.Context, limit time.Duration) *seat {
 }
 
 // hasSpace reports whether the attempt may start now.
-func (r *room) hasSpace(ctx context.Context, s *seat) bool {
+func (r *Room) hasSpace(ctx context.Context, s *Seat) bool {
 	seats := r.occupancy(s.asked) // first, because the count may miss those that connect meanwhile
 	if seats.all == 0 || time.Now().Before(r.pausedUntil) {
 		return true
@@ -125,7 +108,7 @@ func (r *room) hasSpace(ctx context.Context, s *seat) bool {
 }
 
 // fits counts the connections. They are scarce if the replicas together could take too many.
-func (r *room) fits(ctx context.Context, seats occupancy) (fits, scarce bool) {
+func (r *Room) fits(ctx context.Context, seats occupancy) (fits, scarce bool) {
 	n, err := r.count(ctx)
 	switch {
 	case ctx.Err() != nil:
@@ -150,14 +133,15 @@ func (r *room) fits(ctx context.Context, seats occupancy) (fits, scarce bool) {
 }
 
 // reportFull logs the beginning of a shortage.
-func (r *room) reportFull(usage string) {
-	if !r.wasFullWithin(time.Minute) {
+func (r *Room) reportFull(usage string) {
+	if !r.WasFullWithin(time.Minute) {
 		r.log(output.Event{Event: "warning", Message: "jobs are waiting for connections to the store, because " + usage})
 	}
 	r.change(func() { r.lastFull = time.Now() })
 }
 
-func (r *room) wasFullWithin(d time.Duration) bool {
+// WasFullWithin reports whether a count has found no space in the last d.
+func (r *Room) WasFullWithin(d time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return time.Since(r.lastFull) <= d
@@ -171,7 +155,7 @@ type occupancy struct {
 	burst    int // they became due at about the time of the attempt that asks
 }
 
-func (r *room) occupancy(asked time.Time) occupancy {
+func (r *Room) occupancy(asked time.Time) occupancy {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := occupancy{all: len(r.seats)}
@@ -188,22 +172,23 @@ func (r *room) occupancy(asked time.Time) occupancy {
 	return o
 }
 
-func (r *room) change(f func()) {
+func (r *Room) change(f func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f()
 }
 
-// start notes that the seat's job runs, so that counts include its connection. The seat may be nil.
-func (s *seat) start() {
+// Start notes that the seat's job runs, so that counts include its connection. The seat may be nil.
+func (s *Seat) Start() {
 	if s == nil {
 		return
 	}
 	s.room.change(func() { s.started = time.Now() })
-	s.room.freed.give()
+	s.room.freed.Give()
 }
 
-func (s *seat) leave() {
+// Leave frees the seat.
+func (s *Seat) Leave() {
 	s.room.change(func() { delete(s.room.seats, s) })
-	s.room.freed.give()
+	s.room.freed.Give()
 }

@@ -1,4 +1,4 @@
-package cron
+package connlimit
 
 import (
 	"context"
@@ -31,7 +31,7 @@ func (s *limitedServer) Connections(context.Context) (driver.Connections, error)
 func (s *limitedServer) takeTurn(context.Context) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(s.turn) <= turnTime {
+	if time.Since(s.turn) <= TurnTime {
 		return false
 	}
 	s.turn = time.Now()
@@ -60,14 +60,14 @@ func TestReplicasLeaveConnectionsToOthers(t *testing.T) {
 			s, begin := &limitedServer{n: n}, time.Now()
 			var attempts sync.WaitGroup
 			for range replicas {
-				r := newRoom(s.Connections, s.takeTurn, func(output.Event) {})
+				r := NewRoom(s.Connections, s.takeTurn, func(output.Event) {})
 				for range jobs {
 					attempts.Go(func() {
-						seat := r.enter(t.Context(), 12*time.Hour)
-						defer seat.leave()
+						seat := r.Enter(t.Context(), 12*time.Hour)
+						defer seat.Leave()
 						time.Sleep(50 * time.Millisecond)
 						s.connect(1)
-						seat.start()
+						seat.Start()
 						time.Sleep(800 * time.Millisecond)
 						s.connect(n.PerHolder - 1)
 						time.Sleep(time.Minute)
@@ -99,10 +99,10 @@ func TestWaitForRoom(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			logged, begin := 0, time.Now()
-			r := newRoom(c.server.Connections, c.server.takeTurn, func(output.Event) { logged++ })
-			enter := func(ctx context.Context) *seat {
-				s := r.enter(ctx, limit)
-				s.start()
+			r := NewRoom(c.server.Connections, c.server.takeTurn, func(output.Event) { logged++ })
+			enter := func(ctx context.Context) *Seat {
+				s := r.Enter(ctx, limit)
+				s.Start()
 				return s
 			}
 			if enter(t.Context()) == nil || time.Since(begin) > 0 {
@@ -111,7 +111,7 @@ func TestWaitForRoom(t *testing.T) {
 			if enter(t.Context()) == nil || time.Since(begin) != c.want || logged != int(c.want/limit) {
 				t.Errorf("%s: the second job waited %v with %d warnings, want %v", name, time.Since(begin), logged, c.want)
 			}
-			time.Sleep(2 * turnTime)
+			time.Sleep(2 * TurnTime)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if seated := enter(ctx) != nil; seated != (c.want == 0) {
