@@ -26,7 +26,7 @@ var cronMutants = []mutant{
 		{cron + "connlimit/connlimit.go", "reserve = minFree", ""},
 	}},
 	{"a successor drops a waiting tick", test{cron, "TestSuccessorTakesOverAWaitingTick"}, []edit{
-		{cron + "waiting.go", "state.Wait.IsFor(tick, attempts)", "state == nil"},
+		{cron + "jobstore/jobstore.go", "state.Wait.IsFor(tick, attempts)", "state == nil"},
 	}},
 	{"a newcomer calls a waiting tick missed", test{cron, "TestSuccessorReportsAWaitingTickAsMissedOnlyAtTheNextOne"}, []edit{
 		{cron + "catchup.go", "f.ctx, handoverTime)", "f.ctx, 0)"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
@@ -49,7 +50,7 @@ func (f *follower) alert(run holdfast.RunInfo, own bool) {
 		}
 		switch first, err := f.claim(run, statePatience); {
 		case err == nil && !first:
-		case err == nil || isRefusal(err):
+		case err == nil || jobstore.IsRefusal(err):
 			f.OnFailure(f.name, run)
 		case run.Outcome == Overdue:
 			f.alertOutage(run)
@@ -71,7 +72,7 @@ func (f *follower) claim(run holdfast.RunInfo, limit time.Duration) (first bool,
 	if f.job().Each {
 		return true, nil
 	}
-	err = f.write(f.daemonCtx, f.name, limit, func(ctx context.Context, j *holdfast.Job) (err error) {
+	err = f.store.Write(f.daemonCtx, f.name, limit, func(ctx context.Context, j *holdfast.Job) (err error) {
 		first, err = j.ClaimAlert(ctx, alertKey(run))
 		return err
 	})

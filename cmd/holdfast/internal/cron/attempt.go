@@ -122,7 +122,7 @@ func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
 // record, it is always their turn.
 func (d *Daemon) takeTurn(ctx context.Context) bool {
 	taken := false
-	err := d.updateGroup(ctx, func(g *record.GroupState, now time.Time) bool {
+	err := d.store.UpdateGroup(ctx, d.Group, func(g *record.GroupState, now time.Time) bool {
 		taken = now.Sub(g.Turn).Abs() > connlimit.TurnTime
 		if taken {
 			g.Turn = now

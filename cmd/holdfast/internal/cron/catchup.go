@@ -20,7 +20,7 @@ func (d *Daemon) catchUpAll(added []*follower, loaded time.Time) {
 			continue
 		}
 		f.tick = latestTick(f.job(), loaded)
-		if _, outage := d.reader.state(); outage != nil || !f.catchUp(loaded) {
+		if _, outage := d.store.Outage(); outage != nil || !f.catchUp(loaded) {
 			delayed.Go(func() { f.catchUpAfterOutage(loaded) })
 		}
 	}
@@ -43,7 +43,7 @@ func (f *follower) catchUpAfterOutage(loaded time.Time) {
 // already had this schedule. Otherwise a first start would run every job. It reports false in an outage.
 func (f *follower) catchUp(loaded time.Time) bool {
 	job := f.job()
-	r, err := f.reader.record(f.daemonCtx, f.name)
+	r, err := f.store.Ticks(f.daemonCtx, f.name)
 	if errors.Is(err, holdfast.ErrUnavailable) {
 		return false
 	}
@@ -106,7 +106,7 @@ func (f *follower) takeOver(last holdfast.RunInfo) {
 	if f.daemonCtx.Err() != nil { // The next replica reports it.
 		return
 	}
-	r, err := f.reader.record(f.daemonCtx, f.name)
+	r, err := f.store.Ticks(f.daemonCtx, f.name)
 	movedOn := err == nil && r.LastRun.Token != last.Token && !r.LastRun.Tick.Before(f.tick.Time)
 	if movedOn || f.waitsElsewhere(last) {
 		f.follow()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -82,7 +83,7 @@ type Config struct {
 // A Daemon is one replica.
 type Daemon struct {
 	Config
-	reader   *reader
+	store    *jobstore.Store
 	entries  map[string]*entry // used only by the goroutine of Run
 	latest   time.Time         // the latest reading of the clock, likewise
 	tasks    sync.WaitGroup
@@ -90,8 +91,6 @@ type Daemon struct {
 	jobs     sema.Semaphore // nil without MaxJobs
 	room     *connlimit.Room
 	starting sema.Semaphore
-	writes   sema.Semaphore
-	warned   sync.Map // see warnAboutState
 	spread   spread
 	member   *member
 	outage   outageReport
@@ -115,7 +114,7 @@ var (
 
 // New returns a Daemon.
 func New(c Config) *Daemon {
-	d := &Daemon{Config: c, reader: newReader(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting), writes: make(sema.Semaphore, maxWrites)}
+	d := &Daemon{Config: c, store: jobstore.New(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting)}
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
 	d.member = newMember(d)
 	if c.MaxJobs > 0 {

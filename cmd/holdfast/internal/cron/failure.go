@@ -54,7 +54,7 @@ func (f *follower) finalFailure(run holdfast.RunInfo) {
 }
 
 func (f *follower) recordInBackground(run holdfast.RunInfo) {
-	f.tasks.Go(func() { _ = f.record(f.daemonCtx, f.name, run) })
+	f.tasks.Go(func() { _ = f.store.Report(f.daemonCtx, f.name, run) })
 }
 
 func (f *follower) markBroken(fault string) {
@@ -80,7 +80,7 @@ func (f *follower) reportUnstarted() {
 
 // reportSilentRuns reports the overlapping runs whose replicas have died. No follower waits for those.
 func (f *follower) reportSilentRuns(state *holdfast.JobState) {
-	if changed, _ := f.reader.state(); state == nil || time.Since(changed) < 2*holdfast.JobReportInterval {
+	if changed, _ := f.store.Outage(); state == nil || time.Since(changed) < 2*holdfast.JobReportInterval {
 		return // Their reports may still be on the way.
 	}
 	for _, run := range state.Runs {

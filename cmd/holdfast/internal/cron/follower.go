@@ -88,7 +88,7 @@ func (f *follower) look(ctx context.Context) verdict {
 	if f.job().Each {
 		return f.dueAfter(0)
 	}
-	r, err := f.reader.record(ctx, f.name)
+	r, err := f.store.Ticks(ctx, f.name)
 	switch {
 	case ctx.Err() != nil:
 		return pending
@@ -131,7 +131,7 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 	if !run.Starting {
 		f.used = max(f.used, run.Attempt)
 	}
-	switch changed, _ := f.reader.state(); {
+	switch changed, _ := f.store.Outage(); {
 	case isDone(run):
 		f.reportOtherJob(run)
 		return settled

@@ -42,11 +42,11 @@ func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bo
 		}
 		attemptsLeft := last.Attempt < s.Job.Attempts()
 		// The daemons may have --attempts on their command line, which this one lacks.
-		return attemptsLeft || d.isWaiting(ctx, s.Job.Name, tick, last.Attempt)
+		return attemptsLeft || d.store.IsWaiting(ctx, s.Job.Name, tick, last.Attempt)
 	case r.State == nil:
 		return false
 	}
 	// This is all that a daemon of v0.5.0 records.
 	unstarted := slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Attempt == 0 && run.Tick.Equal(tick) })
-	return unstarted || d.isWaiting(ctx, s.Job.Name, tick, 0)
+	return unstarted || d.store.IsWaiting(ctx, s.Job.Name, tick, 0)
 }

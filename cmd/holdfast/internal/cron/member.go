@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
-	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -58,7 +58,7 @@ func (m *member) load(t *table) {
 
 // run gives signs of life, and keeps the jobs registered, until ctx is done.
 func (m *member) run(ctx context.Context) {
-	requests, cancel := outlast(ctx)
+	requests, cancel := jobstore.Outlast(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() {
 		if m.table.Load().registered.Load() { // Nothing else is worth delaying the stop.
@@ -115,7 +115,7 @@ func (m *member) beat(ctx context.Context, stopped bool) error {
 	}
 	var group *record.GroupState
 	listed := false
-	err := m.updateGroup(ctx, func(g *record.GroupState, now time.Time) bool {
+	err := m.store.UpdateGroup(ctx, m.Group, func(g *record.GroupState, now time.Time) bool {
 		group, listed = g, g.Beat(self, now)
 		return listed
 	})
@@ -128,9 +128,9 @@ func (m *member) beat(ctx context.Context, stopped bool) error {
 		m.beatAt = time.Now()
 		m.view.group, m.view.news = group, fmt.Sprint(m.absence, group.Changes, group.LiveCrontabs(time.Now()))
 	case err == nil:
-		m.warnAboutState("", "this replica is not listed", fmt.Errorf("the group has %d others", record.MaxReplicas))
+		m.store.WarnAboutState("", "this replica is not listed", fmt.Errorf("the group has %d others", record.MaxReplicas))
 	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
-		m.warnAboutState("", "this replica is not listed", err)
+		m.store.WarnAboutState("", "this replica is not listed", err)
 	}
 	return err
 }
@@ -139,25 +139,4 @@ func (m *member) latestView() view {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.view
-}
-
-func (d *Daemon) updateGroup(ctx context.Context, change func(g *record.GroupState, now time.Time) bool) error {
-	records, err := d.records(record.GroupPrefix + d.Group)
-	if err != nil {
-		return err
-	}
-	return asOutage(records.UpdateGroup(ctx, d.Group, change))
-}
-
-// outlast returns a context that ends stopGrace after running.
-func outlast(running context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(running))
-	stop := context.AfterFunc(running, func() {
-		backoff.Sleep(ctx, stopGrace)
-		cancel()
-	})
-	return ctx, func() {
-		stop()
-		cancel()
-	}
 }

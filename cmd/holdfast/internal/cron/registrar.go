@@ -106,7 +106,7 @@ func (r *registrar) register(ctx context.Context, v view, e *entry, first bool) 
 		Group:  r.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
 	}
 	state := new(holdfast.JobState)
-	err = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
+	err = r.store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		missing = missing || s.Schedule == ""
 		s.Register(registration, v.group, now)
 		state.Pauses = nil
@@ -134,7 +134,7 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 			continue
 		}
 		if job.Removed && group != nil {
-			_ = r.updateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
+			_ = r.store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
 		}
 		dropped, text := t.previous[job.Name], ""
 		needsReview := (first || dropped) && !t.warned[job.Name]

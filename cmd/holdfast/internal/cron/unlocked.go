@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -39,7 +40,7 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 	options := &holdfast.OnceOptions{Clock: clockFunc(f.Now), Setup: holdfast.MaxPeriod, Program: locker.ProgramName(s.Job.Argv())}
 	claim, err := c.OnceAt(f.name, f.tick, options).TryStart(context.WithoutCancel(f.daemonCtx))
 	if err != nil {
-		return Result{Reason: err.Error(), Broken: isRefusal(err)}, holdfast.RunInfo{}
+		return Result{Reason: err.Error(), Broken: jobstore.IsRefusal(err)}, holdfast.RunInfo{}
 	}
 	s.Token = claim.Token()
 	r, run := f.track(f.daemonCtx, s, func() {
@@ -64,7 +65,7 @@ func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, ho
 		progress := run
 		reports.Go(func() {
 			for tick := time.Tick(holdfast.JobReportInterval); ; {
-				_ = d.write(ctx, s.Job.Name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, progress) })
+				_ = d.store.Write(ctx, s.Job.Name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, progress) })
 				select {
 				case <-tick:
 				case <-ended:
@@ -78,7 +79,7 @@ func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, ho
 		run = r.complete(run)
 		d.tasks.Go(func() {
 			reports.Wait()
-			if err := d.record(ctx, s.Job.Name, run); err != nil && s.Manual {
+			if err := d.store.Report(ctx, s.Job.Name, run); err != nil && s.Manual {
 				d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "the outcome of this run may not be on record: " + err.Error()})
 			}
 		})

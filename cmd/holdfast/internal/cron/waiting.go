@@ -72,7 +72,7 @@ func (w *watcher) check() time.Duration {
 		return waitNotice
 	}
 	s.obstacle = cmp.Or(s.obstacle, "the attempt was slow to start")
-	_, outage := w.reader.state()
+	_, outage := w.store.Outage()
 	unlogged := !s.planned && w.logged < s.attempts
 	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
 	// The tick may have run elsewhere since, and an older client or a loss of data erases the wait.
@@ -99,7 +99,7 @@ func (w *watcher) check() time.Duration {
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
 		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
 	}
-	if _, outage := w.reader.state(); outage != nil {
+	if _, outage := w.store.Outage(); outage != nil {
 		return waitNotice
 	}
 	if !w.stored || w.recordWait(w.daemonCtx, s) {
@@ -129,7 +129,7 @@ func (w *watcher) confirm(s waitState) (waits, paused bool) {
 	if w.job().Each {
 		return true, false
 	}
-	if r, err := w.reader.record(w.daemonCtx, w.name); err == nil {
+	if r, err := w.store.Ticks(w.daemonCtx, w.name); err == nil {
 		last := r.LastRun
 		begun := last.Tick.Equal(w.tick.Time) && !last.Starting
 		triedAgain := last.Attempt > s.attempts || last.Outcome == holdfast.RunInProgress
@@ -151,11 +151,7 @@ func (f *follower) recordWait(ctx context.Context, s waitState) bool {
 	ctx, cancel := context.WithTimeout(ctx, statePatience)
 	defer cancel()
 	wait := record.Wait{Tick: f.tick.Time, Attempts: s.attempts, Since: s.since, Until: f.deadline(), Host: f.Host, Reason: s.obstacle}
-	if !f.writes.Acquire(ctx) {
-		return false
-	}
-	defer f.writes.Release()
-	err := f.updateState(ctx, f.name, func(s *record.JobState, now time.Time) { s.NoteWait(wait, now) })
+	err := f.store.NoteWait(ctx, f.name, wait)
 	return ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable)
 }
 
@@ -165,17 +161,5 @@ func (f *follower) waitsElsewhere(last holdfast.RunInfo) bool {
 	if last.Tick.Equal(f.tick.Time) {
 		attempts = last.Attempt
 	}
-	return f.isWaiting(f.daemonCtx, f.name, f.tick.Time, attempts)
-}
-
-// isWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
-// because the next one would take the tick over.
-func (d *Daemon) isWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {
-	records, err := d.records(record.JobPrefix + name)
-	if err != nil || !d.reader.reads.Acquire(ctx) {
-		return false
-	}
-	defer d.reader.reads.Release()
-	state, err := records.GetJob(ctx, name, 0)
-	return err == nil && state.Wait.IsFor(tick, attempts)
+	return f.store.IsWaiting(f.daemonCtx, f.name, f.tick.Time, attempts)
 }

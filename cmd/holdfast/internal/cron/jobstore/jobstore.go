@@ -1,0 +1,117 @@
+// Package jobstore reads and writes the records of a cron daemon, and notices outages of the store.
+//
+// A job has two records. That of its ticks decides whether it runs. Its state, like the record of
+// its group, is for operators, so no failure to read or write that stops the job for long.
+// An outage lasts from a read of ticks that finds the store unavailable until one succeeds.
+package jobstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const maxReads = 4
+
+// A Store serves all jobs of a replica, and logs the start and the end of an outage. It is safe for
+// concurrent use.
+type Store struct {
+	client func() (*holdfast.Client, error)
+	log    func(output.Event)
+	reads  sema.Semaphore
+	writes sema.Semaphore
+	warned sync.Map // see WarnAboutState
+
+	mu      sync.Mutex // guards the fields below
+	failure error      // nil unless the store is down
+	changed time.Time  // when it last failed, or came back
+}
+
+// New returns a Store. An error of client must match holdfast.ErrUnavailable.
+func New(client func() (*holdfast.Client, error), log func(output.Event)) *Store {
+	return &Store{client: client, log: log, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites)}
+}
+
+// Ticks returns the record of a job's ticks, which is zero if none has run.
+func (s *Store) Ticks(ctx context.Context, name string) (holdfast.Record, error) {
+	return read(ctx, s, func(c *holdfast.Client) (holdfast.Record, error) { return c.Job(name).Ticks(ctx) }, true)
+}
+
+// JobState does not count a failure as an outage, because the jobs can run without their states.
+func (s *Store) JobState(ctx context.Context, name string) (holdfast.JobState, error) {
+	return read(ctx, s, func(c *holdfast.Client) (holdfast.JobState, error) { return c.Job(name).State(ctx) }, false)
+}
+
+// IsWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
+// because the next one would take the tick over.
+func (s *Store) IsWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {
+	records, err := s.records(record.JobPrefix + name)
+	if err != nil || !s.reads.Acquire(ctx) {
+		return false
+	}
+	defer s.reads.Release()
+	state, err := records.GetJob(ctx, name, 0)
+	return err == nil && state.Wait.IsFor(tick, attempts)
+}
+
+func read[T any](ctx context.Context, s *Store, get func(*holdfast.Client) (T, error), showsOutage bool) (result T, _ error) {
+	asked := time.Now()
+	if !s.reads.Acquire(ctx) {
+		return result, ctx.Err()
+	}
+	defer s.reads.Release()
+	if changed, err := s.Outage(); err != nil && changed.After(asked) { // Do not wait for one timeout per job.
+		return result, err
+	}
+	c, err := s.client()
+	if err == nil {
+		result, err = get(c)
+	}
+	if err = asOutage(err); showsOutage && (err == nil || ctx.Err() == nil && errors.Is(err, holdfast.ErrUnavailable)) {
+		s.setOutage(err)
+	}
+	return result, err
+}
+
+// asOutage makes a refusal that will pass match ErrUnavailable.
+func asOutage(err error) error {
+	if errors.Is(err, driver.ErrTemporary) {
+		return lockerr.Matching(err, holdfast.ErrUnavailable)
+	}
+	return err
+}
+
+// IsRefusal reports whether the store has rejected a request for good.
+func IsRefusal(err error) bool {
+	return errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
+}
+
+// Outage returns the cause of the present outage or nil, and when the store last failed or came back.
+func (s *Store) Outage() (changed time.Time, failure error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.changed, s.failure
+}
+
+func (s *Store) setOutage(failure error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case failure == nil && s.failure == nil:
+		return
+	case failure == nil:
+		s.log(output.Event{Event: "store_up", Message: "the store is reachable again"})
+	case s.failure == nil:
+		s.log(output.Event{Event: "store_down", Message: fmt.Sprintf("no job can start until the store is reachable: %v", failure)})
+	}
+	s.failure, s.changed = failure, time.Now()
+}
