@@ -4,8 +4,8 @@
 // settled, and starts an attempt if the record allows one. That is only a hint: the attempt itself
 // takes the lock and checks the record again. Type progress draws the states of a tick.
 //
-// Each replica also keeps itself in the record of its group, and its jobs registered. That is for
-// operators, and no job depends on it.
+// Package roster keeps the replica and its jobs on record, jobstore reads and writes the records, and
+// connlimit makes attempts wait for connections.
 package cron
 
 import (
@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -86,13 +87,14 @@ type Daemon struct {
 	store    *jobstore.Store
 	entries  map[string]*entry // used only by the goroutine of Run
 	latest   time.Time         // the latest reading of the clock, likewise
+	caughtUp chan struct{}     // closed after the catch-up of the latest load, likewise
 	tasks    sync.WaitGroup
 	running  sync.Map       // the names that have an attempt on this replica
 	jobs     sema.Semaphore // nil without MaxJobs
 	room     *connlimit.Room
 	starting sema.Semaphore
 	spread   spread
-	member   *member
+	member   *roster.Member
 	outage   outageReport
 }
 
@@ -116,7 +118,7 @@ var (
 func New(c Config) *Daemon {
 	d := &Daemon{Config: c, store: jobstore.New(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting)}
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
-	d.member = newMember(d)
+	d.member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
 	if c.MaxJobs > 0 {
 		d.jobs = make(sema.Semaphore, c.MaxJobs)
 	}
@@ -129,7 +131,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	defer d.tasks.Wait()
 	d.latest = d.Now().Round(0)
 	d.load(ctx, jobs)
-	d.tasks.Go(func() { d.member.run(ctx) })
+	d.tasks.Go(func() { d.member.Run(ctx) })
 	for {
 		select {
 		case <-time.After(d.advance(ctx)):
@@ -146,8 +148,9 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	old := d.entries
 	d.entries = make(map[string]*entry, len(jobs))
-	t := &table{digest: crontab.Digest(jobs), jobs: len(jobs), loadedAt: d.latest, caughtUp: make(chan struct{})}
-	t.names, t.warned = map[string]bool{}, map[string]bool{}
+	before, caughtUp := d.caughtUp, make(chan struct{})
+	d.caughtUp = caughtUp
+	l := roster.Load{Digest: crontab.Digest(jobs), At: d.latest, Jobs: len(jobs), CaughtUp: caughtUp}
 	var added []*follower
 	for _, job := range jobs {
 		e := old[job.Name]
@@ -162,24 +165,20 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 		}
 		d.entries[job.Name] = e
 		if !job.Each {
-			t.entries, t.names[job.Name] = append(t.entries, e), true
+			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first, NotePauses: func(s *holdfast.JobState) { d.notePauses(e, s) }})
 		}
 	}
 	for _, e := range old {
 		e.end(errReloaded)
 	}
-	before := d.member.table.Load()
-	if before != nil {
-		t.previous = before.names
-	}
 	d.tasks.Go(func() {
-		defer close(t.caughtUp)
-		d.catchUpAll(added, t.loadedAt)
+		defer close(caughtUp)
+		d.catchUpAll(added, l.At)
 		if before != nil {
-			<-before.caughtUp
+			<-before
 		}
 	})
-	d.member.load(t)
+	d.member.Load(l)
 }
 
 // advance follows the ticks that have come, and returns the time until it must be called again.

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -233,7 +234,7 @@ func TestSilentStoreDelaysAStopOnlyBriefly(t *testing.T) {
 		r := f.start(daily)
 		r.net.Partition(nil)
 		begin := time.Now()
-		if r.stop(); time.Since(begin) > lastBeatLimit {
+		if r.stop(); time.Since(begin) > roster.LastBeatLimit {
 			f.Errorf("the stop took %v", time.Since(begin))
 		}
 	})

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -109,7 +109,7 @@ func (f *follower) reportOvertaken(r holdfast.Record) {
 	case i >= 0:
 	case last.Tick.Sub(f.Now()) > time.Minute:
 		f.reportMissed(fmt.Sprintf("host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
-			last.Host, last.Tick.Format(time.RFC3339), resetCommand(f.name)))
+			last.Host, last.Tick.Format(time.RFC3339), roster.ResetCommand(f.name)))
 	default:
 		f.reportMissed(cmp.Or(f.obstacle(), "a later tick started first"))
 		f.reportOtherJob(last)
@@ -151,5 +151,3 @@ func (f *follower) reportGap(first, last time.Time, cause string) {
 		f.alertMissed(e.Tick, Missed, cause)
 	}
 }
-
-func resetCommand(name string) string { return "holdfast unlock --reset " + argtext.NameOperand(name) }

@@ -53,7 +53,7 @@ func (f *follower) checkState() verdict {
 		return settled
 	}
 	if err == nil && state.Group == "" {
-		f.member.passNeeded.Store(true)
+		f.member.RequestPass()
 	}
 	if f.job().Overlap {
 		f.reportSilentRuns(state)

@@ -51,6 +51,15 @@ func (s *Store) JobState(ctx context.Context, name string) (holdfast.JobState, e
 	return read(ctx, s, func(c *holdfast.Client) (holdfast.JobState, error) { return c.Job(name).State(ctx) }, false)
 }
 
+// List returns all records of the store. A client may lack the right to list them.
+func (s *Store) List(ctx context.Context) ([]holdfast.Record, error) {
+	c, err := s.client()
+	if err != nil {
+		return nil, err
+	}
+	return c.Records(ctx)
+}
+
 // IsWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
 // because the next one would take the tick over.
 func (s *Store) IsWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {

@@ -1,4 +1,10 @@
-package cron
+// Package roster keeps a replica of "holdfast cron" and its jobs on record. That is for operators, and
+// no job depends on it.
+//
+// A member is a replica's entry in the record of its group, and a beat is the sign of life that
+// rewrites it. A table is the jobs of one load of the crontab. To register a job is to put its
+// schedule and its table's digest into its state, and a pass does so for a whole table.
+package roster
 
 import (
 	"context"
@@ -13,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -20,12 +27,23 @@ const (
 	// beatRetry is the pause after a sign of life that met an outage.
 	beatRetry = 10 * time.Second
 
-	lastBeatLimit = 2 * time.Second
+	// LastBeatLimit is how long the last sign of life may delay a stop.
+	LastBeatLimit = 2 * time.Second
 )
 
-// A member keeps a replica in the record of its group.
-type member struct {
-	*Daemon
+// Config describes a replica.
+type Config struct {
+	Group, Host, Version string
+
+	File  string // the crontab's path
+	Store *jobstore.Store
+	Now   func() time.Time // the wall clock
+	Log   func(output.Event)
+}
+
+// A Member keeps a replica in the record of its group. It is safe for concurrent use.
+type Member struct {
+	config   Config
 	id       string
 	started  time.Time
 	table    atomic.Pointer[table] // the latest
@@ -47,17 +65,29 @@ type view struct {
 	news  string             // changes when the jobs' states may need to be corrected
 }
 
-func newMember(d *Daemon) *member {
-	return &member{Daemon: d, id: rand.Text()[:12], started: time.Now(), reloaded: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
+// New returns a Member. Call Load before Run.
+func New(c Config) *Member {
+	return &Member{config: c, id: rand.Text()[:12], started: time.Now(), reloaded: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
 }
 
-func (m *member) load(t *table) {
+// Load replaces the jobs. It must not be called concurrently with itself.
+func (m *Member) Load(l Load) {
+	t := &table{Load: l, names: map[string]bool{}, warned: map[string]bool{}}
+	for _, job := range l.Shared {
+		t.names[job.Name] = true
+	}
+	if before := m.table.Load(); before != nil {
+		t.previous = before.names
+	}
 	m.table.Store(t)
 	m.reloaded.Give()
 }
 
-// run gives signs of life, and keeps the jobs registered, until ctx is done.
-func (m *member) run(ctx context.Context) {
+// RequestPass makes the member register all jobs again after its next beat.
+func (m *Member) RequestPass() { m.passNeeded.Store(true) }
+
+// Run gives signs of life, and keeps the jobs registered, until ctx is done.
+func (m *Member) Run(ctx context.Context) {
 	requests, cancel := jobstore.Outlast(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() {
@@ -67,7 +97,7 @@ func (m *member) run(ctx context.Context) {
 	})
 	var beats sync.WaitGroup
 	beats.Go(func() { m.keepBeating(ctx, requests) })
-	r := &registrar{member: m, running: ctx}
+	r := &registrar{Member: m, running: ctx}
 	for ctx.Err() == nil {
 		select {
 		case <-m.beaten:
@@ -78,14 +108,14 @@ func (m *member) run(ctx context.Context) {
 	}
 	beats.Wait()
 	// This comes after the registrations, because it makes the other replicas correct them.
-	last, cancelLast := context.WithTimeout(context.WithoutCancel(ctx), lastBeatLimit)
+	last, cancelLast := context.WithTimeout(context.WithoutCancel(ctx), LastBeatLimit)
 	defer cancelLast()
 	if m.beat(last, true) == nil {
 		r.restoreBeforeStop(last)
 	}
 }
 
-func (m *member) keepBeating(running, requests context.Context) {
+func (m *Member) keepBeating(running, requests context.Context) {
 	for {
 		select {
 		case <-m.reloaded: // This beat includes it.
@@ -105,17 +135,17 @@ func (m *member) keepBeating(running, requests context.Context) {
 	}
 }
 
-func (m *member) beat(ctx context.Context, stopped bool) error {
+func (m *Member) beat(ctx context.Context, stopped bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t := m.table.Load()
 	self := record.Replica{
-		ID: m.id, Host: m.Host, PID: os.Getpid(), Version: m.Version, Started: record.Stamp(m.started),
-		Crontab: t.digest, Jobs: t.jobs, Loading: !t.registered.Load(), Stopped: stopped,
+		ID: m.id, Host: m.config.Host, PID: os.Getpid(), Version: m.config.Version, Started: record.Stamp(m.started),
+		Crontab: t.Digest, Jobs: t.Jobs, Loading: !t.registered.Load(), Stopped: stopped,
 	}
 	var group *record.GroupState
 	listed := false
-	err := m.store.UpdateGroup(ctx, m.Group, func(g *record.GroupState, now time.Time) bool {
+	err := m.config.Store.UpdateGroup(ctx, m.config.Group, func(g *record.GroupState, now time.Time) bool {
 		group, listed = g, g.Beat(self, now)
 		return listed
 	})
@@ -128,14 +158,14 @@ func (m *member) beat(ctx context.Context, stopped bool) error {
 		m.beatAt = time.Now()
 		m.view.group, m.view.news = group, fmt.Sprint(m.absence, group.Changes, group.LiveCrontabs(time.Now()))
 	case err == nil:
-		m.store.WarnAboutState("", "this replica is not listed", fmt.Errorf("the group has %d others", record.MaxReplicas))
+		m.config.Store.WarnAboutState("", "this replica is not listed", fmt.Errorf("the group has %d others", record.MaxReplicas))
 	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
-		m.store.WarnAboutState("", "this replica is not listed", err)
+		m.config.Store.WarnAboutState("", "this replica is not listed", err)
 	}
 	return err
 }
 
-func (m *member) latestView() view {
+func (m *Member) latestView() view {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.view

@@ -1,4 +1,4 @@
-package cron
+package roster
 
 import (
 	"context"
@@ -8,24 +8,38 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// A table is the jobs of one load.
+// A Load is a crontab that a replica has loaded.
+type Load struct {
+	Digest   string
+	At       time.Time
+	Jobs     int             // the number of all its jobs
+	Shared   []Job           // those without --each
+	CaughtUp <-chan struct{} // closed after the catch-up, which must see the old registrations
+}
+
+// A Job is one that the replicas share.
+type Job struct {
+	*crontab.Job
+	First      time.Time                // its first tick after it was added
+	NotePauses func(*holdfast.JobState) // gets a state that has only its pauses
+}
+
+// A table is a load, and how far its registration has come.
 type table struct {
-	digest     string
-	jobs       int
-	loadedAt   time.Time
-	entries    []*entry        // those without --each
-	names      map[string]bool // their names
+	Load
+	names      map[string]bool // of the shared jobs
 	previous   map[string]bool // the names of the preceding table
-	caughtUp   chan struct{}   // closed after the catch-up, which must see the old registrations
-	registered atomic.Bool     // the states of all entries have the digest
+	registered atomic.Bool     // the states of all shared jobs have the digest
 
 	// Only the registrar uses these.
-	announced int             // how many entries have been registered once
-	passed    bool            // a pass over all entries has been completed
+	announced int             // how many shared jobs have been registered once
+	passed    bool            // a pass over all shared jobs has been completed
 	news      string          // the group's, at the latest of those passes
 	warned    map[string]bool // the jobs outside the table that the log has named
 }
@@ -33,7 +47,7 @@ type table struct {
 // A registrar keeps the states of a replica's jobs true. It passes over all of them after a load and
 // when the group has news, and otherwise checks one after each beat.
 type registrar struct {
-	*member
+	*Member
 	running context.Context // the daemon's
 	checks  int             // of single jobs
 }
@@ -41,7 +55,7 @@ type registrar struct {
 func (r *registrar) round(ctx context.Context) {
 	v := r.latestView()
 	t := v.table
-	<-t.caughtUp
+	<-t.CaughtUp
 	needed := r.passNeeded.Swap(false) || !t.passed || v.news != t.news
 	if !needed && !r.findsLoss(ctx, v) {
 		return
@@ -70,21 +84,21 @@ func (r *registrar) restoreBeforeStop(ctx context.Context) {
 // findsLoss checks the next job in turn. That finds what the group does not announce, such as the
 // change of an older client, and renews each registration long before it expires.
 func (r *registrar) findsLoss(ctx context.Context, v view) bool {
-	if len(v.table.entries) == 0 {
+	if len(v.table.Shared) == 0 {
 		return false
 	}
 	r.checks++
-	missing, _ := r.register(ctx, v, v.table.entries[r.checks%len(v.table.entries)], false)
+	missing, _ := r.register(ctx, v, v.table.Shared[r.checks%len(v.table.Shared)], false)
 	return missing
 }
 
 // registerAll is not done after an outage, a reload or the end of ctx.
 func (r *registrar) registerAll(ctx context.Context, v view) (done, refused bool) {
-	for i, e := range v.table.entries {
+	for i, job := range v.table.Shared {
 		if r.table.Load() != v.table {
 			return false, refused
 		}
-		_, err := r.register(ctx, v, e, i >= v.table.announced)
+		_, err := r.register(ctx, v, job, i >= v.table.announced)
 		if ctx.Err() != nil || errors.Is(err, holdfast.ErrUnavailable) {
 			return false, refused
 		}
@@ -95,18 +109,17 @@ func (r *registrar) registerAll(ctx context.Context, v view) (done, refused bool
 }
 
 // register also reports whether the job was not registered at all.
-func (r *registrar) register(ctx context.Context, v view, e *entry, first bool) (missing bool, err error) {
-	job := e.job.Load()
-	due := job.Schedule.Next(r.Now())
-	if first && e.first.After(v.table.loadedAt) { // It is new, and its first tick may have come meanwhile.
-		due = e.first
+func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (missing bool, err error) {
+	due := job.Schedule.Next(r.config.Now())
+	if first && job.First.After(v.table.At) { // It is new, and its first tick may have come meanwhile.
+		due = job.First
 	}
 	registration := record.Registration{
-		Origin: record.Origin{Crontab: v.table.digest, File: r.File, Line: job.Line},
-		Group:  r.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
+		Origin: record.Origin{Crontab: v.table.Digest, File: r.config.File, Line: job.Line},
+		Group:  r.config.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
 	}
 	state := new(holdfast.JobState)
-	err = r.store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
+	err = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		missing = missing || s.Schedule == ""
 		s.Register(registration, v.group, now)
 		state.Pauses = nil
@@ -115,26 +128,25 @@ func (r *registrar) register(ctx context.Context, v view, e *entry, first bool) 
 		}
 	})
 	if err == nil {
-		r.notePauses(e, state)
+		job.NotePauses(state)
 	}
 	return missing && err == nil, err
 }
 
 // review looks at the group's other jobs. It resets none, because older replicas may still have them.
 func (r *registrar) review(ctx context.Context, t *table, first bool) {
-	c, err := r.Client()
-	if err != nil || r.running.Err() != nil {
+	if r.running.Err() != nil {
 		return
 	}
 	group := r.latestView().group
-	records, _ := c.Records(ctx) // The jobs do not need the right to list.
+	records, _ := r.config.Store.List(ctx) // The jobs do not need the right to list.
 	for _, job := range records {
-		foreign := job.State != nil && job.State.Group != "" && job.State.Group != r.Group
-		if foreign || !strings.HasPrefix(job.Name, r.Group+"/") || t.names[job.Name] {
+		foreign := job.State != nil && job.State.Group != "" && job.State.Group != r.config.Group
+		if foreign || !strings.HasPrefix(job.Name, r.config.Group+"/") || t.names[job.Name] {
 			continue
 		}
 		if job.Removed && group != nil {
-			_ = r.store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
+			_ = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
 		}
 		dropped, text := t.previous[job.Name], ""
 		needsReview := (first || dropped) && !t.warned[job.Name]
@@ -145,11 +157,14 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 		case job.Due.IsZero():
 		case dropped && group.IsChanging(time.Now()): // It may be removed once the others have reloaded too.
 		default:
-			text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + resetCommand(job.Name)
+			text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + ResetCommand(job.Name)
 		}
 		if text != "" {
 			t.warned[job.Name] = true
-			r.Log(output.Event{Event: "warning", Name: job.Name, Message: text})
+			r.config.Log(output.Event{Event: "warning", Name: job.Name, Message: text})
 		}
 	}
 }
+
+// ResetCommand returns the command that erases the records of a job.
+func ResetCommand(name string) string { return "holdfast unlock --reset " + argtext.NameOperand(name) }
