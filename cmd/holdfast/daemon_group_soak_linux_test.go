@@ -80,7 +80,7 @@ func TestDaemonsRepairAndRemoveAJobOnEveryStore(t *testing.T) {
 			}
 			time.Sleep(20 * time.Second) // Their pause between two tries is shorter.
 
-			e.write("crontab", "# no jobs\n")
+			e.write("crontab", "# holdfast: --name other\n@yearly true\n")
 			for _, r := range replicas {
 				r.signal(syscall.SIGHUP)
 			}

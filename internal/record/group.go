@@ -20,6 +20,9 @@ const (
 	// MaxReplicas and maxCrontabs keep a group within the size of a value.
 	MaxReplicas, maxCrontabs = 80, 50
 
+	// A group with more than manyReplicas has room for only fewCrontabs.
+	manyReplicas, fewCrontabs = 64, 30
+
 	lostRetention = time.Hour
 )
 
@@ -46,6 +49,7 @@ type Replica struct {
 	Seen    time.Time `json:"seen"`
 	Crontab string    `json:"crontab"` // the Digest of the one that it has
 	Jobs    int       `json:"jobs"`
+	Each    int       `json:"each,omitempty"`    // those of Jobs that have --each
 	Loading bool      `json:"loading,omitempty"` // some of its jobs' states may lack that digest
 	Stopped bool      `json:"stopped,omitempty"`
 }
@@ -61,6 +65,8 @@ type Crontab struct {
 
 // IsLive reports whether the replica still starts jobs.
 func (r Replica) IsLive(now time.Time) bool { return !r.Stopped && now.Sub(r.Seen) <= MaxSilence }
+
+func (r Replica) hasSharedJob() bool { return r.Jobs > r.Each }
 
 // lostAt returns the latest time at which a silent replica may have died.
 func (r Replica) lostAt() time.Time { return r.Seen.Add(BeatInterval) }
@@ -85,6 +91,9 @@ func (g *GroupState) Beat(self Replica, now time.Time) bool {
 	}
 	if self.Stopped && !before.Stopped {
 		g.leave(self.Crontab, now, func(c *Crontab) { c.Stopped = now })
+	}
+	if len(g.Replicas) > manyReplicas {
+		g.Crontabs = g.Crontabs[:min(len(g.Crontabs), fewCrontabs)]
 	}
 	return true
 }
@@ -186,6 +195,8 @@ func (g *GroupState) HasRemoved(job *JobState, lastRun, now time.Time) bool {
 	case !job.Removed.IsZero():
 		return job.Removed.After(lastRun)
 	case g.isLoading(now): // It may have the job.
+		return false
+	case !g.anyLive(now, Replica.hasSharedJob): // The file may have been emptied by accident.
 		return false
 	}
 	all, known := g.history(job)

@@ -16,22 +16,22 @@ func TestFullGroupFitsAValueAndRefusesFurtherReplicas(t *testing.T) {
 	replica := func(i int) record.Replica {
 		return record.Replica{
 			ID: fmt.Sprintf("%012d", i), Host: strings.Repeat("h", 300), PID: 4194304, Version: strings.Repeat("v", 300),
-			Started: now, Crontab: fmt.Sprintf("%016d", i), Jobs: 10000, Loading: true,
+			Started: now, Crontab: fmt.Sprintf("%016d", i), Jobs: 10000, Each: 10000, Loading: true,
 		}
 	}
 	for i := range record.MaxReplicas {
 		if !g.Beat(replica(i), now) {
 			t.Fatalf("replica %d was refused", i)
 		}
+		for i := range g.Crontabs {
+			g.Crontabs[i].Dropped, g.Crontabs[i].Stopped, g.Crontabs[i].Lost = now, now, now
+		}
+		if data, _ := json.Marshal(record.Record{Kind: record.Group, Group: g}); len(data) > driver.MaxValueBytes {
+			t.Errorf("with %d replicas, the group has %d bytes", i+1, len(data))
+		}
 	}
 	if g.Beat(replica(-1), now) || !g.Beat(replica(0), now) {
 		t.Error("a full group must refuse only new replicas")
-	}
-	for i := range g.Crontabs {
-		g.Crontabs[i].Dropped, g.Crontabs[i].Stopped, g.Crontabs[i].Lost = now, now, now
-	}
-	if data, _ := json.Marshal(record.Record{Kind: record.Group, Group: g}); len(data) > driver.MaxValueBytes {
-		t.Errorf("the group has %d bytes", len(data))
 	}
 	if !g.Beat(replica(-1), now.Add(record.MaxSilence+time.Second)) {
 		t.Error("lost replicas keep a new one out")
@@ -43,7 +43,7 @@ func TestJobIsNotRemovedWhileAReplicaIsLoading(t *testing.T) {
 	g.Beat(record.Replica{Crontab: "old"}, now)
 	for _, loading := range []bool{true, false} {
 		now = now.Add(time.Second)
-		g.Beat(record.Replica{Crontab: "new", Loading: loading}, now)
+		g.Beat(record.Replica{Crontab: "new", Jobs: 1, Loading: loading}, now)
 		if g.HasRemoved(job, time.Time{}, now) == loading {
 			t.Errorf("with Loading %v, HasRemoved is the same", loading)
 		}

@@ -68,9 +68,12 @@ func (s *JobState) yieldsTo(r Registration, g *GroupState, now time.Time) bool {
 }
 
 // NoteRemoval records that the job was found to be removed, unless it has been registered since the
-// group was read. The group itself forgets old crontabs.
-func (s *JobState) NoteRemoval(g *GroupState, now time.Time) {
-	if _, known := g.history(s); known && !g.Has(s, now) && s.Removed.IsZero() {
+// group was read. The group itself forgets old crontabs. It reports whether the state has changed.
+func (s *JobState) NoteRemoval(g *GroupState, now time.Time) bool {
+	_, known := g.history(s)
+	isNew := known && !g.Has(s, now) && s.Removed.IsZero()
+	if isNew {
 		s.Removed = now
 	}
+	return isNew
 }

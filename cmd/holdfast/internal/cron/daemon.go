@@ -11,6 +11,8 @@ package cron
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -168,8 +170,11 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first, NotePauses: func(s *holdfast.JobState) { d.notePauses(e, s) }})
 		}
 	}
-	for _, e := range old {
-		e.end(errReloaded)
+	for _, name := range slices.Sorted(maps.Keys(old)) {
+		old[name].end(errReloaded)
+		if d.entries[name] == nil {
+			d.Log(output.Event{Event: "warning", Name: name, Message: "this job has left the crontab, so this replica will not run it again"})
+		}
 	}
 	d.tasks.Go(func() {
 		defer close(caughtUp)

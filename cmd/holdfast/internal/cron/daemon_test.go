@@ -139,7 +139,7 @@ func TestReloadKeepsRunningJobsAndRestartNamesMissingOnes(t *testing.T) {
 		r := f.start("* * * * * ./ok 40s\n* * * * * ./ok")
 		f.after(time.Minute, "12:01Z 12:01Z")
 		r.reloads <- f.parse("* * * * * ./ok 40s\n1,3 * * * * ./ok")
-		f.after(2*time.Minute, "12:02Z 12:03Z 12:03Z")
+		f.after(2*time.Minute, "12:02Z 12:03Z 12:03Z", leftTheCrontab)
 		r.stop()
 		f.start("1,3 * * * * ./ok")
 		f.after(time.Minute, "", "warning 00:00 this job is not in the crontab")

@@ -13,7 +13,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-const daily = jobA + "1 12 * * * ./ok\n"
+const (
+	daily    = jobA + "1 12 * * * ./ok\n"
+	otherJob = "@yearly ./ok\n"
+
+	leftTheCrontab = "warning 00:00 this job has left the crontab"
+)
 
 func (f *fleet) kill(r *replica) {
 	r.dead.Store(true)
@@ -32,15 +37,15 @@ func TestJobIsRemovedOnlyOnEvidence(t *testing.T) {
 		leave   func(f *fleet, first, second *replica)
 	}{
 		"both reload": {true, func(f *fleet, first, second *replica) {
-			f.reload(first, "")
-			f.reload(second, "")
+			f.reload(first, otherJob)
+			f.reload(second, otherJob)
 		}},
 		"both reload and are replaced": {true, func(f *fleet, first, second *replica) {
-			f.reload(first, "")
-			f.reload(second, "")
+			f.reload(first, otherJob)
+			f.reload(second, otherJob)
 			first.stop()
 			second.stop()
-			f.start("")
+			f.start(otherJob)
 		}},
 		"a rolling deployment comes first": {true, func(f *fleet, first, second *replica) {
 			third := f.start(jobA + "1 * * * * ./ok")
@@ -48,36 +53,50 @@ func TestJobIsRemovedOnlyOnEvidence(t *testing.T) {
 			first.stop()
 			second.stop()
 			time.Sleep(time.Second)
-			f.reload(third, "")
+			f.reload(third, otherJob)
 		}},
 		"sixty other reloads follow": {true, func(f *fleet, first, second *replica) {
-			f.reload(second, "")
+			f.reload(second, otherJob)
 			for i := range 60 {
 				f.reload(first, fmt.Sprintf("%d 23 1 1 * ./ok", i))
 			}
 		}},
 		"the other is killed": {false, func(f *fleet, first, second *replica) {
-			f.reload(first, "")
+			f.reload(first, otherJob)
 			f.kill(second)
 		}},
 		"the other stops": {false, func(f *fleet, first, second *replica) {
-			f.reload(first, "")
+			f.reload(first, otherJob)
 			second.stop()
 		}},
 		"a deployment drops it": {false, func(f *fleet, first, second *replica) {
-			f.start("")
+			f.start(otherJob)
 			first.stop()
 			second.stop()
 		}},
 		"no replica is left": {false, func(f *fleet, first, second *replica) {
-			f.reload(first, "")
-			f.reload(second, "")
+			f.reload(first, otherJob)
+			f.reload(second, otherJob)
 			first.stop()
 			second.stop()
 		}},
-		"it runs again": {false, func(f *fleet, first, second *replica) {
+		"the file is emptied": {false, func(f *fleet, first, second *replica) {
 			f.reload(first, "")
 			f.reload(second, "")
+		}},
+		"only a job with --each is left": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, "# holdfast: --each\n"+otherJob)
+			f.reload(second, "# holdfast: --each\n"+otherJob)
+		}},
+		"the file is emptied after its removal": {true, func(f *fleet, first, second *replica) {
+			f.reload(first, otherJob)
+			f.reload(second, otherJob)
+			f.reload(first, "")
+			f.reload(second, "")
+		}},
+		"it runs again": {false, func(f *fleet, first, second *replica) {
+			f.reload(first, otherJob)
+			f.reload(second, otherJob)
 			time.Sleep(time.Minute)
 			f.newReplica().RunNow(f.Context(), f.parse(jobA + "1 * * * * ./ok")[0])
 		}},
@@ -201,7 +220,7 @@ func TestPausedJobThatLeavesTheFileIsNamed(t *testing.T) {
 		job, _ := f.job()
 		f.must(job.Pause(f.Context()))
 		f.reload(r, "@yearly ./ok")
-		f.after(time.Minute, "", "warning 00:00 this job is paused, but is not in the crontab")
+		f.after(time.Minute, "", leftTheCrontab, "warning 00:00 this job is paused, but is not in the crontab")
 	})
 }
 
@@ -255,8 +274,33 @@ func TestDroppedJobThatIsNotRemovedIsNamed(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		first, second := f.start(daily), f.start(daily)
 		f.kill(first)
-		f.reload(second, "")
-		f.after(time.Minute, "")
+		f.reload(second, otherJob)
+		f.after(time.Minute, "", leftTheCrontab)
 		f.after(10*time.Minute, "", "warning 00:00 this job is not in the crontab")
+	})
+}
+
+func TestReloadNamesEachJobThatLeaves(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily + "# holdfast: --name chore --each\n" + otherJob + otherJob)
+		f.reload(r, otherJob)
+		f.after(time.Hour, "", leftTheCrontab)
+		f.history.mu.Lock()
+		defer f.history.mu.Unlock()
+		for _, name := range []string{"g/a", "g/chore"} {
+			if _, named := f.history.logged(name, time.Time{}, "warning"); !named {
+				f.Errorf("the log does not name %s", name)
+			}
+		}
+	})
+}
+
+func TestDeploymentThatOmitsAJobWithoutARunNamesIt(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.start(daily + otherJob).stop()
+		f.start(otherJob)
+		f.after(time.Hour, "", "warning 00:00 this job is not in the crontab of any replica, so it counts as removed")
+		f.start(otherJob)
+		f.after(time.Hour, "")
 	})
 }

@@ -78,7 +78,7 @@ func (w *watcher) damage(v version) string {
 	switch text := usertext.Decode(v.content); {
 	case v.err != nil: // The load reports that.
 	case text == "":
-		return "is empty, so " + keptPrevious + "; to stop all jobs, write a file with only a comment"
+		return "is empty, so " + keptPrevious + "; to stop all jobs, use holdfast jobs --pause"
 	case w.endsLines && !endsLine(text):
 		return "lacks its final line feed and may have been cut off, so " + keptPrevious + "; add the line feed, or send SIGHUP"
 	}

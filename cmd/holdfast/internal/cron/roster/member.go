@@ -141,7 +141,7 @@ func (m *Member) beat(ctx context.Context, stopped bool) error {
 	t := m.table.Load()
 	self := record.Replica{
 		ID: m.id, Host: m.config.Host, PID: os.Getpid(), Version: m.config.Version, Started: record.Stamp(m.started),
-		Crontab: t.Digest, Jobs: t.Jobs, Loading: !t.registered.Load(), Stopped: stopped,
+		Crontab: t.Digest, Jobs: t.Jobs, Each: t.Jobs - len(t.Shared), Loading: !t.registered.Load(), Stopped: stopped,
 	}
 	var group *record.GroupState
 	listed := false

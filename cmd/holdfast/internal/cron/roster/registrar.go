@@ -145,15 +145,17 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 		if foreign || !strings.HasPrefix(job.Name, r.config.Group+"/") || t.names[job.Name] {
 			continue
 		}
-		if job.Removed && group != nil {
-			_ = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) { s.NoteRemoval(group, now) })
-		}
+		// An older client erases which jobs have --each, so a replica without others leaves this to the rest.
+		canRemove := job.Removed && group != nil && len(t.Shared) > 0
+		justRemoved := canRemove && r.noteRemoval(ctx, job.Name, group)
 		dropped, text := t.previous[job.Name], ""
-		needsReview := (first || dropped) && !t.warned[job.Name]
+		needsReview := (first || dropped || justRemoved) && !t.warned[job.Name]
 		switch {
 		case !needsReview:
 		case job.State.Paused() && (dropped || !job.Removed):
 			text = "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
+		case justRemoved && !dropped: // The daemon has named those that its reload has dropped.
+			text = "this job is not in the crontab of any replica, so it counts as removed and raises no alarm"
 		case job.Due.IsZero():
 		case dropped && group.IsChanging(time.Now()): // It may be removed once the others have reloaded too.
 		default:
@@ -164,6 +166,14 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 			r.config.Log(output.Event{Event: "warning", Name: job.Name, Message: text})
 		}
 	}
+}
+
+// noteRemoval reports whether this replica is the first to record that the job was removed.
+func (r *registrar) noteRemoval(ctx context.Context, name string, group *record.GroupState) (first bool) {
+	err := r.config.Store.UpdateState(ctx, name, func(s *record.JobState, now time.Time) {
+		first = s.NoteRemoval(group, now) || first // A write whose reply was lost is repeated.
+	})
+	return first && err == nil
 }
 
 // ResetCommand returns the command that erases the records of a job.
