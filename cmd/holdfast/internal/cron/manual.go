@@ -3,7 +3,9 @@ package cron
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
@@ -18,19 +20,39 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	if job.Each {
 		return d.Attempt(s, func(int64) {})
 	}
-	if c, err := d.Client(); err == nil { // The attempt reports a store that fails.
-		r, err := c.Record(ctx, job.Name)
-		if errors.Is(err, holdfast.ErrNotHeld) || err == nil && r.Schedule == "" {
-			d.Log(output.Event{Event: "warning", Name: job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
-		}
-		s.Settles = err == nil && !job.Overlap && d.needsRepair(ctx, r, s)
-	}
+	before := d.recordBefore(ctx, s)
+	s.Settles = !job.Overlap && d.needsRepair(ctx, before, s)
 	r, _ := d.track(ctx, s, func() {})
+	if r.Outcome == holdfast.RunSucceeded && before.Overdue && !s.Settles {
+		d.Log(output.Event{Event: "warning", Name: job.Name, Tick: before.Due, Message: "this tick stays open and the job overdue, because " + whyOpen(before, s)})
+	}
 	return r
 }
 
-// needsRepair reports whether the latest tick has failed or was reported, and would run again. Any
-// other tick keeps its own run, because the operator may know nothing of it.
+// recordBefore returns the job's record, and logs what the operator should know before the run. The
+// record is zero if the store fails, which the attempt reports.
+func (d *Daemon) recordBefore(ctx context.Context, s Start) holdfast.Record {
+	c, err := d.Client()
+	if err != nil {
+		return holdfast.Record{}
+	}
+	r, err := c.Record(ctx, s.Job.Name)
+	switch last := r.LastRun; {
+	case errors.Is(err, holdfast.ErrNotHeld) || err == nil && r.Schedule == "":
+		d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
+	case last.Tick.Equal(s.Tick.Time) && last.Outcome == holdfast.RunSucceeded:
+		ended := last.Started.Add(last.Took).In(s.Tick.Time.Location()).Format(time.RFC3339)
+		d.Log(output.Event{
+			Event: "repeat", Name: s.Job.Name, Tick: s.Tick.Time,
+			Message: fmt.Sprintf("the latest tick has already succeeded, at %s on host %q", ended, last.Host),
+		})
+	}
+	return r
+}
+
+// needsRepair reports whether the latest tick has failed, was reported or is overdue, and would run
+// again or keep an alert firing. Any other tick keeps its own run, because the operator may know
+// nothing of it.
 func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bool {
 	tick := s.Tick.Time
 	switch last := r.LastRun; {
@@ -45,8 +67,33 @@ func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bo
 		return attemptsLeft || d.store.IsWaiting(ctx, s.Job.Name, tick, last.Attempt)
 	case r.State == nil:
 		return false
+	case r.Overdue && hasRegisteredSchedule(s.Job, r):
+		return true
 	}
 	// This is all that a daemon of v0.5.0 records.
 	unstarted := slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Attempt == 0 && run.Tick.Equal(tick) })
 	return unstarted || d.store.IsWaiting(ctx, s.Job.Name, tick, 0)
+}
+
+// hasRegisteredSchedule reports whether an overdue job has the same ticks here as on its replicas.
+// A tick of another schedule would make it due at the wrong time.
+func hasRegisteredSchedule(job *crontab.Job, r holdfast.Record) bool {
+	if !timeline.IsRegistered(r) {
+		return false
+	}
+	due := holdfast.RunInfo{Schedule: r.State.Schedule, Tick: r.Due, Due: job.Schedule.Next(r.Due)}
+	return job.Schedule.Disagreement(due) == ""
+}
+
+// whyOpen says why a manual run does not count for the tick of an overdue job.
+func whyOpen(r holdfast.Record, s Start) string {
+	switch {
+	case s.Job.Overlap:
+		return "a manual run never counts for a tick of a job with --overlap"
+	case r.LastRun.Tick.After(s.Tick.Time):
+		return "a later tick is on record; check the clocks and the schedule"
+	case !timeline.IsRegistered(r):
+		return "no replica has registered the job's schedule"
+	}
+	return fmt.Sprintf("the ticks of %q here differ from those of %q on record; use the replicas' crontab and time zone", s.Job.Schedule, r.Schedule)
 }

@@ -56,7 +56,7 @@ func (a *attempt) handle(e output.Event) {
 			a.start.Ended(a.Result)
 		}
 	case "settled":
-		e.Tick, e.Message = a.start.Tick.Time, "the manual run counts for this tick, which was still being tried"
+		e.Tick, e.Message = a.start.Tick.Time, "the manual run counts for this tick"
 		a.log(e)
 	case "held":
 		a.Reason = "another process held the job's lock"

@@ -34,7 +34,8 @@ missed or, for a tick that is still being tried, unstarted or overdue.
 
 --run ignores a pause and the flags of the daemon itself, such as --on-failure,
 and exits as holdfast run does. Its success counts for the latest tick only if
-that has failed or was reported, and is still being tried.
+the job is overdue, or if a daemon still retries that tick after a failure or a
+wait. With --overlap, it never does.
 
 The daemon exits with 0 after a signal, or with:
    64  invalid flag, store URL or crontab

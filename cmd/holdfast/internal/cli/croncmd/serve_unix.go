@@ -156,7 +156,7 @@ func (cmd *command) logf(event, format string, args ...any) {
 }
 
 // routineEvents are those that --quiet hides, apart from a success.
-var routineEvents = []string{"loaded", "new", "paused", "listening", "started", "stopping"}
+var routineEvents = []string{"loaded", "new", "repeat", "paused", "listening", "started", "stopping"}
 
 func (cmd *command) log(e output.Event) {
 	cmd.metrics.observe(e)
