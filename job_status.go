@@ -15,6 +15,7 @@ import (
 //     Manual runs count like the others.
 //   - Its due tick follows that of the last run, unless a new schedule or the end of a pause has set
 //     another since. A paused job has none.
+//   - A schedule that all its live replicas have also replaces that of a later run.
 //   - It is overdue if that tick is too old, or if the last one lies in the future.
 //   - A tick waits if a replica has said so, nothing has happened to it since, and the group is not dead.
 //   - A removed job is none of these.
@@ -44,10 +45,16 @@ func (found *Record) describeJob(r record.Record, state *record.JobState, now ti
 func (found *Record) describeDue(r record.Record, state *record.JobState, now time.Time) {
 	found.Schedule, found.Due = r.Schedule, r.Next
 	gap := r.Next.Sub(r.Tick)
-	changed := state.Schedule != "" && state.Schedule != r.Schedule && r.StartTime(now).Before(state.Since)
-	if r.Token == 0 || changed {
+	differs := state.Schedule != "" && state.Schedule != r.Schedule
+	changed := differs && r.StartTime(now).Before(state.Since)
+	// A replica may have run the old schedule once more, before it too got the new one.
+	lagged := differs && !r.Tick.IsZero() && found.group != nil && found.group.AgreesOn(state, now)
+	switch {
+	case r.Token == 0 || changed || lagged && r.Tick.Before(state.Due):
 		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
-	} else if !r.Next.IsZero() && found.State.Skips(r.Next) {
+	case lagged && r.Tick.Before(state.Next):
+		found.Schedule, found.Due, gap = state.Schedule, state.Next, state.Next.Sub(state.Due)
+	case !r.Next.IsZero() && found.State.Skips(r.Next):
 		found.Due, gap = state.Due, state.Next.Sub(state.Due)
 	}
 	if state.Paused() {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
-	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // An Action is what is done to each job.
@@ -106,8 +105,7 @@ func (a Action) Do(ctx context.Context, locks *holdfast.Client, r holdfast.Recor
 	case Pause:
 		return locks.Job(r.Name).Pause(ctx)
 	case Resume:
-		s, _ := schedule.ParseIn(r.Schedule, time.UTC) // a program may describe its ticks in any way
-		return locks.Job(r.Name).Resume(ctx, timeline.New(r, s, time.Now()).ResumeTick())
+		return locks.Job(r.Name).Resume(ctx, timeline.ResumeTick(r, time.UTC, time.Now()))
 	}
 	return locks.Once(r.Name, holdfast.MinPeriod, nil).Reset(ctx)
 }

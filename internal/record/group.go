@@ -184,6 +184,15 @@ func (g *GroupState) Has(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return slices.Contains(job.Crontabs, r.Crontab) })
 }
 
+// AgreesOn reports whether the live replicas that have the job, of which there is at least one, all
+// have the crontab that has registered its schedule.
+func (g *GroupState) AgreesOn(job *JobState, now time.Time) bool {
+	hasOther := func(r Replica) bool {
+		return r.Crontab != job.Origin.Crontab && slices.Contains(job.Crontabs, r.Crontab)
+	}
+	return g.InUse(job.Origin.Crontab, now) && !g.anyLive(now, hasOther)
+}
+
 // HasRemoved reports whether the job has left the group on purpose, and has not run since. The
 // last run is zero if there is none.
 //

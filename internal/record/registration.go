@@ -32,9 +32,14 @@ type Registration struct {
 func (s *JobState) SetSchedule(schedule string, due, next, now time.Time) {
 	s.Registered = now
 	if s.Schedule != schedule {
-		s.Schedule, s.Since, s.Due, s.Next = schedule, now, due.UTC(), next.UTC()
-		s.Origin = Origin{}
+		s.Schedule, s.Origin = schedule, Origin{}
+		s.SetDue(due, next, now)
 	}
+}
+
+// SetDue sets the first tick of the registered schedule that needs a run, and the one after it.
+func (s *JobState) SetDue(due, next, now time.Time) {
+	s.Since, s.Due, s.Next = now, due.UTC(), next.UTC()
 }
 
 // Register records that a replica has the job. It changes nothing if the state says so already.

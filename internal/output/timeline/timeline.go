@@ -61,7 +61,13 @@ func (t Timeline) NextTicks() (ticks []time.Time) {
 }
 
 // ResumeTick returns the argument for [holdfast.Job.Resume]. It is zero if the schedule is unknown.
-func (t Timeline) ResumeTick() holdfast.Tick {
+// A resumed job is due by its registered schedule, whichever its last run had.
+func ResumeTick(r holdfast.Record, defaultZone *time.Location, now time.Time) holdfast.Tick {
+	if IsRegistered(r) {
+		r.Schedule = r.State.Schedule
+	}
+	s, _ := schedule.ParseIn(r.Schedule, defaultZone) // a program may describe its ticks in any way
+	t := New(r, s, now)
 	if t.Schedule == nil {
 		return holdfast.Tick{}
 	}

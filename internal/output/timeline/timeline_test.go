@@ -52,7 +52,7 @@ func (p *player) play(step string) {
 	case "pause":
 		p.check(job.Pause(ctx))
 	case "resume":
-		p.check(job.Resume(ctx, p.timeline().ResumeTick()))
+		p.check(job.Resume(ctx, ResumeTick(p.timeline().Record, time.UTC, time.Now())))
 	case "nostart":
 		p.check(job.Report(ctx, holdfast.RunInfo{Tick: tick.Time, Started: run.Started, Outcome: holdfast.RunFailed}))
 	case "manual":

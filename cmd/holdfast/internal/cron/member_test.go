@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -302,5 +303,63 @@ func TestDeploymentThatOmitsAJobWithoutARunNamesIt(t *testing.T) {
 		f.after(time.Hour, "", "warning 00:00 this job is not in the crontab of any replica, so it counts as removed")
 		f.start(otherJob)
 		f.after(time.Hour, "")
+	})
+}
+
+func TestJobIsJudgedByTheScheduleThatItsReplicasHave(t *testing.T) {
+	const often, rarely = jobA + "* * * * * ./ok", jobA + "10,40 12 * * * ./ok"
+	for name, c := range map[string]struct {
+		lag     time.Duration // of the second replica
+		mayList bool
+		due     string
+	}{
+		"a short lag":           {time.Minute, false, "Jun 2 12:10"},
+		"a lag beyond one tick": {10 * time.Minute, false, "Jun 2 12:40"},
+		"a lag beyond two":      {time.Hour, true, "Jun 3 12:10"},
+	} {
+		inStep(t, func(f *fleet) {
+			first, second := f.start(often), f.start(often)
+			for _, r := range []*replica{first, second} {
+				r.net.Plan(func(call drivertest.Call) drivertest.Fault {
+					return drivertest.Fault{LoseRequest: call.Method == drivertest.Values && !c.mayList, Err: driver.ErrRefused}
+				})
+			}
+			f.reload(first, rarely)
+			time.Sleep(c.lag)
+			f.reload(second, rarely)
+			time.Sleep(7 * time.Minute)
+			if _, r := f.job(); r.Overdue || r.Schedule != "CRON_TZ=UTC 10,40 12 * * *" || r.Due.Format("Jan 2 15:04") != c.due {
+				f.Errorf("after %s, the record is %+v", name, r)
+			}
+		})
+	}
+}
+
+func TestRarerScheduleOfOneReplicaHidesNoHungJob(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.start(jobA + "* * * * * ./ok 1h")
+		f.start(jobA + "@yearly ./ok")
+		time.Sleep(10 * time.Minute)
+		if _, r := f.job(); !r.Overdue {
+			f.Errorf("the record is %+v", r)
+		}
+	})
+}
+
+func TestJobThatIsResumedInARolloutIsDueByItsNewSchedule(t *testing.T) {
+	const rarely = jobA + "0 3 * * * ./ok"
+	inStep(t, func(f *fleet) {
+		old := f.start(jobA + "* * * * * ./ok")
+		f.start(rarely)
+		time.Sleep(time.Minute)
+		job, _ := f.job()
+		f.must(job.Pause(f.Context()))
+		_, r := f.job()
+		f.must(job.Resume(f.Context(), timeline.ResumeTick(r, time.UTC, f.Now())))
+		old.stop()
+		time.Sleep(time.Hour)
+		if _, r := f.job(); r.Overdue || r.Due.Hour() != 3 {
+			f.Errorf("the record is %+v", r)
+		}
 	})
 }

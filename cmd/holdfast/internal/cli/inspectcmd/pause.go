@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
-	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // changePause implements --pause and --resume for one job, which need no confirmation.
@@ -63,8 +62,7 @@ func nameFirst(jobs []holdfast.Record) string {
 }
 
 func (in *jobsCommand) resumeJob(ctx context.Context, r holdfast.Record) error {
-	s, _ := schedule.Parse(r.Schedule) // a program may describe its ticks in any way
-	next := timeline.New(r, s, time.Now()).ResumeTick()
+	next := timeline.ResumeTick(r, time.Local, time.Now())
 	switch err := in.Store.Client.Job(r.Name).Resume(ctx, next); {
 	case err != nil:
 		return err

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -72,12 +73,12 @@ func New(c Config) *Member {
 
 // Load replaces the jobs. It must not be called concurrently with itself.
 func (m *Member) Load(l Load) {
-	t := &table{Load: l, names: map[string]bool{}, warned: map[string]bool{}}
+	t := &table{Load: l, byName: map[string]*crontab.Job{}, warned: map[string]bool{}}
 	for _, job := range l.Shared {
-		t.names[job.Name] = true
+		t.byName[job.Name] = job.Job
 	}
 	if before := m.table.Load(); before != nil {
-		t.previous = before.names
+		t.previous = before.byName
 	}
 	m.table.Store(t)
 	m.reloaded.Give()

@@ -3,14 +3,11 @@ package roster
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -33,9 +30,9 @@ type Job struct {
 // A table is a load, and how far its registration has come.
 type table struct {
 	Load
-	names      map[string]bool // of the shared jobs
-	previous   map[string]bool // the names of the preceding table
-	registered atomic.Bool     // the states of all shared jobs have the digest
+	byName     map[string]*crontab.Job // the shared jobs
+	previous   map[string]*crontab.Job // those of the preceding table
+	registered atomic.Bool             // the states of all shared jobs have the digest
 
 	// Only the registrar uses these.
 	announced int             // how many shared jobs have been registered once
@@ -132,49 +129,3 @@ func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (
 	}
 	return missing && err == nil, err
 }
-
-// review looks at the group's other jobs. It resets none, because older replicas may still have them.
-func (r *registrar) review(ctx context.Context, t *table, first bool) {
-	if r.running.Err() != nil {
-		return
-	}
-	group := r.latestView().group
-	records, _ := r.config.Store.List(ctx) // The jobs do not need the right to list.
-	for _, job := range records {
-		foreign := job.State != nil && job.State.Group != "" && job.State.Group != r.config.Group
-		if foreign || !strings.HasPrefix(job.Name, r.config.Group+"/") || t.names[job.Name] {
-			continue
-		}
-		// An older client erases which jobs have --each, so a replica without others leaves this to the rest.
-		canRemove := job.Removed && group != nil && len(t.Shared) > 0
-		justRemoved := canRemove && r.noteRemoval(ctx, job.Name, group)
-		dropped, text := t.previous[job.Name], ""
-		needsReview := (first || dropped || justRemoved) && !t.warned[job.Name]
-		switch {
-		case !needsReview:
-		case job.State.Paused() && (dropped || !job.Removed):
-			text = "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
-		case justRemoved && !dropped: // The daemon has named those that its reload has dropped.
-			text = "this job is not in the crontab of any replica, so it counts as removed and raises no alarm"
-		case job.Due.IsZero():
-		case dropped && group.IsChanging(time.Now()): // It may be removed once the others have reloaded too.
-		default:
-			text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + ResetCommand(job.Name)
-		}
-		if text != "" {
-			t.warned[job.Name] = true
-			r.config.Log(output.Event{Event: "warning", Name: job.Name, Message: text})
-		}
-	}
-}
-
-// noteRemoval reports whether this replica is the first to record that the job was removed.
-func (r *registrar) noteRemoval(ctx context.Context, name string, group *record.GroupState) (first bool) {
-	err := r.config.Store.UpdateState(ctx, name, func(s *record.JobState, now time.Time) {
-		first = s.NoteRemoval(group, now) || first // A write whose reply was lost is repeated.
-	})
-	return first && err == nil
-}
-
-// ResetCommand returns the command that erases the records of a job.
-func ResetCommand(name string) string { return "holdfast unlock --reset " + argtext.NameOperand(name) }
