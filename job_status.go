@@ -13,8 +13,8 @@ import (
 //
 //   - It has failed if the run that ended last did, or if a tick could not start after that.
 //     Manual runs count like the others.
-//   - Its due tick follows that of the last run, unless a new schedule or the end of a pause has set
-//     another since. A paused job has none.
+//   - Its due tick follows that of the last run, unless a new schedule, the end of a pause or its
+//     return after a removal has set another since. A paused job has none.
 //   - A schedule that all its live replicas have also replaces that of a later run.
 //   - It is overdue if that tick is too old, or if the last one lies in the future.
 //   - A tick waits if a replica has said so, nothing has happened to it since, and the group is not dead.
@@ -49,12 +49,13 @@ func (found *Record) describeDue(r record.Record, state *record.JobState, now ti
 	changed := differs && r.StartTime(now).Before(state.Since)
 	// A replica may have run the old schedule once more, before it too got the new one.
 	lagged := differs && !r.Tick.IsZero() && found.group != nil && found.group.AgreesOn(state, now)
+	excused := !r.Next.IsZero() && (found.State.Skips(r.Next) || r.Next.Before(state.Returned))
 	switch {
 	case r.Token == 0 || changed || lagged && r.Tick.Before(state.Due):
 		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
 	case lagged && r.Tick.Before(state.Next):
 		found.Schedule, found.Due, gap = state.Schedule, state.Next, state.Next.Sub(state.Due)
-	case !r.Next.IsZero() && found.State.Skips(r.Next):
+	case excused:
 		found.Due, gap = state.Due, state.Next.Sub(state.Due)
 	}
 	if state.Paused() {

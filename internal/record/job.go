@@ -50,6 +50,9 @@ type JobState struct {
 	Crontabs []string  `json:"crontabs,omitempty"` // the digests of those that have the job
 	Removed  time.Time `json:"removed,omitzero"`   // when that was found; it outlasts the group's evidence
 	Wait     Wait      `json:"wait,omitzero"`      // the latest
+
+	// Returned is the first tick that needs a run after the job's last removal. Clients of v0.6.0 drop it.
+	Returned time.Time `json:"returned,omitzero"`
 }
 
 // A Wait says that a replica has a tick that needs an attempt, and keeps trying it.

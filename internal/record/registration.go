@@ -25,6 +25,7 @@ type Registration struct {
 	Group     string
 	Schedule  string
 	Due, Next time.Time // its next two ticks
+	CatchUp   time.Time // the tick before Due, if the replica catches up on it
 	First     bool      // since the replica has loaded its file; it replaces the schedule of any other
 }
 
@@ -54,10 +55,25 @@ func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
 		others := slices.DeleteFunc(s.Crontabs, func(digest string) bool { return g != nil && !g.InUse(digest, now) })
 		s.Crontabs = prepend(r.Crontab, others, maxJobCrontabs)
 	}
+	if !s.Removed.IsZero() && s.Schedule == r.Schedule {
+		s.noteReturn(r, now)
+	}
 	s.Group, s.Removed = r.Group, time.Time{}
 	if now.Sub(s.Registered) > registrationAge {
 		s.Registered = now
 	}
+}
+
+// noteReturn excuses the ticks that a removed job does not catch up on.
+func (s *JobState) noteReturn(r Registration, now time.Time) {
+	due, next := r.Due, r.Next
+	if !r.CatchUp.IsZero() {
+		due, next = r.CatchUp, r.Due
+	}
+	if due.After(s.Due) {
+		s.SetDue(due, next, now)
+	}
+	s.Returned = s.Due
 }
 
 // yieldsTo reports whether r may replace the schedule and its origin. Two live replicas must not

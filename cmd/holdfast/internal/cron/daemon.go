@@ -167,7 +167,8 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 		}
 		d.entries[job.Name] = e
 		if !job.Each {
-			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first, NotePauses: func(s *holdfast.JobState) { d.notePauses(e, s) }})
+			notePauses := func(s *holdfast.JobState) { d.notePauses(e, s) }
+			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first, NotePauses: notePauses})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(old)) {

@@ -363,3 +363,47 @@ func TestJobThatIsResumedInARolloutIsDueByItsNewSchedule(t *testing.T) {
 		}
 	})
 }
+
+func TestRemovedJobReturnsWithoutBeingOverdue(t *testing.T) {
+	const hourly = jobA + "1 * * * * ./ok\n"
+	for name, c := range map[string]struct {
+		before, away time.Duration
+		runs, missed string
+	}{
+		"beyond --catch-up":    {time.Minute, 150 * time.Minute, "", "13:01"},
+		"within --catch-up":    {time.Minute, 122 * time.Minute, "14:01Z", "13:01"},
+		"before its first run": {0, 150 * time.Minute, "", "12:01"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inStep(t, func(f *fleet) {
+				r := f.start(hourly + otherJob)
+				time.Sleep(c.before)
+				f.reload(r, otherJob)
+				time.Sleep(c.away)
+				f.forget()
+				f.reload(r, hourly+otherJob)
+				f.after(time.Minute, c.runs, "missed "+c.missed)
+				f.start(hourly + otherJob)
+				time.Sleep(10 * time.Minute)
+				f.wantAlerts(c.missed + " missed")
+				if _, got := f.job(); got.Overdue || got.Removed || got.Due.Format("15:04") != "15:01" {
+					f.Errorf("the record is %+v", got)
+				}
+			})
+		})
+	}
+}
+
+func TestReturnedJobIsOverdueIfItCannotCatchUp(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily + otherJob)
+		f.reload(r, otherJob)
+		time.Sleep(2 * time.Minute)
+		r.broken.Store(true)
+		f.reload(r, daily+otherJob)
+		time.Sleep(10 * time.Minute)
+		if _, got := f.job(); !got.Overdue {
+			f.Errorf("the record is %+v", got)
+		}
+	})
+}

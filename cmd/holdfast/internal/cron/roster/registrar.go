@@ -27,6 +27,14 @@ type Job struct {
 	NotePauses func(*holdfast.JobState) // gets a state that has only its pauses
 }
 
+// catchUpTick returns the tick before First if that was within --catch-up at the load, or else the zero time.
+func (j Job) catchUpTick(loaded time.Time) time.Time {
+	if tick := j.Schedule.Tick(j.First).Previous; loaded.Sub(tick) < j.CatchUp {
+		return tick
+	}
+	return time.Time{}
+}
+
 // A table is a load, and how far its registration has come.
 type table struct {
 	Load
@@ -108,7 +116,8 @@ func (r *registrar) registerAll(ctx context.Context, v view) (done, refused bool
 // register also reports whether the job was not registered at all.
 func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (missing bool, err error) {
 	due := job.Schedule.Next(r.config.Now())
-	if first && job.First.After(v.table.At) { // It is new, and its first tick may have come meanwhile.
+	isNew := first && job.First.After(v.table.At)
+	if isNew { // Its first tick may have come meanwhile.
 		due = job.First
 	}
 	registration := record.Registration{
@@ -118,6 +127,9 @@ func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (
 	state := new(holdfast.JobState)
 	err = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		missing = missing || s.Schedule == ""
+		if isNew && !s.Removed.IsZero() { // Only then is the slow search for that tick needed.
+			registration.CatchUp = job.catchUpTick(v.table.At)
+		}
 		s.Register(registration, v.group, now)
 		state.Pauses = nil
 		for _, p := range s.Pauses {
