@@ -313,9 +313,10 @@ func TestJobIsJudgedByTheScheduleThatItsReplicasHave(t *testing.T) {
 		mayList bool
 		due     string
 	}{
-		"a short lag":           {time.Minute, false, "Jun 2 12:10"},
-		"a lag beyond one tick": {10 * time.Minute, false, "Jun 2 12:40"},
-		"a lag beyond two":      {time.Hour, true, "Jun 3 12:10"},
+		"a short lag":                         {time.Minute, false, "Jun 2 12:10"},
+		"a short lag, with the right to list": {time.Minute, true, "Jun 2 12:10"},
+		"a lag beyond one tick":               {10 * time.Minute, false, "Jun 2 12:40"},
+		"a lag beyond two":                    {time.Hour, true, "Jun 3 12:10"},
 	} {
 		inStep(t, func(f *fleet) {
 			first, second := f.start(often), f.start(often)
@@ -330,6 +331,11 @@ func TestJobIsJudgedByTheScheduleThatItsReplicasHave(t *testing.T) {
 			time.Sleep(7 * time.Minute)
 			if _, r := f.job(); r.Overdue || r.Schedule != "CRON_TZ=UTC 10,40 12 * * *" || r.Due.Format("Jan 2 15:04") != c.due {
 				f.Errorf("after %s, the record is %+v", name, r)
+			}
+			first.stop()
+			second.stop()
+			if _, r := f.job(); c.mayList && r.Overdue {
+				f.Errorf("after %s and a stop, the record is %+v", name, r)
 			}
 		})
 	}

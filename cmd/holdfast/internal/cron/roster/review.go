@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -25,20 +26,22 @@ func (r *registrar) review(ctx context.Context, t *table, first bool) {
 		case foreign || !strings.HasPrefix(job.Name, r.config.Group+"/"):
 		case own == nil:
 			r.reviewOther(ctx, t, group, job, first)
-		case job.Schedule != own.Schedule.String() && !job.LastRun.Tick.IsZero():
-			r.restateSchedule(ctx, t, group, own, job.LastRun.Tick)
+		case job.LastRun.Schedule != own.Schedule.String() && !job.LastRun.Tick.IsZero():
+			r.restateSchedule(ctx, t, group, own, job.LastRun)
 		}
 	}
 }
 
 // restateSchedule makes a job due by its registered schedule again. The last tick has run by another
 // one, on a replica that has since left or reloaded.
-func (r *registrar) restateSchedule(ctx context.Context, t *table, group *record.GroupState, job *crontab.Job, lastTick time.Time) {
-	due := job.Schedule.Next(lastTick)
+func (r *registrar) restateSchedule(ctx context.Context, t *table, group *record.GroupState, job *crontab.Job, last holdfast.RunInfo) {
+	if last.Tick.After(r.config.Now()) { // A clock that was ahead must not move the due tick.
+		return
+	}
 	_ = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		agreed := s.Origin.Crontab == t.Digest && group.AgreesOn(s, now)
-		// A tick from a clock that was ahead must not move the due one.
-		if agreed && due.After(s.Due) && !lastTick.After(now) {
+		if agreed && !last.Started.Before(s.Since) {
+			due := clock.Later(job.Schedule.Next(last.Tick), s.Due)
 			s.SetDue(due, job.Schedule.Next(due), now)
 		}
 	})
