@@ -129,8 +129,16 @@ func (f *follower) reportOtherJob(run holdfast.RunInfo) {
 // reportPassed reports, once, the ticks that this replica has passed over and that come after the
 // last run. That run has reported any before it.
 func (f *follower) reportPassed(last holdfast.RunInfo) {
-	first, passed := clock.Later(f.passed, last.Due), f.passed
-	if f.passed = (time.Time{}); passed.IsZero() || first.After(f.tick.Previous) {
+	passed := f.passed
+	f.passed = time.Time{}
+	if passed.IsZero() {
+		return
+	}
+	if !last.Tick.IsZero() { // That run may have had another schedule.
+		last.Due = f.job().Schedule.Next(last.Tick)
+	}
+	first := clock.Later(passed, last.Due)
+	if first.After(f.tick.Previous) {
 		return
 	}
 	if state, _ := f.readState(f.daemonCtx); state.Paused() {

@@ -193,3 +193,16 @@ func TestPauseThatVanishesIsReported(t *testing.T) {
 		f.after(time.Minute, "12:02Z", "warning 00:00 the pause has ended without --resume")
 	})
 }
+
+func TestMissedTicksOfANewScheduleAreNotHiddenByTheOldOne(t *testing.T) {
+	const hourly = jobA + "@hourly ./ok"
+	inStep(t, func(f *fleet) {
+		r := f.start(daily)
+		f.after(time.Minute, "12:01Z")
+		f.reload(r, hourly)
+		r.stop()
+		time.Sleep(3 * time.Hour)
+		f.start(hourly)
+		f.after(time.Minute, "15:00Z", "missed 13:00 missed, with all ticks up to 2027-06-02T14:00:00Z")
+	})
+}
