@@ -15,7 +15,7 @@ func TestWatchKeepsTheJobsOfAFileThatWasCutOrEmptied(t *testing.T) {
 	r := e.cron("--watch").start()
 	r.awaitStderr("loaded 1 job")
 	e.write("crontab", "")
-	r.awaitStderr("only a comment")
+	r.awaitStderr("is empty")
 	e.write("crontab", "@yearly true\n"+everySecond+"echo ran >>da")
 	r.awaitStderr("may have been cut off")
 	if strings.Count(r.err.String(), "loaded ") != 1 || e.exists("da") {
