@@ -83,6 +83,16 @@ groups:
         annotations:
           summary: "The console on {{ $labels.instance }} cannot read the store; run holdfast doctor."
 
+      # Without a console, all other alerts of this group end. One that was never scraped is not missed,
+      # and one that is retired is missed for a day.
+      - alert: HoldfastConsoleDown
+        expr: count by (job) (count_over_time(holdfast_store_up[1d])) unless count by (job) (holdfast_store_up)
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No console of the scrape job {{ $labels.job }} answers, so no alert on the store or its jobs can fire; start holdfast serve."
+
       - alert: HoldfastStoreDeadlock
         expr: holdfast_store_deadlocks > 0
         for: 1m

@@ -151,3 +151,16 @@ tests:
       - {expr: *firing, eval_time: 5m}
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="HoldfastCronAbandoned", name="dead"}', value: 1}]}
       - {expr: *firing, eval_time: 11m}
+
+  - name: a console that was seen within a day is missed, but not one that restarts or moves
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_up{job="dead", instance="a"}', values: 1 1 stale}
+      - {series: 'holdfast_store_up{job="restarted", instance="a"}', values: 1 1 stale _ _ 1x1500}
+      - {series: 'holdfast_store_up{job="moved", instance="a"}', values: 1 1 stale}
+      - {series: 'holdfast_store_up{job="moved", instance="b"}', values: _ _ _ 1x1500}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
+      - {expr: *firing, eval_time: 23h, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
+      - {expr: *firing, eval_time: 24h5m}
