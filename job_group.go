@@ -32,6 +32,10 @@ type Replica struct {
 
 	// A replica that is neither live nor stopped has been silent for two minutes.
 	Live, Stopped bool
+
+	// ReloadRefused means that it keeps an earlier crontab, because the file has errors or looks
+	// damaged. Replicas of v0.6.0 never say so.
+	ReloadRefused bool
 }
 
 // Replicas returns the replicas of the job's group, in the order in which they joined it. It includes
@@ -58,7 +62,7 @@ func newJobGroup(g *record.GroupState, now time.Time) *jobGroup {
 	for _, r := range g.Replicas {
 		group.replicas = append(group.replicas, Replica{
 			Host: r.Host, PID: r.PID, Version: r.Version, Started: r.Started, Seen: r.Seen, Jobs: r.Jobs, Crontab: r.Crontab,
-			Live: r.IsLive(now), Stopped: r.Stopped,
+			Live: r.IsLive(now), Stopped: r.Stopped, ReloadRefused: r.Refused,
 		})
 	}
 	return group

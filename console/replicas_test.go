@@ -66,3 +66,17 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 		e.get("/metrics").shows(`job_removed{name="g/old"} 1`, `job_paused{name="g/old"} 0`, `job_failed{name="g/old"} 0`, `job_waiting{name="g/slow"} 1`)
 	})
 }
+
+func TestRefusedReloadIsShownUntilItIsRepaired(t *testing.T) {
+	inBubble(t, func(e *env) {
+		replica := e.replica("shop", "web-1", "report")
+		replica.SetRefused(true)
+		e.start(console.Options{Refresh: time.Minute})
+		e.get("/jobs").shows("Replicas shop 1 live reload refused", "web-1 pid 7 live reload refused", "Repair the file")
+		e.get("/metrics").shows(`cron_reload_refused{name="shop"} 1`)
+		replica.SetRefused(false)
+		e.pass(time.Minute)
+		e.get("/jobs").omits("reload refused")
+		e.get("/metrics").shows(`cron_reload_refused{name="shop"} 0`)
+	})
+}

@@ -90,3 +90,20 @@ func TestCronNoticesAReplacedFile(t *testing.T) {
 		t.Error("the file was reloaded without --watch")
 	}
 }
+
+func TestCronRecordsARefusedReloadUntilOneSucceeds(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	e.write("crontab", "@yearly true\n")
+	r := e.cron().start()
+	r.awaitStderr("loaded 1 job")
+	for _, text := range []string{"61 * * * * true\n", "@yearly true\n@yearly false\n"} {
+		e.write("crontab", text)
+		r.signal(syscall.SIGHUP)
+		testutil.Eventually(t, "the replica's entry agrees with its file", func() bool {
+			jobs := e.command("holdfast", "jobs", "--replicas", "--json").start()
+			listed := jobs.awaitExit() == 0 && strings.Contains(jobs.out.String(), `"live":1`)
+			return listed && strings.Contains(jobs.out.String(), "reload_refused") == strings.HasPrefix(text, "61")
+		})
+	}
+}

@@ -84,7 +84,7 @@ func TestCronOutlastsOutageAndBadReload(t *testing.T) {
 	r.awaitStderr("the previous crontab stays")
 	links[0].Accept()
 	e.awaitFile("first")
-	wantStatus("readyz", http.StatusOK)
+	wantStatus("readyz", http.StatusOK) // in spite of the refused reload
 	e.write("crontab", everySecond+"echo ran >>second")
 	r.signal(syscall.SIGUSR2)
 	e.awaitFile("second")

@@ -52,6 +52,7 @@ type Replica struct {
 	Each    int       `json:"each,omitempty"`    // those of Jobs that have --each
 	Loading bool      `json:"loading,omitempty"` // some of its jobs' states may lack that digest
 	Stopped bool      `json:"stopped,omitempty"`
+	Refused bool      `json:"refused,omitempty"` // it has refused the latest version of its file
 }
 
 // A Crontab says when a list of jobs was last loaded, and when a replica last gave it up in each way.

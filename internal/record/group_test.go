@@ -16,7 +16,7 @@ func TestFullGroupFitsAValueAndRefusesFurtherReplicas(t *testing.T) {
 	replica := func(i int) record.Replica {
 		return record.Replica{
 			ID: fmt.Sprintf("%012d", i), Host: strings.Repeat("h", 300), PID: 4194304, Version: strings.Repeat("v", 300),
-			Started: now, Crontab: fmt.Sprintf("%016d", i), Jobs: 10000, Each: 10000, Loading: true,
+			Started: now, Crontab: fmt.Sprintf("%016d", i), Jobs: 10000, Each: 10000, Loading: true, Refused: true,
 		}
 	}
 	for i := range record.MaxReplicas {

@@ -157,6 +157,14 @@ groups:
         annotations:
           summary: "The cron group {{ $labels.name }} has no live replica; start one, or retire it with holdfast jobs --forget '{{ $labels.name }}/*'."
 
+      - alert: HoldfastCronReloadRefused
+        expr: last_over_time(holdfast_store_cron_reload_refused[5m]) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A replica of the cron group {{ $labels.name }} has refused its changed crontab; repair the file before a restart, as its log says."
+
       - alert: HoldfastJobsUnreadable
         expr: holdfast_store_jobs_up == 0
         for: 2m

@@ -29,7 +29,9 @@ func (m *metrics) groups(s *snapshot.Snapshot) {
 // cronGroups leaves out the abandoned groups last.
 func (m *metrics) cronGroups(s *snapshot.Snapshot) {
 	shown := slices.Clone(s.CronGroups)
-	slices.SortStableFunc(shown, func(a, b timeline.Group) int { return cmp.Compare(oneIf(b.Abandoned), oneIf(a.Abandoned)) })
+	slices.SortStableFunc(shown, func(a, b timeline.Group) int {
+		return cmp.Or(cmp.Compare(oneIf(b.Abandoned), oneIf(a.Abandoned)), cmp.Compare(oneIf(b.ReloadRefused), oneIf(a.ReloadRefused)))
+	})
 	shown = shown[:min(len(shown), maxGroups)]
 	m.header("cron_replicas", "Replicas of a group of holdfast cron.")
 	for _, g := range shown {
@@ -40,6 +42,10 @@ func (m *metrics) cronGroups(s *snapshot.Snapshot) {
 	m.header("cron_abandoned", "1 if no replica of the group is live, and none of its ticks has run since.")
 	for _, g := range shown {
 		m.sample("cron_abandoned"+label("name", g.Name), oneIf(g.Abandoned))
+	}
+	m.header("cron_reload_refused", "1 if a live replica of the group has refused the latest version of its crontab.")
+	for _, g := range shown {
+		m.sample("cron_reload_refused"+label("name", g.Name), oneIf(g.ReloadRefused))
 	}
 	m.header("cron_jobs_differ", "1 if the live replicas of the group do not all have the same jobs.")
 	for _, g := range shown {

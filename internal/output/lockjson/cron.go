@@ -28,11 +28,12 @@ func newWaitingTick(w holdfast.WaitingTick) WaitingTick {
 
 // A CronGroup is a [timeline.Group].
 type CronGroup struct {
-	Name      string    `json:"name"`
-	Live      int       `json:"live"`
-	Differ    bool      `json:"jobs_differ,omitempty"`
-	Abandoned bool      `json:"abandoned,omitempty"`
-	Replicas  []Replica `json:"replicas"`
+	Name          string    `json:"name"`
+	Live          int       `json:"live"`
+	Differ        bool      `json:"jobs_differ,omitempty"`
+	Abandoned     bool      `json:"abandoned,omitempty"`
+	ReloadRefused bool      `json:"reload_refused,omitempty"`
+	Replicas      []Replica `json:"replicas"`
 }
 
 // A Replica is a [holdfast.Replica].
@@ -45,17 +46,19 @@ type Replica struct {
 	Seen    time.Time `json:"seen,omitzero"`
 	Jobs    int       `json:"jobs"`
 	Digest  string    `json:"digest"`
+
+	ReloadRefused bool `json:"reload_refused,omitempty"`
 }
 
 // NewCronGroups converts groups. The result is not nil.
 func NewCronGroups(groups []timeline.Group) []CronGroup {
 	all := []CronGroup{}
 	for _, g := range groups {
-		group := CronGroup{Name: g.Name, Live: g.Live, Differ: g.Differ, Abandoned: g.Abandoned}
+		group := CronGroup{Name: g.Name, Live: g.Live, Differ: g.Differ, Abandoned: g.Abandoned, ReloadRefused: g.ReloadRefused}
 		for _, r := range g.Replicas {
 			group.Replicas = append(group.Replicas, Replica{
 				State: timeline.ReplicaState(r), Host: r.Host, PID: r.PID, Version: r.Version,
-				Started: Time(r.Started), Seen: Time(r.Seen), Jobs: r.Jobs, Digest: r.Crontab,
+				Started: Time(r.Started), Seen: Time(r.Seen), Jobs: r.Jobs, Digest: r.Crontab, ReloadRefused: r.ReloadRefused,
 			})
 		}
 		all = append(all, group)

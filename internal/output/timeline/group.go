@@ -19,6 +19,8 @@ type Group struct {
 	Live     int
 	Differ   bool // the live replicas do not all have the same jobs
 
+	ReloadRefused bool // by a live replica
+
 	// Abandoned means that no replica is live, and that no tick has run since. One that has run
 	// shows a daemon that is too old to be on record.
 	Abandoned bool
@@ -110,6 +112,7 @@ func newGroup(name string, replicas []holdfast.Replica) *Group {
 	for _, r := range replicas {
 		if r.Live {
 			g.Live++
+			g.ReloadRefused = g.ReloadRefused || r.ReloadRefused
 			crontabs[r.Crontab] = true
 		}
 	}

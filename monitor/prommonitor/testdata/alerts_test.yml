@@ -164,3 +164,13 @@ tests:
       - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
       - {expr: *firing, eval_time: 23h, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
       - {expr: *firing, eval_time: 24h5m}
+
+  - name: a refused reload alerts until it is repaired
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_cron_reload_refused{name="broken"}', values: 0 1 1 stale 1x4 0x5}
+      - {series: 'holdfast_store_cron_reload_refused{name="typo"}', values: 0 1 1 0x11}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - {expr: *firing, eval_time: 3m, exp_samples: [{labels: '{alertname="HoldfastCronReloadRefused", name="broken"}', value: 1}]}
+      - {expr: *firing, eval_time: 9m}

@@ -55,6 +55,12 @@ func (r *Replica) Beat() {
 	r.check(r.store.UpdateGroup(r.t.Context(), r.group, func(g *record.GroupState, now time.Time) bool { return g.Beat(r.self, now) }))
 }
 
+// SetRefused says whether the replica has refused a reload.
+func (r *Replica) SetRefused(refused bool) {
+	r.self.Refused = refused
+	r.Beat()
+}
+
 // Stop ends the replica in order.
 func (r *Replica) Stop() {
 	r.self.Stopped = true

@@ -146,6 +146,10 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	}
 }
 
+// SetRefused tells operators whether this replica has refused the latest version of its file. It is
+// safe for concurrent use.
+func (d *Daemon) SetRefused(refused bool) { d.member.SetRefused(refused) }
+
 // load replaces the jobs. One that keeps its name and schedule also keeps its current tick.
 func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	old := d.entries

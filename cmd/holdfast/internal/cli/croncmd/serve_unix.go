@@ -57,12 +57,13 @@ func (cmd *command) serve() error {
 	if config.Client = store.Client; cmd.onFailure != "" {
 		config.OnFailure = hook.notify
 	}
+	daemon := cron.New(config)
 	reloads, done := make(chan []*crontab.Job), make(chan struct{})
 	cmd.logLoaded(jobs)
 	go func() {
 		defer close(done)
 		defer cmd.awaitHook(hook)
-		cron.New(config).Run(ctx, jobs, reloads)
+		daemon.Run(ctx, jobs, reloads)
 	}()
 	waits := &stopLog{children: children}
 	for checks := time.Tick(watchInterval); ; {
@@ -91,6 +92,7 @@ func (cmd *command) serve() error {
 				time.AfterFunc(hookGrace, hook.abort)
 			}
 		}
+		daemon.SetRefused(file.refused)
 	}
 }
 
@@ -115,12 +117,15 @@ func catch(list []os.Signal) <-chan os.Signal {
 
 const keptPrevious = "the previous crontab stays in use"
 
-// wantsChange reports whether to load a new version without a signal, and otherwise logs why not.
+// wantsChange reports whether to load a new version without a signal, and otherwise notes why not.
 func (cmd *command) wantsChange(file *watcher, v version) bool {
 	switch damage := file.damage(v); {
+	case !cmd.watch && v.equal(file.inUse): // The change was undone.
+		file.refused = false
 	case !cmd.watch:
 		cmd.logf("changed", "%s has changed, but its previous jobs stay in use; send SIGHUP, or start holdfast cron with --watch", cmd.path)
 	case damage != "":
+		file.refused = true
 		cmd.logf("warning", "%s %s", cmd.path, damage)
 	default:
 		return true
@@ -135,6 +140,7 @@ func (cmd *command) reload(ctx context.Context, file *watcher, v version, reload
 	}
 	jobs, err := cmd.load(v.content, v.err)
 	if coded, ok := errors.AsType[*exit.Error](err); ok {
+		file.refused = true
 		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), keptPrevious)
 		return
 	}

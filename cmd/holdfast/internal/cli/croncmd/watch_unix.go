@@ -32,6 +32,8 @@ func (v version) equal(other version) bool {
 type watcher struct {
 	path           string
 	reported, seen version
+	inUse          version
+	refused        bool // a later version has errors or looks damaged
 
 	// endsLines reports whether the last text that was loaded ended with a line feed. Some files never
 	// do, such as a ConfigMap that is written with "|-".
@@ -68,6 +70,7 @@ func (w *watcher) changed() (version, bool) {
 
 // loaded notes that v is now in use.
 func (w *watcher) loaded(v version) {
+	w.inUse, w.refused = v, false
 	if text := usertext.Decode(v.content); text != "" {
 		w.endsLines = endsLine(text)
 	}

@@ -4,6 +4,7 @@ package croncmd
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -70,6 +71,22 @@ func TestWatchJudgesAFileByTheOneInUse(t *testing.T) {
 			if loaded != (c.warning == "") || !strings.Contains(log.String(), c.warning) {
 				t.Errorf("the log is %q, want the warning %q", log.String(), c.warning)
 			}
+			if file.refused == loaded {
+				t.Errorf("refused is %v", file.refused)
+			}
 		})
+	}
+}
+
+func TestRefusalEndsWhenTheChangeIsUndoneWithoutASignal(t *testing.T) {
+	cmd := &command{out: output.NewPrinter(io.Discard), path: "crontab"}
+	file, reloads, good := new(watcher), make(chan []*crontab.Job, 1), version{content: "@daily true\n"}
+	cmd.reload(t.Context(), file, good, reloads)
+	cmd.reload(t.Context(), file, version{content: "nonsense\n"}, reloads)
+	if cmd.wantsChange(file, version{content: "@hourly true\n"}) || !file.refused {
+		t.Error("a version that was not loaded has ended the refusal")
+	}
+	if cmd.wantsChange(file, good) || file.refused {
+		t.Error("the refusal lasts, although the file is the one in use")
 	}
 }

@@ -103,3 +103,18 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusedReloadIsShownWhileItsReplicaIsLive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, stderr := newTestInspector(t, memstore.NewServer().Store())
+		fakereplica.New(t, in.Store.Client, "shop", "web-1").Load("report")
+		second := fakereplica.New(t, in.Store.Client, "shop", "web-2").Load("report")
+		second.SetRefused(true)
+		runJobs(t, in)
+		wantText(t, stderr.String(), `the replica of group "shop" on web-2 has refused its changed crontab`)
+		in.JSON = true
+		wantText(t, runCommand(t, jobsCommand{inspector: *in, replicas: true}), `"live":2,"reload_refused":true`)
+		second.Stop()
+		wantText(t, runCommand(t, jobsCommand{inspector: *in, replicas: true}), `"live":1,"replicas"`)
+	})
+}

@@ -44,14 +44,15 @@ type Config struct {
 
 // A Member keeps a replica in the record of its group. It is safe for concurrent use.
 type Member struct {
-	config   Config
-	id       string
-	started  time.Time
-	table    atomic.Pointer[table] // the latest
-	reloaded sema.Signal
-	beaten   sema.Signal
+	config  Config
+	id      string
+	started time.Time
+	table   atomic.Pointer[table] // the latest
+	changed sema.Signal           // the next beat has something new to say
+	beaten  sema.Signal
 
 	passNeeded atomic.Bool // some job may not be registered
+	refused    atomic.Bool // see SetRefused
 
 	mu      sync.Mutex // is held during a beat, and guards the fields below
 	view    view
@@ -68,7 +69,7 @@ type view struct {
 
 // New returns a Member. Call Load before Run.
 func New(c Config) *Member {
-	return &Member{config: c, id: rand.Text()[:12], started: time.Now(), reloaded: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
+	return &Member{config: c, id: rand.Text()[:12], started: time.Now(), changed: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
 }
 
 // Load replaces the jobs. It must not be called concurrently with itself.
@@ -81,7 +82,14 @@ func (m *Member) Load(l Load) {
 		t.previous = before.byName
 	}
 	m.table.Store(t)
-	m.reloaded.Give()
+	m.changed.Give()
+}
+
+// SetRefused records whether the replica has refused the latest version of its file.
+func (m *Member) SetRefused(refused bool) {
+	if m.refused.Swap(refused) != refused {
+		m.changed.Give()
+	}
 }
 
 // RequestPass makes the member register all jobs again after its next beat.
@@ -119,7 +127,7 @@ func (m *Member) Run(ctx context.Context) {
 func (m *Member) keepBeating(running, requests context.Context) {
 	for {
 		select {
-		case <-m.reloaded: // This beat includes it.
+		case <-m.changed: // This beat includes it.
 		default:
 		}
 		pause := record.BeatInterval
@@ -129,7 +137,7 @@ func (m *Member) keepBeating(running, requests context.Context) {
 		m.beaten.Give()
 		select {
 		case <-time.After(pause):
-		case <-m.reloaded:
+		case <-m.changed:
 		case <-running.Done():
 			return
 		}
@@ -142,7 +150,7 @@ func (m *Member) beat(ctx context.Context, stopped bool) error {
 	t := m.table.Load()
 	self := record.Replica{
 		ID: m.id, Host: m.config.Host, PID: os.Getpid(), Version: m.config.Version, Started: record.Stamp(m.started),
-		Crontab: t.Digest, Jobs: t.Jobs, Each: t.Jobs - len(t.Shared), Loading: !t.registered.Load(), Stopped: stopped,
+		Crontab: t.Digest, Jobs: t.Jobs, Each: t.Jobs - len(t.Shared), Loading: !t.registered.Load(), Stopped: stopped, Refused: m.refused.Load(),
 	}
 	var group *record.GroupState
 	listed := false
