@@ -63,8 +63,17 @@ func (f *follower) alert(run holdfast.RunInfo, own bool) {
 	})
 }
 
-// alertMissed is alert for a tick without an attempt.
+// alertMissed is alert for a tick without an attempt. In an outage, it reports only the first tick
+// that a job misses.
 func (f *follower) alertMissed(tick time.Time, outcome holdfast.Outcome, cause string) {
+	if outcome == Missed && !f.job().Each {
+		switch down, repeated := f.store.NoteInOutage(f.name); {
+		case repeated:
+			return
+		case down:
+			cause += "; further ticks that the job misses in this outage are only logged"
+		}
+	}
 	f.alert(holdfast.RunInfo{Tick: tick, Outcome: outcome, Details: cause, Host: f.Host}, false)
 }
 

@@ -163,8 +163,8 @@ func TestCrashAndMissedTickAreReportedByAnotherReplica(t *testing.T) {
 		synctest.Wait()
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if alerts := strings.Join(f.alerts, ","); !strings.Contains(alerts, "12:10 ") || strings.Count(alerts, "12:30 missed") != 2 {
-			f.Errorf("the alerts are %s; want the crash, and the missed tick from one replica beside the one that is cut off", alerts)
+		if alerts := strings.Join(f.alerts, ","); !strings.Contains(alerts, "12:10 ") || strings.Count(alerts, "12:30 missed") != 1 {
+			f.Errorf("the alerts are %s; want the crash, and the missed tick from one of the replicas that reach the store", alerts)
 		}
 	})
 }

@@ -49,7 +49,7 @@ func TestPausedJobAndShortGapAreNotReportedAsOverdue(t *testing.T) {
 		time.Sleep(time.Minute)
 		r.net.Partition(driver.ErrUnavailable)
 		time.Sleep(18 * time.Minute)
-		f.wantAlerts("12:05 missed", "12:10 missed")
+		f.wantAlerts("12:05 missed")
 	})
 }
 
@@ -68,6 +68,34 @@ func TestOutageHasOneReportForAllOverdueJobs(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOutageHasOneReportOfMissedTicksForEachJob(t *testing.T) {
+	for _, flags := range []string{"", "# holdfast: --overlap\n"} {
+		inStep(t, func(f *fleet) {
+			r := f.start("*/4 * * * * ./ok\n" + flags + "1-59/4 * * * * ./ok")
+			for range 2 {
+				r.net.Partition(driver.ErrUnavailable)
+				time.Sleep(19 * time.Minute)
+				r.net.Heal()
+				time.Sleep(5 * time.Minute)
+			}
+			f.wantAlerts("12:01 missed", "12:04 missed", "12:25 missed", "12:28 missed")
+		})
+	}
+}
+
+func TestOutageThatEndsBetweenTwoTicksHidesNoLaterOne(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start("# holdfast: --overlap\n1-59/4 * * * * ./ok")
+		for _, want := range []string{"12:01 missed", "12:05 missed"} {
+			r.net.Partition(driver.ErrUnavailable)
+			time.Sleep(3 * time.Minute)
+			f.wantAlerts(want)
+			r.net.Heal()
+			time.Sleep(time.Minute)
+		}
+	})
 }
 
 func TestFailureInAnOutageIsReportedAtOnceAndNotAgain(t *testing.T) {

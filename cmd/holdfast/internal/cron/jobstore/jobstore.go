@@ -34,11 +34,12 @@ type Store struct {
 	mu      sync.Mutex // guards the fields below
 	failure error      // nil unless the store is down
 	changed time.Time  // when it last failed, or came back
+	noted map[string]bool // see NoteInOutage
 }
 
 // New returns a Store. An error of client must match holdfast.ErrUnavailable.
 func New(client func() (*holdfast.Client, error), log func(output.Event)) *Store {
-	return &Store{client: client, log: log, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites)}
+	return &Store{client: client, log: log, noted: map[string]bool{}, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites)}
 }
 
 // Ticks returns the record of a job's ticks, which is zero if none has run.
@@ -111,6 +112,25 @@ func (s *Store) Outage() (changed time.Time, failure error) {
 	return s.changed, s.failure
 }
 
+// NoteInOutage reports whether there is an outage and, if so, whether the name has been noted in it before.
+func (s *Store) NoteInOutage(name string) (down, repeated bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failure == nil {
+		return false, false
+	}
+	repeated = s.noted[name]
+	s.noted[name] = true
+	return true, repeated
+}
+
+// forgetNotes is called when the store has replied. Between two ticks, only a sign of life shows that.
+func (s *Store) forgetNotes() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.noted)
+}
+
 func (s *Store) setOutage(failure error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,6 +138,7 @@ func (s *Store) setOutage(failure error) {
 	case failure == nil && s.failure == nil:
 		return
 	case failure == nil:
+		clear(s.noted)
 		s.log(output.Event{Event: "store_up", Message: "the store is reachable again"})
 	case s.failure == nil:
 		s.log(output.Event{Event: "store_down", Message: fmt.Sprintf("no job can start until the store is reachable: %v", failure)})

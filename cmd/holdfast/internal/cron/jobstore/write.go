@@ -99,7 +99,11 @@ func (s *Store) UpdateGroup(ctx context.Context, name string, change func(g *rec
 	if err != nil {
 		return err
 	}
-	return asOutage(records.UpdateGroup(ctx, name, change))
+	if err := records.UpdateGroup(ctx, name, change); err != nil {
+		return asOutage(err)
+	}
+	s.forgetNotes()
+	return nil
 }
 
 // Outlast returns a context that ends stopGrace after running.
