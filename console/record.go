@@ -33,7 +33,7 @@ var (
 		},
 	}
 	resetJob = recordChange{
-		verb: "Reset", kind: "once",
+		verb: "Forget", kind: "once",
 		unchanged: func(form url.Values, r holdfast.Record) bool {
 			return form.Get("token") == strconv.FormatInt(r.LastRun.Token, 10) && samePause(form, r)
 		},

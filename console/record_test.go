@@ -68,7 +68,7 @@ func TestResetActsOnlyOnTheRunShown(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		form := e.get(e.get("/lock?name=report").link("reset?")).shows("may run again in this period").form()
 		start(1)
-		e.follow(e.post("/reset", form)).shows("The job was reset")
+		e.follow(e.post("/reset", form)).shows("The job was forgotten")
 		e.logged("job reset", "lock=report")
 		start(2)
 		e.post("/reset", form).status(409).shows("The job has changed")

@@ -109,7 +109,7 @@ func (f *follower) reportOvertaken(r holdfast.Record) {
 	case i >= 0:
 	case last.Tick.Sub(f.Now()) > time.Minute:
 		f.reportMissed(fmt.Sprintf("host %q has recorded tick %s, which is in the future; correct the wrong clock, and if it was that host's, use %s",
-			last.Host, last.Tick.Format(time.RFC3339), roster.ResetCommand(f.name)))
+			last.Host, last.Tick.Format(time.RFC3339), roster.ForgetCommand(f.name)))
 	default:
 		f.reportMissed(cmp.Or(f.obstacle(), "a later tick started first"))
 		f.reportOtherJob(last)

@@ -31,7 +31,7 @@ func (d *Daemon) notePauses(e *entry, state *holdfast.JobState) {
 	if before := e.state.Swap(state); before.Paused() && len(state.Pauses) == 0 {
 		d.Log(output.Event{
 			Event: "warning", Name: e.job.Load().Name,
-			Message: "the pause has ended without --resume, because the job was reset or the store lost its data",
+			Message: "the pause has ended without --resume, because the job was forgotten or the store lost its data",
 		})
 	}
 }

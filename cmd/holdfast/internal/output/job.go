@@ -203,7 +203,7 @@ func (j job) describeOverdue() string {
 	case !j.Overdue:
 		return "no"
 	case j.LastRun.Tick.After(j.timeline.Now):
-		return "yes: the last tick is in the future, which stops the job; check the clocks, and use unlock --reset"
+		return "yes: the last tick is in the future, which stops the job; check the clocks, and use holdfast jobs --forget"
 	}
 	return "yes: no run has started for " + j.describeTime(j.Due)
 }

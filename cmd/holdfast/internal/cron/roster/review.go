@@ -63,7 +63,7 @@ func (r *registrar) reviewOther(ctx context.Context, t *table, group *record.Gro
 	case job.Due.IsZero():
 	case dropped && group.IsChanging(time.Now()): // It may be removed once the others have reloaded too.
 	default:
-		text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + ResetCommand(job.Name)
+		text = "this job is not in the crontab, or has --each, and so can become overdue; once no replica has it, use " + ForgetCommand(job.Name)
 	}
 	if text != "" {
 		t.warned[job.Name] = true
@@ -79,5 +79,5 @@ func (r *registrar) noteRemoval(ctx context.Context, name string, group *record.
 	return first && err == nil
 }
 
-// ResetCommand returns the command that erases the records of a job.
-func ResetCommand(name string) string { return "holdfast unlock --reset " + argtext.NameOperand(name) }
+// ForgetCommand returns the command that erases the records of a job.
+func ForgetCommand(name string) string { return "holdfast jobs --forget " + argtext.NameOperand(name) }
