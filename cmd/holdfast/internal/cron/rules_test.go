@@ -22,10 +22,10 @@ func (s *simulation) hadSince(kinds string, from time.Time) bool {
 	return s.had(kinds, from, time.Now())
 }
 
-// served reports whether one replica has had the job for all of that time.
+// served reports whether one replica has had the job with its schedule for all of that time.
 func (s *simulation) served(job *crontab.Job, from, to time.Time) bool {
 	return !to.After(time.Now()) && slices.ContainsFunc(s.lives, func(l *life) bool {
-		has := slices.ContainsFunc(l.jobs, func(j *crontab.Job) bool { return j.Name == job.Name })
+		has := slices.ContainsFunc(l.jobs, func(j *crontab.Job) bool { return j.Name == job.Name && j.Schedule.String() == job.Schedule.String() })
 		return has && !l.canary && !l.begin.After(from) && (l.end.IsZero() || l.end.After(to))
 	})
 }
@@ -60,6 +60,8 @@ func (s *simulation) checkNow() {
 			s.checkOverdue(job, records[job.Name])
 			s.checkListed(job, records[job.Name])
 			s.checkStatus(job, records[job.Name])
+			s.checkNotSilent(job, records[job.Name])
+			s.checkAlertEnds(job, records[job.Name])
 		}
 	}
 	s.checkRemoved(records["g/new"], true)
@@ -107,7 +109,7 @@ func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
 // A job that a replica has is listed with its schedule within two minutes.
 func (s *simulation) checkListed(job *crontab.Job, r holdfast.Record) {
 	now := time.Now()
-	calm := s.served(job, now, now) && !s.hadSince("outage canary loss", now.Add(-sampleInterval))
+	calm := s.served(job, now, now) && !s.hadSince("outage canary loss change", now.Add(-sampleInterval))
 	if s.lasts("the listing of "+job.Name, calm && r.Schedule != job.Schedule.String(), time.Minute) {
 		s.Errorf("%s is listed with the schedule %q", job.Name, r.Schedule)
 	}
@@ -122,7 +124,8 @@ func (s *simulation) checkRemoved(r holdfast.Record, gone bool) {
 		return
 	}
 	now := time.Now()
-	doubt := s.hadSince("outage canary", now) || len(s.live()) == 0
+	hasSharedJob := slices.ContainsFunc(s.jobs, func(job *crontab.Job) bool { return !job.Each && s.served(job, now, now) })
+	doubt := s.hadSince("outage canary", now) || !hasSharedJob
 	if r.Name != "g/new" { // How its other replicas have ended matters too.
 		doubt = doubt || s.hadSince("kill outage loss step pause", time.Time{}) || s.ranByHand(r.Name)
 	}
@@ -160,7 +163,8 @@ func (s *simulation) checkStatus(job *crontab.Job, r holdfast.Record) {
 	if r.Failed == last.succeeded || r.Failed && r.LastFailure.Details != "broken" {
 		s.Errorf("after a run with success %v, the record of %s is %+v", last.succeeded, job.Name, r)
 	}
-	if r.Overdue && !last.Manual && s.Now().Before(last.Tick.Next) {
+	rescheduled := last.Job.Schedule.String() != job.Schedule.String() || s.hadSince("change", last.begin)
+	if r.Overdue && !last.Manual && !rescheduled && s.Now().Before(last.Tick.Next) {
 		s.Errorf("%s is overdue, although its latest tick has run", job.Name)
 	}
 }
@@ -169,7 +173,7 @@ func (s *simulation) checkStatus(job *crontab.Job, r holdfast.Record) {
 func (s *simulation) checkHistory() {
 	s.history.mu.Lock()
 	defer s.history.mu.Unlock()
-	for _, job := range s.jobs {
+	for _, job := range slices.Concat(s.former, s.jobs) {
 		for at := job.Schedule.Next(s.lives[0].begin); at.Before(time.Now()); at = job.Schedule.Next(at) {
 			tick, attempts := job.Schedule.Tick(at), s.history.attempts(job.Name, at)
 			s.checkAccountedFor(job, tick, attempts)

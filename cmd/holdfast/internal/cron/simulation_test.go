@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
-// A simulation is a fleet with random jobs and faults. Its rules are in rules_test.go.
+// A simulation is a fleet with random jobs and faults. Its rules are in rules_test.go and operator_test.go.
 type simulation struct {
 	*fleet
 	rand     *rand.Rand
@@ -25,7 +25,10 @@ type simulation struct {
 	manual   sync.WaitGroup
 	lines    []string // of the crontab, one job each
 	jobs     []*crontab.Job
-	dropped  bool // the last job is not in the file at present
+	former   []*crontab.Job       // the jobs as they were before each change of a schedule
+	dropped  bool                 // the last job is not in the file at present
+	owedFrom map[string]time.Time // when a job was last given to the replicas on purpose, or resumed
+	repaired map[string]time.Time // the start of a job's last manual run that succeeded while it was overdue; needs history.mu
 	lives    []*life
 	faults   []*fault
 	watched  map[string]time.Time // since when a condition has held; see lasts
@@ -57,6 +60,7 @@ func TestDaemonsKeepTheirRulesUnderRandomFaults(t *testing.T) {
 
 func simulate(f *fleet, seed uint64) {
 	s := &simulation{fleet: f, rand: rand.New(rand.NewPCG(seed, 0)), watched: map[string]time.Time{}}
+	s.owedFrom, s.repaired = map[string]time.Time{}, map[string]time.Time{}
 	s.operator, _ = holdfast.New(f.server.Store(), nil)
 	defer s.operator.Close(context.Background())
 	s.drawJobs()
@@ -147,7 +151,7 @@ func (s *simulation) stop(l *life) {
 
 func (s *simulation) strike() {
 	l, job := pick(s, s.live()...), pick(s, s.jobs...)
-	switch s.rand.IntN(13) {
+	switch s.rand.IntN(16) {
 	case 0:
 		s.during("restart", func() {
 			s.stop(l)
@@ -193,16 +197,78 @@ func (s *simulation) strike() {
 			s.pass(s.duration(5 * time.Minute))
 			s.step(-step)
 		})
+	case 13:
+		s.during("change", func() { s.changeSchedule(s.rand.IntN(2)) })
+	case 14:
+		s.during("emptying", s.emptyAndRestore)
+	case 15:
+		s.during("restart", func() { s.missAndRunByHand(job) })
 	}
 }
 
 // toggleLastJob takes that job out of the file, or puts it back.
 func (s *simulation) toggleLastJob() {
 	s.dropped = !s.dropped
+	s.owedFrom["g/c"] = time.Now()
+	s.reloadAll(s.file())
+}
+
+func (s *simulation) reloadAll(file string) {
 	for _, l := range s.live() {
-		l.end = time.Now()
-		s.lives = append(s.lives, &life{replica: l.replica, jobs: s.parse(s.file()), begin: time.Now()})
-		s.reload(l.replica, s.file())
+		s.reloadOne(l, file)
+	}
+}
+
+func (s *simulation) reloadOne(l *life, file string) {
+	l.end = time.Now()
+	s.lives = append(s.lives, &life{replica: l.replica, jobs: s.parse(file), begin: time.Now()})
+	s.reload(l.replica, file)
+}
+
+// changeSchedule gives a job a schedule that it has never had. The replicas get it one by one.
+func (s *simulation) changeSchedule(i int) {
+	flags, line, _ := strings.Cut(s.lines[i], "\n")
+	_, rest, _ := strings.Cut(line, " ")
+	s.lines[i] = fmt.Sprintf("%s\n%d-59/%d %s", flags, len(s.former), pick(s, 3, 7, 31, 60), rest)
+	s.note("the new line is %q", s.lines[i])
+	s.former = append(s.former, s.jobs[i])
+	s.jobs[i] = s.parse(s.file())[i]
+	s.owedFrom[s.jobs[i].Name] = time.Now()
+	rolling := pick(s, false, true)
+	for _, l := range s.live() {
+		if rolling {
+			s.join()
+		} else {
+			s.reloadOne(l, s.file())
+		}
+		s.pass(s.duration(pick(s, time.Minute, 20*time.Minute)))
+		if rolling {
+			s.stop(l)
+		}
+	}
+}
+
+// emptyAndRestore takes all shared jobs out of the file by accident.
+func (s *simulation) emptyAndRestore() {
+	s.reloadAll(pick(s, "", "# holdfast: --name chore --each\n@yearly ./ok\n"))
+	s.pass(s.duration(25 * time.Minute))
+	s.reloadAll(s.file())
+}
+
+// missAndRunByHand stops all replicas. The operator runs a job before or after one has returned.
+func (s *simulation) missAndRunByHand(job *crontab.Job) {
+	for _, l := range s.live() {
+		s.stop(l)
+	}
+	s.pass(s.duration(25 * time.Minute))
+	if pick(s, false, true) {
+		s.runByHand(job)
+		s.pass(s.duration(time.Minute))
+		s.join()
+	} else {
+		s.join()
+		s.pass(s.duration(time.Minute))
+		s.runByHand(job)
 	}
 }
 
@@ -229,14 +295,21 @@ func (s *simulation) pause(job *crontab.Job) {
 	s.must(s.operator.Job(job.Name).Pause(s.Context()))
 	s.pass(s.duration(10 * time.Minute))
 	s.must(s.operator.Job(job.Name).Resume(s.Context(), job.Schedule.Tick(job.Schedule.Next(s.Now()))))
+	s.owedFrom[job.Name] = time.Now()
 }
 
 func (s *simulation) runByHand(job *crontab.Job) {
 	if job.Unlocked() {
 		return
 	}
-	r := s.newReplica()
-	s.manual.Go(func() { r.RunNow(s.Context(), job) })
+	r, begin := s.newReplica(), time.Now()
+	before, _ := s.operator.Record(s.Context(), job.Name) // A job without a record is not overdue.
+	registered := before.State != nil && before.State.Schedule == job.Schedule.String()
+	s.manual.Go(func() {
+		if r.RunNow(s.Context(), job).Outcome == holdfast.RunSucceeded && before.Overdue && registered {
+			s.history.add(func() { s.repaired[job.Name] = begin }, "* the operator has run %s, which was overdue", job.Name)
+		}
+	})
 	synctest.Wait()
 }
 
