@@ -34,6 +34,7 @@ func (found *Record) describeJob(r record.Record, state *record.JobState, now ti
 	found.describeOutcomes(r, state, now)
 	found.describeDue(r, state, now)
 	found.Removed = found.group != nil && found.group.HasRemoved(state, lastRunTime(r, state, now), now)
+	found.Orphaned = found.group != nil && !found.Removed && found.group.Lacks(state, now)
 	if found.Removed {
 		found.Due, found.Overdue, found.Failed = time.Time{}, false, false
 	} else if w := state.Wait; found.stillWaits(w, now) {

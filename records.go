@@ -44,6 +44,10 @@ type Record struct {
 	// that it has not run since. Such a job has no Due, and is neither Overdue nor Failed.
 	Removed bool
 
+	// Orphaned means that the job's group has live replicas, but none of them has the job, although it
+	// is not Removed. It still becomes Overdue, because its line may have been lost by accident.
+	Orphaned bool
+
 	// Waiting is zero unless "holdfast cron" is still trying to start a tick, or to repeat it.
 	Waiting WaitingTick
 

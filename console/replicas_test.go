@@ -80,3 +80,17 @@ func TestRefusedReloadIsShownUntilItIsRepaired(t *testing.T) {
 		e.get("/metrics").shows(`cron_reload_refused{name="shop"} 0`)
 	})
 }
+
+func TestOverdueJobThatNoReplicaHasSaysSo(t *testing.T) {
+	inBubble(t, func(e *env) {
+		replica := e.replica("shop", "web-1", "report")
+		replica.Load()
+		e.pass(2 * time.Hour)
+		replica.Beat()
+		e.start(console.Options{})
+		for _, page := range []string{"/jobs", "/lock?name=shop/report"} {
+			e.get(page).shows("No live replica has this job", "holdfast jobs --forget")
+		}
+		e.get("/metrics").shows(`job_overdue{name="shop/report"} 1`, `job_removed{name="shop/report"} 0`)
+	})
+}

@@ -185,6 +185,11 @@ func (g *GroupState) Has(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return slices.Contains(job.Crontabs, r.Crontab) })
 }
 
+// Lacks reports whether replicas are live, and none of them can have the job.
+func (g *GroupState) Lacks(job *JobState, now time.Time) bool {
+	return g.HasLiveReplica(now) && !g.Has(job, now) && !g.isLoading(now)
+}
+
 // AgreesOn reports whether the live replicas that have the job, of which there is at least one, all
 // have the crontab that has registered its schedule.
 func (g *GroupState) AgreesOn(job *JobState, now time.Time) bool {

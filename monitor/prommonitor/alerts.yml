@@ -118,7 +118,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The job {{ $labels.name }} has not started for a tick; check its scheduler, and whether its last run hangs."
+          summary: "The job {{ $labels.name }} has not started for a tick; holdfast jobs NAME shows whether its last run hangs, or no replica has it."
 
       # The gauge stays 1 during the next attempt or run, until one succeeds. That may be a manual run.
       - alert: HoldfastJobFailed

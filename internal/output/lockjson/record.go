@@ -51,6 +51,7 @@ type Stored struct {
 	LastSuccess time.Time   `json:"last_success,omitzero"`
 	LastFailure *Run        `json:"last_failure,omitempty"`
 	Removed     bool        `json:"removed,omitempty"`
+	Orphaned    bool        `json:"orphaned,omitempty"`
 	Waiting     WaitingTick `json:"waiting,omitzero"`
 	Cron        Origin      `json:"cron,omitzero"`
 
@@ -65,7 +66,7 @@ func NewStored(r holdfast.Record) Stored {
 	s := Stored{
 		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
 		Paused: timeline.IsPaused(r), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
-		Removed: r.Removed, Waiting: newWaitingTick(r.Waiting),
+		Removed: r.Removed, Orphaned: r.Orphaned, Waiting: newWaitingTick(r.Waiting),
 	}
 	if timeline.HasRun(r) {
 		s.LastRun, s.Schedule = new(NewRun(r.LastRun)), r.LastRun.Schedule

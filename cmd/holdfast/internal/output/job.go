@@ -204,8 +204,19 @@ func (j job) describeOverdue() string {
 		return "no"
 	case j.LastRun.Tick.After(j.timeline.Now):
 		return "yes: the last tick is in the future, which stops the job; check the clocks, and use holdfast jobs --forget"
+	case j.Orphaned:
+		return "yes: no run has started for " + j.describeTime(j.Due) + ", and " + describeOrphan(j.Name)
 	}
 	return "yes: no run has started for " + j.describeTime(j.Due)
+}
+
+// DescribeOrphan returns a sentence about a job that is overdue and orphaned.
+func DescribeOrphan(r holdfast.Record) string {
+	return fmt.Sprintf("job %q is overdue, and %s", r.Name, describeOrphan(r.Name))
+}
+
+func describeOrphan(name string) string {
+	return fmt.Sprintf("no live replica has it; restore its line or, if it is retired, use holdfast jobs --forget %q", name)
 }
 
 // DescribeOverdueRun returns a sentence about a job that is overdue while its last run holds the lock.

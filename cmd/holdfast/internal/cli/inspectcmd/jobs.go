@@ -123,6 +123,7 @@ func (in *jobsCommand) printJobs(ctx context.Context, args []string) error {
 	default:
 		err = output.Write(output.JobList(s.jobs, output.StdoutWidth()))
 		in.explainWaits(s.jobs)
+		in.explainOrphans(s.jobs)
 	}
 	if width := output.StdoutWidth(); width > 0 && len(s.groups) > 0 && !in.Quiet {
 		in.Out.PrintTable("\n" + output.ReplicaList(s.groups, width))
@@ -150,14 +151,26 @@ func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
 	return output.Write(output.ReplicaList(groups, output.StdoutWidth()))
 }
 
+// maxNotes limits the sentences of one sort below a list.
+const maxNotes = 10
+
 func (in *inspector) explainWaits(jobs []holdfast.Record) {
-	const maxNotes = 10
 	waiting := filter(jobs, timeline.IsWaiting)
 	for _, r := range waiting[:min(len(waiting), maxNotes)] {
 		in.Out.Warnf("%s", output.DescribeWait(r))
 	}
 	if more := len(waiting) - maxNotes; more > 0 {
 		in.Out.Warnf("%d more are waiting; holdfast jobs NAME has the obstacle of each", more)
+	}
+}
+
+func (in *inspector) explainOrphans(jobs []holdfast.Record) {
+	orphans := filter(jobs, func(r holdfast.Record) bool { return r.Overdue && r.Orphaned })
+	for _, r := range orphans[:min(len(orphans), maxNotes)] {
+		in.Out.Warnf("%s", output.DescribeOrphan(r))
+	}
+	if more := len(orphans) - maxNotes; more > 0 {
+		in.Out.Warnf("no live replica has %d more of the overdue jobs", more)
 	}
 }
 

@@ -118,3 +118,25 @@ func TestRefusedReloadIsShownWhileItsReplicaIsLive(t *testing.T) {
 		wantText(t, runCommand(t, jobsCommand{inspector: *in, replicas: true}), `"live":1,"replicas"`)
 	})
 }
+
+func TestOverdueJobThatNoReplicaHasSaysSo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, stderr := newTestInspector(t, memstore.NewServer().Store())
+		old := fakereplica.New(t, in.Store.Client, "shop", "web-1").Load("report", "sync")
+		runTick(t, in, "shop/report", holdfast.RunSucceeded, "")
+		old.Stop()
+		successor := fakereplica.New(t, in.Store.Client, "shop", "web-2").Load("sync")
+		time.Sleep(2 * time.Hour)
+		successor.Beat()
+
+		const advice = `no live replica has it; restore its line or, if it is retired, use holdfast jobs --forget "shop/report"`
+		oneLine := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+		runJobs(t, in)
+		if got := oneLine(stderr.String()); !strings.Contains(got, advice) || strings.Contains(got, "shop/sync") {
+			t.Errorf("the notes are %q", got)
+		}
+		wantText(t, oneLine(runJobs(t, in, "shop/report")), advice)
+		in.JSON = true
+		wantText(t, runJobs(t, in, "shop/report"), `"orphaned":true`)
+	})
+}
