@@ -39,7 +39,7 @@ func (m *metrics) cronGroups(s *snapshot.Snapshot) {
 			m.sample("cron_replicas{"+pair("name", g.Name)+","+pair("state", state)+"}", float64(g.Count(state)))
 		}
 	}
-	m.header("cron_abandoned", "1 if no replica of the group is live, and none of its ticks has run since.")
+	m.header("cron_abandoned", "1 if no replica of the group is live, none of its ticks has run since, and not all of its jobs are paused.")
 	for _, g := range shown {
 		m.sample("cron_abandoned"+label("name", g.Name), oneIf(g.Abandoned))
 	}

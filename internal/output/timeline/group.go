@@ -21,18 +21,25 @@ type Group struct {
 
 	ReloadRefused bool // by a live replica
 
-	// Abandoned means that no replica is live, and that no tick has run since. One that has run
-	// shows a daemon that is too old to be on record.
+	Paused bool // all its jobs are
+
+	// Abandoned means that no replica is live, that no tick has run since, and that the group is not
+	// Paused. A tick that has run shows a daemon that is too old to be on record.
 	Abandoned bool
 }
 
 // Groups returns the groups whose replicas are known, sorted by name. Give it all records, because
-// a run of any job shows that its group is not abandoned.
+// a run or a pause of any job helps to decide whether its group is abandoned.
 func Groups(records []holdfast.Record) []Group {
 	byName := map[string]*Group{}
 	for _, r := range records {
 		if replicas := r.Replicas(); len(replicas) > 0 && byName[r.State.Group] == nil {
 			byName[r.State.Group] = newGroup(r.State.Group, replicas)
+		}
+	}
+	for _, r := range records {
+		if g := byName[GroupName(r)]; g != nil && !r.State.Paused() {
+			g.Paused, g.Abandoned = false, g.Live == 0
 		}
 	}
 	for _, r := range records {
@@ -107,8 +114,9 @@ func (g *Group) LastSeen() (last time.Time) {
 	return last
 }
 
+// newGroup returns a group that is paused until one of its jobs shows otherwise.
 func newGroup(name string, replicas []holdfast.Replica) *Group {
-	g, crontabs := &Group{Name: name, Replicas: replicas}, map[string]bool{}
+	g, crontabs := &Group{Name: name, Replicas: replicas, Paused: true}, map[string]bool{}
 	for _, r := range replicas {
 		if r.Live {
 			g.Live++
@@ -116,7 +124,7 @@ func newGroup(name string, replicas []holdfast.Replica) *Group {
 			crontabs[r.Crontab] = true
 		}
 	}
-	g.Differ, g.Abandoned = len(crontabs) > 1, g.Live == 0
+	g.Differ = len(crontabs) > 1
 	return g
 }
 

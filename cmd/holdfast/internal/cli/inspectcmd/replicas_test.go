@@ -140,3 +140,22 @@ func TestOverdueJobThatNoReplicaHasSaysSo(t *testing.T) {
 		wantText(t, runJobs(t, in, "shop/report"), `"orphaned":true`)
 	})
 }
+
+func TestGroupIsNotAbandonedWhileAllItsJobsArePaused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, _ := newTestInspector(t, memstore.NewServer().Store())
+		in.JSON = true
+		fakereplica.New(t, in.Store.Client, "shop", "web-1").Load("report", "sync").Stop()
+		for _, step := range []struct {
+			pause     string
+			abandoned bool
+		}{{"shop/report", true}, {"shop/sync", false}} {
+			must(t, in.Store.Client.Job(step.pause).Pause(t.Context()))
+			for _, name := range []string{"shop/report", "shop/*"} {
+				if text := runJobs(t, in, name); strings.Contains(text, "abandoned") != step.abandoned {
+					t.Errorf("after the pause of %s, jobs %s prints %s", step.pause, name, text)
+				}
+			}
+		}
+	})
+}

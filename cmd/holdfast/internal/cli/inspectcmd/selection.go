@@ -50,7 +50,7 @@ func (in *inspector) readJob(ctx context.Context, name string) (selection, error
 	}
 	s := selection{jobs: []holdfast.Record{r}}
 	s.groups = timeline.Groups(s.jobs)
-	if timeline.GroupOf(r, s.groups).IsAbandoned() {
+	if g := timeline.GroupOf(r, s.groups); g != nil && g.Live == 0 {
 		if all, err := in.Store.Client.Records(ctx); err == nil { // A client may lack the right to list.
 			s.groups = timeline.Groups(all)
 		}
