@@ -94,3 +94,17 @@ func TestOverdueJobThatNoReplicaHasSaysSo(t *testing.T) {
 		e.get("/metrics").shows(`job_overdue{name="shop/report"} 1`, `job_removed{name="shop/report"} 0`)
 	})
 }
+
+func TestResumingSeveralJobsShowsTheAgeOfEachPause(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.client("")
+		e.replica("shop", "web-1", "broken", "sync")
+		for _, name := range []string{"shop/broken", "shop/sync"} {
+			e.check(c.Job(name).Pause(e.Context()))
+			e.pass(time.Hour)
+		}
+		e.start(console.Options{AllowRevoke: true})
+		e.get("/resume-jobs?q=shop/*").shows("shop/broken paused for 2h", "shop/sync paused for 1h")
+		e.get("/jobs").shows("All its jobs are paused").omits("has no live replica")
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -25,6 +26,16 @@ func JobList(records []holdfast.Record, width int) string {
 		})
 	}
 	return align(rows, width)
+}
+
+// PauseList returns a table with the age of each job's pause.
+func PauseList(records []holdfast.Record) string {
+	rows := [][]string{{"NAME", "STATE", "PAUSED FOR", "FROM"}}
+	for _, r := range records {
+		pause := r.State.Pauses[0]
+		rows = append(rows, []string{quoteField(r.Name), jobState(r), duration.Brief(time.Since(pause.Since)), quoteCell(pause.Host)})
+	}
+	return align(rows, 0)
 }
 
 // A JobObject is a line of "holdfast jobs --json".

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // change implements --pause, --resume and --forget.
@@ -26,6 +27,9 @@ func (in *jobsCommand) change(ctx context.Context, action jobbatch.Action, args 
 	if len(jobs) == 0 {
 		in.Out.Infof(action.Done(), "there is no job to %s%s", action, in.Store.LocationSuffix())
 		return nil
+	}
+	if earlier := filter(s.inState(in.state).jobs, timeline.IsPaused); action == jobbatch.Pause && len(earlier) > 0 {
+		in.Out.WarnOnce(nameFirst(earlier) + " is paused already; resuming the same selection will end that pause too")
 	}
 	if err := in.confirm(action, jobs); err != nil {
 		return err
@@ -64,7 +68,11 @@ func (in *jobsCommand) confirm(action jobbatch.Action, jobs []holdfast.Record) e
 	}
 	count := output.Count(len(jobs), "job")
 	canConfirm := output.CanConfirm()
-	if canConfirm || !in.JSON {
+	switch {
+	case !canConfirm && in.JSON:
+	case action == jobbatch.Resume:
+		in.Out.PrintTable(output.PauseList(jobs))
+	default:
 		in.Out.PrintTable(output.JobList(jobs, 0))
 	}
 	if !canConfirm {

@@ -67,6 +67,24 @@ func TestPatternChangesItsJobsOnlyAfterConfirmation(t *testing.T) {
 	})
 }
 
+func TestWindowPointsOutAnEarlierPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, stderr := newTestInspector(t, memstore.NewServer().Store())
+		fakereplica.New(t, in.Store.Client, "shop", "web-1").Load("broken", "sync")
+		must(t, in.Store.Client.Job("shop/broken").Pause(t.Context()))
+		time.Sleep(5 * time.Hour)
+		_, err := runChange(t, jobsCommand{inspector: *in, pause: true, yes: true}, "shop/*")
+		must(t, err)
+		wantText(t, stderr.String(), `job "shop/broken" is paused already`)
+
+		time.Sleep(time.Hour)
+		stderr.Reset()
+		_, err = runChange(t, jobsCommand{inspector: *in, resume: true}, "shop/*")
+		wantFailure(t, err, exit.Usage, "this would resume 2 jobs")
+		wantLines(t, stderr.String(), "NAME STATE PAUSED FOR FROM", "shop/broken paused 6h _", "shop/sync paused 1h _")
+	})
+}
+
 func TestNameWithAWildcardPausesOnlyThatJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, _ := newTestInspector(t, memstore.NewServer().Store())
