@@ -39,7 +39,7 @@ func (p *parser) setCommand(j *Job, text string) error {
 	case strings.ContainsAny(word[:1], ",-"):
 		return errors.New("the command starts like a part of the schedule; remove the spaces within a field")
 	case p.isUserColumn(j, text):
-		return fmt.Errorf("%q is a user, as in /etc/crontab; remove that column, because jobs run as the user of holdfast cron", word)
+		return fmt.Errorf("%q is a user, as in /etc/crontab; start holdfast cron as that user, because all jobs run as the daemon's user", word)
 	}
 	if !p.tooManyWarnings() {
 		p.checkCommand(j, text)
@@ -123,7 +123,11 @@ func (p *parser) checkCommand(j *Job, text string) {
 		return
 	}
 	if word, _ := cutWord(text); p.resemblesUserColumn(j, text) {
-		p.warnf("%q runs as a program, but is also a user; remove it if it is a user column, or else write the program's path", word)
+		remedy := "remove it"
+		if p.userID(word) != strconv.Itoa(os.Geteuid()) {
+			remedy = "start holdfast cron as that user and remove it"
+		}
+		p.warnf("%q runs as a program, but is also a user; %s if it is a user column, or else write the program's path", word, remedy)
 		return
 	}
 	percent := strings.IndexByte(strings.ReplaceAll(text, `\%`, "_"), '%')

@@ -47,3 +47,17 @@ func TestScriptOfAnInterpreterIsNoSignOfAUserColumn(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceOnAnotherUsersJobKeepsThatUser(t *testing.T) {
+	onTestMachine(t)
+	writeFile(t, "bin/nobody", "", 0o755)
+	for _, name := range []string{"www-data", "nobody", "nosuch"} {
+		if u, err := user.Current(); err == nil && u.Username == name {
+			continue
+		}
+		problems := parse("@daily " + name + " ./a").Problems
+		if len(problems) != 1 || !strings.Contains(problems[0].Text, "start holdfast cron as that user") {
+			t.Errorf("a job of %s has the problems %v", name, problems)
+		}
+	}
+}

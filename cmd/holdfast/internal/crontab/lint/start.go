@@ -191,7 +191,7 @@ func (s *start) program(name string, args []*syntax.Word, afterAssignment bool) 
 	}
 	switch base := path.Base(name); {
 	case err == errNotFound && args[0].Pos().Offset() == 0 && len(args) > 1 && userName().MatchString(name):
-		s.report("the command %q %v; if it is a user, remove that column", name, err)
+		s.report("the command %q %v; if it is a user, create it and start holdfast cron as that user", name, err)
 	case err != nil:
 		s.report("%s %v", s.describe("command", args[0], afterAssignment), err)
 	case interpreter().MatchString(base) && len(args) > 1:
