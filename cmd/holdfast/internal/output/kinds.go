@@ -96,7 +96,11 @@ func recordNote(r holdfast.Record) string {
 
 // recordDetails formats a record without a hold for "holdfast show".
 func recordDetails(r holdfast.Record, store string, sanitize func(string) string) string {
-	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", quoteCell(recordState(r))}, {"kind", listing.Kind(r.Kind)}}
+	state := quoteCell(recordState(r))
+	if r.Kind == KindOnce {
+		state = jobState(r)
+	}
+	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", state}, {"kind", listing.Kind(r.Kind)}}
 	if r.Kind == KindOnce {
 		fields = append(fields, newJob(r).processFields()...)
 	}

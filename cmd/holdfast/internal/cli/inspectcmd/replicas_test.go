@@ -88,6 +88,7 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 		wantText(t, strings.Join(strings.Fields(stderr.String()), " "), `job "g/slow": `+wait)
 		text := runJobs(t, in, "g/old") + runJobs(t, in, "g/slow")
 		wantLines(t, text, "state removed")
+		wantLines(t, text, "state overdue,waiting")
 		wantLines(t, text, "waiting "+wait)
 		if strings.Contains(text, "missed") {
 			t.Errorf("want no missed tick:\n%s", text)
