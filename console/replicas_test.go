@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 )
@@ -106,5 +107,28 @@ func TestResumingSeveralJobsShowsTheAgeOfEachPause(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		e.get("/resume-jobs?q=shop/*").shows("shop/broken paused for 2h", "shop/sync paused for 1h")
 		e.get("/jobs").shows("All its jobs are paused").omits("has no live replica")
+	})
+}
+
+func TestJobsPageShowsTheCommandThatRunsIt(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.replica("shop", "web-1", "report", "it's due")
+		e.endRun(e.startRun(e.client(""), "other", tickOf("@hourly")), nil)
+		e.start(console.Options{})
+		e.get("/lock?name=shop/report").shows("holdfast cron --run report shop /etc/crontab", "as its user")
+		e.get("/lock?name=shop/it%27s+due").shows(`holdfast cron --run 'it'\''s due' shop /etc/crontab`)
+		e.get("/lock?name=other").omits("cron --run")
+	})
+}
+
+func TestJobThatCannotStartHasItsCauseListedOnce(t *testing.T) {
+	inBubble(t, func(e *env) {
+		const cause = "./report is not executable"
+		replica := e.replica("shop", "web-1", "report")
+		failure := holdfast.RunInfo{Tick: tickOf("@hourly").Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: cause}
+		e.check(e.client("").Job("shop/report").Report(e.Context(), failure))
+		replica.Wait("report", cause)
+		e.start(console.Options{})
+		e.get("/jobs").shows("reported: " + cause + " Schedule")
 	})
 }

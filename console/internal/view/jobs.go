@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/duration"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -147,6 +148,39 @@ func outputText(output string) string {
 func lastLine(output string) string {
 	lines := timeline.Lines(strings.TrimSpace(output))
 	return lines[len(lines)-1]
+}
+
+// waitsForFailure reports whether the obstacle of a waiting tick already has the details of the last failure.
+func waitsForFailure(r holdfast.Record) bool {
+	return timeline.IsWaiting(r) && strings.Contains(r.Waiting.Reason, r.LastFailure.Details)
+}
+
+// runCommand returns the shell command that runs a job of "holdfast cron" by hand, or "".
+func runCommand(r holdfast.Record) string {
+	group := timeline.GroupName(r)
+	if group == "" || r.Removed || r.Orphaned {
+		return ""
+	}
+	if file := r.State.File; file == "" || strings.HasSuffix(file, "...") { // The record has cut a long path.
+		return ""
+	}
+	words := []string{strings.TrimPrefix(r.Name, group+"/"), group, r.State.File}
+	for i, word := range words {
+		if Text(word) != word || strings.HasPrefix(word, "-") { // It could not be copied from the page, or would be a flag.
+			return ""
+		}
+		words[i] = shellWord(word)
+	}
+	return "holdfast cron --run " + strings.Join(words, " ")
+}
+
+var plainWord = lazyregexp.New(`^[\w./:@-]+$`)
+
+func shellWord(word string) string {
+	if plainWord().MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // PauseID identifies the pause of a job in a form. It returns "" if the job is not paused.

@@ -90,7 +90,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
-		"output": outputText, "lastLine": lastLine, "pauseID": PauseID,
+		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"defaultName": timeline.HasDefaultName, "replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
