@@ -27,7 +27,7 @@ type Job struct {
 	Options
 	Name     string // GROUP/NAME
 	Line     int
-	Schedule *schedule.Schedule
+	Schedule *schedule.Schedule // nil for @reboot
 	Command  string
 	Env      []string // the file's variables before Line, as NAME=VALUE
 }
@@ -59,6 +59,7 @@ type Problem struct {
 // A File is a parsed crontab.
 type File struct {
 	Jobs     []*Job
+	Reboot   []*Job    // the lines with @reboot, which have no schedule and count as having --each
 	Problems []Problem // in the order of their lines; the last says if there are more than a few dozen
 }
 
@@ -123,7 +124,7 @@ func Parse(content string, c Config) *File {
 		if err := p.parseLine(usertext.Clean(p.lines[p.line-1])); err != nil {
 			p.fail(p.line, err)
 		}
-		if len(p.Jobs) > maxJobs || len(p.env) > maxVariables {
+		if len(p.Jobs)+len(p.Reboot) > maxJobs || len(p.env) > maxVariables {
 			p.fail(p.line, fmt.Errorf("the file is too long; use at most %d jobs and %d variables", maxJobs, maxVariables))
 			break
 		}
@@ -175,12 +176,16 @@ func (p *parser) parseLine(line string) error {
 
 func (p *parser) parseJob(line string) (err error) {
 	job, name := &Job{Options: p.Defaults, Line: p.line, Env: slices.Clip(p.env)}, ""
+	times, command := splitTimes(line)
+	reboot := isReboot(times)
 	if d := p.directive; d != nil {
 		job.Options, name, p.directive = d.Options, d.name, nil
-		p.warnAboutIdleFlags(d)
+		p.warnAboutIdleFlags(d, reboot)
 	}
-	times, command := splitTimes(line)
-	if job.Schedule, err = p.parseTimes(times, command); err != nil {
+	list := &p.Jobs
+	if reboot {
+		list, job.Each, job.Overlap = &p.Reboot, true, false
+	} else if job.Schedule, err = p.parseTimes(times, command); err != nil {
 		return err
 	}
 	if err := p.setCommand(job, command); err != nil {
@@ -193,6 +198,6 @@ func (p *parser) parseJob(line string) (err error) {
 	if first, ok := p.names[job.Name]; ok {
 		return fmt.Errorf(`line %d already has the job %q; give one of them another name with "# holdfast: --name NAME"`, first, job.Name)
 	}
-	p.Jobs, p.names[job.Name] = append(p.Jobs, job), p.line
+	*list, p.names[job.Name] = append(*list, job), p.line
 	return nil
 }

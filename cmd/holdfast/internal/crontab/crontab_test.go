@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -75,7 +76,10 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"0 3 * mysql -phunter2", "error", `field 4 is "mysql"`},
 		{"61 3 * * * ./a", "error", "minute"},
 		{"0 3 15W * * ./a", "error", "nearest weekday"},
-		{"@reboot ./a", "error", "no tick"},
+		{"@reboot", "error", "no command"},
+		{"@reboot www-data ./a", "error", "is a user"},
+		{"# holdfast: --attempts 2", "warning", "no effect on a line with @reboot"},
+		{"@reboot ./a"},
 		{"@every 5m ./a", "error", "*/5"},
 		{"@daily", "error", "no command"},
 		{"@daily www-data ./a", "error", "is a user"},
@@ -107,6 +111,23 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		return got.Line == want.Line && got.Warning == want.Warning && strings.Contains(got.Text, want.Text) && !strings.Contains(got.Text, "hunter2")
 	}) {
 		t.Errorf("got  %v\nwant %v", got, lines)
+	}
+}
+
+func TestRebootLinesAreKeptApartFromTheJobs(t *testing.T) {
+	f := parse("A=1\n# holdfast: --name warm --keep-output\n@reboot true\n@daily true\n@REBOOT false\n")
+	if len(f.Problems) > 0 || len(f.Jobs) != 1 || len(f.Reboot) != 2 {
+		t.Fatalf("the file is %+v", f)
+	}
+	if warm := f.Reboot[0]; path.Base(warm.Name) != "warm" || !warm.KeepOutput || !warm.Unlocked() || warm.Getenv("A") != "1" {
+		t.Errorf("the first line is %+v", warm)
+	}
+}
+
+func TestFlagsBeforeADisabledRebootLineStayWithTheNextJob(t *testing.T) {
+	f := parse("# holdfast: --name a\n# @reboot true\n@daily true\n")
+	if !f.Valid() || len(f.Problems) != 1 || path.Base(f.Jobs[0].Name) != "a" {
+		t.Errorf("the job is %+v, with the problems %v", f.Jobs[0], f.Problems)
 	}
 }
 

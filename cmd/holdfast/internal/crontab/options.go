@@ -132,7 +132,11 @@ var (
 func (p *parser) parseComment(text string) error {
 	m := directiveForm().FindStringSubmatch(text)
 	if m == nil {
-		if times, _ := splitTimes(text); p.directive != nil && isSchedule(times) {
+		switch times, _ := splitTimes(text); {
+		case p.directive == nil:
+		case isReboot(times): // Released versions give the flags to the next job, whose name must not change.
+			p.warnf("the flags before this line apply to the next job; if they were meant for this line, remove them")
+		case isSchedule(times):
 			p.directive = nil // Its job is commented out, and the next must not get its name.
 			p.warnf("the flags before this line are ignored, because their job is commented out")
 		}
@@ -176,7 +180,7 @@ func (d *directive) parse(line int, words []string) error {
 }
 
 // warnAboutIdleFlags warns about the flags that have no effect on the directive's job.
-func (p *parser) warnAboutIdleFlags(d *directive) {
+func (p *parser) warnAboutIdleFlags(d *directive, reboot bool) {
 	last := map[string]givenFlag{}
 	for _, f := range d.given {
 		last[f.name] = f
@@ -185,6 +189,8 @@ func (p *parser) warnAboutIdleFlags(d *directive) {
 		switch final := last[f.name]; {
 		case f.value != final.value:
 			p.warnAt(f.line, "this --%s is replaced on line %d, because both apply to the job on line %d", f.name, final.line, p.line)
+		case reboot && slices.Contains([]string{"attempts", "catch-up", "on-lost", "overlap"}, f.name):
+			p.warnAt(f.line, "--%s has no effect on a line with @reboot", f.name)
 		case d.Each && d.ignores(f.name):
 			p.warnAt(f.line, "--%s has no effect on a job with --each", f.name)
 		case d.Overlap && d.ignores(f.name):

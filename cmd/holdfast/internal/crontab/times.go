@@ -50,8 +50,6 @@ func splitTimes(line string) (times []string, command string) {
 func (p *parser) parseTimes(times []string, command string) (*schedule.Schedule, error) {
 	spec := strings.Join(times, " ")
 	switch n := len(times); {
-	case strings.EqualFold(spec, "@reboot"):
-		return nil, errors.New("@reboot has no tick that replicas could share; run the command before holdfast cron")
 	case strings.HasPrefix(spec, "@"):
 	case n == 0: // The line may be the rest of a secret.
 		return nil, errors.New("the line is neither a comment, a variable nor a job; start a job with five time fields or a name such as @daily")
@@ -113,6 +111,9 @@ func (p *parser) loadZone(name string) (zone *time.Location, err error) {
 	p.zones[name] = zone
 	return zone, nil
 }
+
+// isReboot reports whether the result of splitTimes is @reboot.
+func isReboot(times []string) bool { return len(times) == 1 && strings.EqualFold(times[0], "@reboot") }
 
 // isSchedule reports whether the result of splitTimes is a whole schedule.
 func isSchedule(times []string) bool {

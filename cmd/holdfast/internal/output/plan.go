@@ -20,6 +20,10 @@ func WritePlans(plans []Plan, asJSON bool) error {
 	rows := [][]string{{"LINE", "NAME", "NEXT TICKS", "FLAGS"}}
 	for _, p := range plans {
 		row := []string{strconv.Itoa(p.Line), quoteField(p.Name), "", strings.Join(p.Flags, " ")}
+		if len(p.NextTicks) == 0 {
+			row[2] = p.Schedule
+			rows = append(rows, row)
+		}
 		for i, tick := range p.NextTicks {
 			row[2] = tick.Format("Mon " + time.DateTime + " MST")
 			rows, row = append(rows, row), make([]string, len(row))

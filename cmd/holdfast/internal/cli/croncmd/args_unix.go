@@ -17,9 +17,12 @@ func (cmd *command) childArgs(s cron.Start) []string {
 	job := s.Job
 	args := []string{"run", "--json", "--no-wait", fmt.Sprintf("--%s=%d", cronchild.TickFlag, s.Tick.Time.Unix())}
 	args = append(args, job.Args("max-hold", "kill-grace")...)
-	if s.Manual {
+	switch {
+	case s.Manual:
 		args = append(args, "--label=manual run")
-	} else {
+	case job.Schedule == nil:
+		args = append(args, "--label=@reboot")
+	default:
 		args = slices.Concat(args, []string{"--schedule", job.Schedule.String()}, job.Args("finishes-on-stop"))
 	}
 	if s.Settles {
@@ -50,7 +53,7 @@ func (cmd *command) childArgs(s cron.Start) []string {
 // jobEnv returns the variables that replace those of the daemon and of the child.
 func jobEnv(s cron.Start) []string {
 	env := slices.Clone(s.Job.Env)
-	if s.Manual {
+	if s.Manual || s.Job.Schedule == nil {
 		env = append(env, "HOLDFAST_TICK="+s.Tick.Time.Format(time.RFC3339))
 	}
 	if token := ""; s.Job.Unlocked() { // That of the private lock would mislead a fenced resource.

@@ -48,6 +48,9 @@ func (a *attempt) handle(e output.Event) {
 		if a.start.Manual && e.Outcome == holdfast.RunSucceeded && a.stopped() && !a.start.Job.Run.FinishesOnStop {
 			e.Outcome, e.Message = holdfast.RunInterrupted, e.Message+" after a signal" // That must not end a failure.
 		}
+		if a.endedByStop() {
+			e.Outcome, e.Message, e.Output = holdfast.RunSucceeded, e.Message+", because this replica is stopping", ""
+		}
 		a.Outcome, a.Took, a.Details, a.Output = e.Outcome, time.Since(a.begin), e.Message, e.Output
 		e.Attempt, e.Held = a.number, lockjson.Seconds(a.Took)
 		e.Message = fmt.Sprintf("%s %s after %s (%s)", a.subject(), e.Outcome, duration.Brief(a.Took), e.Message)
@@ -72,7 +75,8 @@ func (a *attempt) handle(e output.Event) {
 		a.Reason = e.Message
 	case "error":
 		a.Reason, a.Broken = e.Message, e.Code == nil || !slices.Contains(passingCodes, *e.Code)
-		if e.Code == nil || *e.Code != exit.Exhausted { // The daemon reports that.
+		exhausted := e.Code != nil && *e.Code == exit.Exhausted // The daemon reports that.
+		if !exhausted && !a.endedByStop() {
 			a.log(e)
 		}
 	case "warning", "lost", "staying_out":
@@ -96,9 +100,17 @@ func (a *attempt) describeHeld(e output.Event) string {
 	return text
 }
 
+// endedByStop reports whether the daemon has told the command of an @reboot line to end, which is no failure.
+func (a *attempt) endedByStop() bool {
+	return a.start.Job.Schedule == nil && !a.start.Manual && a.stopped()
+}
+
 func (a *attempt) subject() string {
-	if a.start.Manual {
+	switch {
+	case a.start.Manual:
 		return "the manual run"
+	case a.start.Job.Schedule == nil:
+		return "the run for @reboot"
 	}
 	return fmt.Sprintf("attempt %d", a.number)
 }

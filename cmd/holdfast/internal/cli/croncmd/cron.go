@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,8 +38,9 @@ type command struct {
 	maxJobs    int
 	watch      bool
 	onFailure  string
-	manual     string   // the value of --run
-	metrics    *metrics // nil without --listen
+	manual     string         // the value of --run
+	metrics    *metrics       // nil without --listen
+	reboot     []*crontab.Job // the @reboot lines with which the daemon has started
 }
 
 // NewCron returns the subcommand cron.
@@ -112,13 +114,13 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	return cmd.serve()
 }
 
-// load takes the result of [crontab.Read] and prints its problems. With an error, it returns the valid jobs.
-func (cmd *command) load(content string, err error) ([]*crontab.Job, error) {
+// load takes the result of [crontab.Read] and prints its problems. With an error, the file has the valid jobs.
+func (cmd *command) load(content string, err error) (*crontab.File, error) {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
 	if err != nil {
-		return nil, exit.Usagef("cannot read the crontab %s: %w", argtext.QuoteValue(cmd.path), err)
+		return new(crontab.File), exit.Usagef("cannot read the crontab %s: %w", argtext.QuoteValue(cmd.path), err)
 	}
 	file := crontab.Parse(content, cmd.config)
 	for _, p := range file.Problems {
@@ -131,25 +133,26 @@ func (cmd *command) load(content string, err error) ([]*crontab.Job, error) {
 		}
 	}
 	if !file.Valid() {
-		return file.Jobs, exit.Silent(exit.Usage)
+		return file, exit.Silent(exit.Usage)
 	}
-	if len(file.Jobs) == 0 {
+	if len(file.Jobs)+len(file.Reboot) == 0 {
 		cmd.out.Printf("warning", "%s has no jobs", cmd.path)
 	}
-	return file.Jobs, nil
+	return file, nil
 }
 
 // printJobs implements --check.
 func (cmd *command) printJobs() error {
-	jobs, err := cmd.load(crontab.Read(cmd.path))
-	plans, now := make([]output.Plan, len(jobs)), time.Now()
-	for i, job := range jobs {
-		first := job.Schedule.Next(now)
-		second := job.Schedule.Next(first)
-		plans[i] = output.Plan{
-			Name: job.Name, Line: job.Line, Schedule: job.Schedule.String(),
-			NextTicks: []time.Time{first, second, job.Schedule.Next(second)}, Flags: append([]string{}, job.Flags()...),
+	file, err := cmd.load(crontab.Read(cmd.path))
+	var plans []output.Plan
+	for _, job := range slices.Concat(file.Reboot, file.Jobs) {
+		plan := output.Plan{Name: job.Name, Line: job.Line, Schedule: "@reboot", NextTicks: []time.Time{}, Flags: append([]string{}, job.Flags()...)}
+		if job.Schedule != nil {
+			first := job.Schedule.Next(time.Now())
+			second := job.Schedule.Next(first)
+			plan.Schedule, plan.NextTicks = job.Schedule.String(), []time.Time{first, second, job.Schedule.Next(second)}
 		}
+		plans = append(plans, plan)
 	}
 	return cmp.Or(output.WritePlans(plans, cmd.out.JSON), err)
 }

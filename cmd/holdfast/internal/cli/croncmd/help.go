@@ -58,6 +58,10 @@ FRI#3 its third Friday and FRIL its last. The rest of the line runs with the
 file's SHELL or /bin/sh. Both % and \% mean %. A user column may name only the
 daemon's own user, and is a command if a program has that name.
 
+A line with @reboot runs once on each replica when the daemon starts, beside the
+jobs and as if it had --each. A reload does not run it. A stop sends it SIGTERM
+at once, and its exit is then no failure.
+
 A variable applies to the jobs after it. CRON_TZ sets their schedules' zone.
 HOME does not change their directory.
 

@@ -22,10 +22,11 @@ func (cmd *command) runNow() error {
 	if os.Getpid() == 1 {
 		return runAsInit(catch(forwarded))
 	}
-	jobs, err := cmd.load(crontab.Read(cmd.path))
+	file, err := cmd.load(crontab.Read(cmd.path))
 	if err != nil {
 		return err
 	}
+	jobs := slices.Concat(file.Jobs, file.Reboot)
 	i := slices.IndexFunc(jobs, func(job *crontab.Job) bool { return job.Name == cmd.config.Group+"/"+cmd.manual })
 	if i < 0 {
 		i = slices.IndexFunc(jobs, func(job *crontab.Job) bool { return job.Name == cmd.manual })
@@ -49,5 +50,8 @@ func (cmd *command) runNow() error {
 			stop() // That limits the wait for the store.
 		}
 	}()
+	if jobs[i].Schedule == nil {
+		return exit.Silent(children.attempt(cron.Start{Job: jobs[i], Tick: rebootTick(), Manual: true}, func(int64) {}).Code)
+	}
 	return exit.Silent(cron.New(config).RunNow(ctx, jobs[i]).Code)
 }

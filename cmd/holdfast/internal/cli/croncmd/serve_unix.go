@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -32,7 +33,7 @@ func (cmd *command) serve() error {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP, syscall.SIGPIPE) // Neither may end the daemon.
 	file := &watcher{path: cmd.path}
 	first := file.first()
-	jobs, err := cmd.load(first.content, first.err)
+	table, err := cmd.load(first.content, first.err)
 	if err != nil {
 		return err
 	}
@@ -59,13 +60,18 @@ func (cmd *command) serve() error {
 	}
 	daemon := cron.New(config)
 	reloads, done := make(chan []*crontab.Job), make(chan struct{})
-	cmd.logLoaded(jobs)
+	cmd.reboot = table.Reboot
+	rebooted := newChildren(cmd)
+	cmd.logLoaded(table.Jobs)
 	go func() {
 		defer close(done)
 		defer cmd.awaitHook(hook)
-		daemon.Run(ctx, jobs, reloads)
+		var runs sync.WaitGroup
+		runs.Go(func() { rebooted.runRebootLines(ctx, config) })
+		daemon.Run(ctx, table.Jobs, reloads)
+		runs.Wait()
 	}()
-	waits := &stopLog{children: children}
+	waits := &stopLog{children: children, rebooted: rebooted}
 	for checks := time.Tick(watchInterval); ; {
 		select {
 		case <-checks:
@@ -89,6 +95,7 @@ func (cmd *command) serve() error {
 				waits.update()
 			default:
 				children.signal(s)
+				rebooted.signal(s)
 				time.AfterFunc(hookGrace, hook.abort)
 			}
 		}
@@ -138,16 +145,17 @@ func (cmd *command) reload(ctx context.Context, file *watcher, v version, reload
 		cmd.logf("warning", "%s is not a regular file; %s", cmd.path, keptPrevious)
 		return
 	}
-	jobs, err := cmd.load(v.content, v.err)
+	table, err := cmd.load(v.content, v.err)
 	if coded, ok := errors.AsType[*exit.Error](err); ok {
 		file.refused = true
 		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), keptPrevious)
 		return
 	}
 	select {
-	case reloads <- jobs:
+	case reloads <- table.Jobs:
 		file.loaded(v)
-		cmd.logLoaded(jobs)
+		cmd.logLoaded(table.Jobs)
+		cmd.warnAboutNewRebootLines(table)
 	case <-ctx.Done():
 	}
 }

@@ -17,13 +17,15 @@ const maxNamedJobs = 10
 
 // A stopLog says what a stopping daemon waits for.
 type stopLog struct {
-	children       *children
-	running, stuck []string // the jobs, as last logged
+	children, rebooted *children // of the scheduled jobs, and of the @reboot lines
+	running, stuck     []string  // the jobs, as last logged
 }
 
 // update logs the waits that have changed.
 func (l *stopLog) update() {
 	running, stuck := l.children.waits()
+	lines, _ := l.rebooted.waits()
+	running = append(running, lines...)
 	if len(running) > 0 && !slices.Equal(running, l.running) {
 		l.children.logf("stopping", "waiting for the running jobs: %s; another signal is forwarded to them", listJobs(running))
 	}
