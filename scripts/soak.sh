@@ -111,7 +111,7 @@ test_feature() {
   try_install_stores || return
   case $1 in
     cli) tools cron && soak gotest -skip='^TestDaemon|^TestPrinted' ./cmd/... ;; # These are in cron, ticks and settings.
-    cron) gotest "${flags[@]}" -parallel=6 -run '^TestDaemon' ./cmd/holdfast ;;
+    cron) tools promtool && gotest "${flags[@]}" -parallel=6 -run '^TestDaemon' ./cmd/holdfast ;;
     clients) try_install git python3 node npm haproxy && soak gotest -parallel=6 ./test/clients ;;
     console)
       tools chromium nginx promtool && soak gotest ./console/... &&
