@@ -23,11 +23,12 @@ also lists what is not held: each closed latch with its count, and the last run
 of each job. For a run, STATE is its outcome, WHAT is the schedule or the
 period, and LEFT is the time until the next one is due.
 
-A scheduled job is overdue if no run has started for a tick that has passed.
-STATE then says "overdue", or for example "failed,overdue". If the last run
-still holds the lock, NOTE says "overdue", and a warning names the job. Both
-say "paused", "waiting" (a tick is still being tried) and "removed" (from its
-crontab) in the same way. A job that has never run is "new".
+A scheduled job is overdue if its next tick has had no run for five minutes, or
+for a whole gap between ticks if that is shorter. STATE then says "overdue", or
+for example "failed,overdue". If the last run still holds the lock, NOTE says
+"overdue", and a warning names the job. Both say "paused", "waiting" (a tick is
+still being tried) and "removed" (from its crontab) in the same way. A job that
+has never run is "new".
 
 NOTE says "deadlock" if the holder waits for a lock whose holder in turn waits
 for this one. A warning then names all processes in the cycle.

@@ -98,6 +98,10 @@ counts as interrupted. Add --finishes-on-stop if COMMAND completes its work.
 A run that finds the attempts used up exits with 73. A COMMAND that could not be
 started uses no attempt. holdfast unlock --reset NAME makes the job due again.
 
+holdfast cron repeats an attempt by itself, also on the same replica. To repeat
+one of its jobs once more, use holdfast cron --run, because a reset only erases
+the failure.
+
 Examples:
   # If the first machine fails, let a second one finish the job.
   holdfast run --schedule @daily --attempts 2 backup -- ./backup.sh`
