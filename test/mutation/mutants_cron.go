@@ -49,6 +49,33 @@ var cronMutants = []mutant{
 	{"a withdrawn schedule stays", test{cron, "TestWithdrawnDeploymentLeavesNothingOverdue"}, []edit{
 		{"internal/record/registration.go", "return g != nil && s.Origin", "return g == nil && s.Origin"},
 	}},
+	{"an emptied crontab removes its jobs", test{cron, "TestJobIsRemovedOnlyOnEvidence"}, []edit{
+		{"internal/record/group.go", "return r.Jobs > r.Each", "return r.Jobs > 0"},
+	}},
+	{"a manual run leaves a job overdue", test{cron, "TestManualRunEndsAnOverdueTick"}, []edit{
+		{cron + "manual.go", "case r.Overdue && ", "case false && "},
+	}},
+	{"a manual run with any schedule ends an overdue tick", test{cron, "TestManualRunSaysThatAnOverdueTickStaysOpen"}, []edit{
+		{cron + "manual.go", "case r.Overdue && ", "case r.Overdue || "},
+	}},
+	{"the schedule of a lagging replica stays", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
+		{"job_status.go", "lagged := differs && ", "lagged := false && "},
+	}},
+	{"a long lag is not corrected", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
+		{cron + "roster/review.go", "if agreed && ", "if !agreed && "},
+	}},
+	{"one replica's rarer schedule hides a hung job", test{cron, "TestRarerScheduleOfOneReplicaHidesNoHungJob"}, []edit{
+		{"internal/record/group.go", "!g.anyLive(now, hasOther)", "(true || g.anyLive(now, hasOther))"},
+	}},
+	{"a job that returns is overdue", test{cron, "TestRemovedJobReturnsWithoutBeingOverdue"}, []edit{
+		{"internal/record/registration.go", "s.Returned = s.Due", ""},
+	}},
+	{"a job that returns owes no catch-up", test{cron, "TestReturnedJobIsOverdueIfItCannotCatchUp"}, []edit{
+		{"internal/record/registration.go", "if !r.CatchUp.IsZero() {", "if false {"},
+	}},
+	{"an outage has a report for each missed tick", test{cron, "TestOutageHasOneReportOfMissedTicksForEachJob"}, []edit{
+		{cron + "jobstore/jobstore.go", "s.noted[name] = true", ""},
+	}},
 	{"an overlapping run keeps the lock", test{cron, "TestOverlapStartsEachTickOnceAndOnTime"}, []edit{
 		{"run.go", "_ = r.Unlock() // a failed", "// a failed"},
 	}},
