@@ -5,6 +5,7 @@ package compat
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -127,6 +128,27 @@ func checkNoAlarm(t *testing.T, v version, url string) {
 	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != live || groups[0].Abandoned {
 		t.Errorf("after the rollback, the jobs are %+v and the groups %+v", records, groups)
 	}
+}
+
+// A release that rewrites a group drops the fields that it does not know.
+func TestOlderCommandReadsAndWritesTheGroupOfANewerCron(t *testing.T) {
+	url, crontab := sqliteKind.url(t), filepath.Join(t.TempDir(), "crontab")
+	old, upgraded := cli{v060.command(t), url}, cli{current.command(t), url}
+	must(t, os.WriteFile(crontab, []byte("# holdfast: --name job\n@yearly true\n# holdfast: --each\n@yearly true\n@reboot true\n"), 0o644))
+	daemon := upgraded.start(t, "cron --json g", crontab)
+	daemon.event(t, "loaded")
+	must(t, os.WriteFile(crontab, []byte("nonsense\n"), 0o644))
+	must(t, daemon.cmd.Process.Signal(syscall.SIGHUP))
+	isRefused := func() bool {
+		groups := upgraded.run(t, 0, "jobs --json --replicas g").objects(t)
+		return slices.ContainsFunc(groups, func(g object) bool { return g["reload_refused"] == true })
+	}
+	pollCommand(t, "the refusal is on record", isRefused)
+	checkFields(t, old.run(t, 0, "jobs --json --replicas g").withField(t, "replicas"), "live=1")
+
+	old.run(t, 0, "jobs --pause g/job")
+	checkFields(t, upgraded.run(t, 0, "jobs --json g/job").withField(t, "state"), "paused=true")
+	pollCommand(t, "the next sign of life has restored the refusal", isRefused)
 }
 
 // An older daemon must not repeat a tick for which a manual run has counted.
