@@ -413,3 +413,15 @@ func TestReturnedJobIsOverdueIfItCannotCatchUp(t *testing.T) {
 		}
 	})
 }
+
+func TestStoppingReplicaDoesNotRestoreItsOldSchedule(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		old := f.start(jobA + "* * * * * ./ok")
+		time.Sleep(time.Second)
+		f.start(daily)
+		old.stop()
+		if _, r := f.job(); r.Schedule != "CRON_TZ=UTC 1 12 * * *" {
+			f.Errorf("the job has the schedule %q", r.Schedule)
+		}
+	})
+}

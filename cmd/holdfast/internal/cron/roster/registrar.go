@@ -61,6 +61,9 @@ func (r *registrar) round(ctx context.Context) {
 	v := r.latestView()
 	t := v.table
 	<-t.CaughtUp
+	if r.running.Err() != nil { // The last beat may be old, and would then miss the successor.
+		v.group = nil
+	}
 	needed := r.passNeeded.Swap(false) || !t.passed || v.news != t.news
 	if !needed && !r.findsLoss(ctx, v) {
 		return
