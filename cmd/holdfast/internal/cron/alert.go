@@ -37,18 +37,20 @@ func alertKey(run holdfast.RunInfo) string {
 
 // alert calls OnFailure in the background, unless another replica has made that report. In doubt it
 // calls it, because two reports are better than none. It is safe for concurrent use.
-func (f *follower) alert(run holdfast.RunInfo, own bool) {
+func (f *follower) alert(run holdfast.RunInfo, own bool) { f.alertOnce(alertKey(run), run, own) }
+
+func (f *follower) alertOnce(key string, run holdfast.RunInfo, own bool) {
 	if f.OnFailure == nil {
 		return
 	}
-	if _, repeated := f.alerted.LoadOrStore(alertKey(run), true); repeated {
+	if _, repeated := f.alerted.LoadOrStore(key, true); repeated {
 		return
 	}
 	f.tasks.Go(func() {
 		if !own && run.Attempt > 0 { // The replica of the run knows its output, so it goes first.
 			backoff.Sleep(f.daemonCtx, 2*maxPoll)
 		}
-		switch first, err := f.claim(run, statePatience); {
+		switch first, err := f.claim(key, statePatience); {
 		case err == nil && !first:
 		case err == nil || jobstore.IsRefusal(err):
 			f.OnFailure(f.name, run)
@@ -57,32 +59,42 @@ func (f *follower) alert(run holdfast.RunInfo, own bool) {
 		default:
 			f.OnFailure(f.name, run)
 			if own && f.daemonCtx.Err() == nil {
-				_, _ = f.claim(run, lateClaim)
+				_, _ = f.claim(key, lateClaim)
 			}
 		}
 	})
 }
 
-// alertMissed is alert for a tick without an attempt. In an outage, it reports only the first tick
-// that a job misses.
-func (f *follower) alertMissed(tick time.Time, outcome holdfast.Outcome, cause string) {
-	if outcome == Missed && !f.job().Each {
+// alertWaiting is alert for a tick that has had no attempt yet.
+func (f *follower) alertWaiting(outcome holdfast.Outcome, cause string) {
+	f.alert(holdfast.RunInfo{Tick: f.tick.Time, Outcome: outcome, Details: cause + stillTried, Host: f.Host}, false)
+}
+
+// alertMissed is alert for the ticks from first to last. In an outage, it reports only the first that
+// a job misses.
+func (f *follower) alertMissed(first, last time.Time, cause string) {
+	run := holdfast.RunInfo{Tick: first, Outcome: Missed, Details: cause, Host: f.Host}
+	if first.Before(last) {
+		run.Details += "; the same holds for all ticks up to " + last.Format(time.RFC3339)
+	}
+	if !f.job().Each {
 		switch down, repeated := f.store.NoteInOutage(f.name); {
 		case repeated:
 			return
 		case down:
-			cause += "; further ticks that the job misses in this outage are only logged"
+			run.Details += "; further ticks that the job misses in this outage are only logged"
 		}
 	}
-	f.alert(holdfast.RunInfo{Tick: tick, Outcome: outcome, Details: cause, Host: f.Host}, false)
+	// An earlier report may have begun with the same tick.
+	f.alertOnce(alertKey(holdfast.RunInfo{Tick: last}), run, false)
 }
 
-func (f *follower) claim(run holdfast.RunInfo, limit time.Duration) (first bool, err error) {
+func (f *follower) claim(key string, limit time.Duration) (first bool, err error) {
 	if f.job().Each {
 		return true, nil
 	}
 	err = f.store.Write(f.daemonCtx, f.name, limit, func(ctx context.Context, j *holdfast.Job) (err error) {
-		first, err = j.ClaimAlert(ctx, alertKey(run))
+		first, err = j.ClaimAlert(ctx, key)
 		return err
 	})
 	return first, err

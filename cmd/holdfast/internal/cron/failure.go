@@ -75,7 +75,7 @@ func (f *follower) reportUnstarted() {
 	if !f.job().Each {
 		f.recordInBackground(holdfast.RunInfo{Tick: f.tick.Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: f.fault, Host: f.Host})
 	}
-	f.alertMissed(f.tick.Time, Unstarted, f.fault+stillTried)
+	f.alertWaiting(Unstarted, f.fault)
 }
 
 // reportSilentRuns reports the overlapping runs whose replicas have died. No follower waits for those.

@@ -38,6 +38,16 @@ type pastAlert struct {
 	at   time.Time
 }
 
+// lastTick returns the last of the ticks that the report stands for.
+func (a pastAlert) lastTick() time.Time {
+	_, rest, _ := strings.Cut(a.Details, "all ticks up to ")
+	text, _, _ := strings.Cut(rest, ";")
+	if last, err := time.Parse(time.RFC3339, text); err == nil {
+		return last
+	}
+	return a.Tick
+}
+
 // add calls change, and keeps a line about it.
 func (h *history) add(change func(), format string, args ...any) {
 	h.mu.Lock()

@@ -156,6 +156,6 @@ func (f *follower) reportGap(first, last time.Time, cause string) {
 	}
 	if !first.After(last) {
 		f.Log(e)
-		f.alertMissed(e.Tick, Missed, cause)
+		f.alertMissed(e.Tick, last, cause)
 	}
 }

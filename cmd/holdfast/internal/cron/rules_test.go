@@ -95,7 +95,7 @@ func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
 	s.history.mu.Lock()
 	told := slices.ContainsFunc(s.history.alerts, func(a pastAlert) bool {
 		counted := a.Outcome == Overdue && strings.Contains(a.Details, " other job") && a.at.After(r.Due)
-		return counted || a.name == job.Name && !a.Tick.Before(r.Due) && (a.Outcome == Overdue || a.Outcome == Missed)
+		return counted || a.name == job.Name && !a.lastTick().Before(r.Due) && (a.Outcome == Overdue || a.Outcome == Missed)
 	})
 	s.history.mu.Unlock()
 	// A replica that is cut off may not know that a pause has ended.

@@ -206,3 +206,21 @@ func TestMissedTicksOfANewScheduleAreNotHiddenByTheOldOne(t *testing.T) {
 		f.after(time.Minute, "15:00Z", "missed 13:00 missed, with all ticks up to 2027-06-02T14:00:00Z")
 	})
 }
+
+func TestHookIsToldOfEachTickThatRestartsMiss(t *testing.T) {
+	const text = "# holdfast: --name a --catch-up 0\n1 * * * * ./ok"
+	inStep(t, func(f *fleet) {
+		f.start(text).stop()
+		for _, down := range []time.Duration{10 * time.Minute, time.Hour} {
+			time.Sleep(down)
+			first, second := f.start(text), f.start(text)
+			time.Sleep(time.Minute)
+			first.stop()
+			second.stop()
+			f.wantAlerts("12:01 missed")
+		}
+		if details := f.lastAlert().Details; !strings.HasSuffix(details, "all ticks up to 2027-06-02T13:01:00Z") {
+			f.Errorf("the details are %q", details)
+		}
+	})
+}

@@ -97,7 +97,7 @@ func (w *watcher) check() time.Duration {
 	if overdue {
 		w.overdue = true
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
-		w.alertMissed(w.tick.Time, Overdue, s.obstacle+stillTried)
+		w.alertWaiting(Overdue, s.obstacle)
 	}
 	if _, outage := w.store.Outage(); outage != nil {
 		return waitNotice
