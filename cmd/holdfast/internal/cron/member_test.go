@@ -417,6 +417,11 @@ func TestReturnedJobIsOverdueIfItCannotCatchUp(t *testing.T) {
 func TestStoppingReplicaDoesNotRestoreItsOldSchedule(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		old := f.start(jobA + "* * * * * ./ok")
+		// A replica that could not register all its jobs still makes requests while it stops.
+		old.net.Plan(func(call drivertest.Call) drivertest.Fault {
+			return drivertest.Fault{LoseRequest: call.Name == record.JobPrefix+"g/refused", Err: driver.ErrRefused}
+		})
+		f.reload(old, "# holdfast: --name refused\n"+otherJob+jobA+"* * * * * ./ok")
 		time.Sleep(time.Second)
 		f.start(daily)
 		old.stop()

@@ -95,7 +95,9 @@ func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
 	s.history.mu.Lock()
 	told := slices.ContainsFunc(s.history.alerts, func(a pastAlert) bool {
 		counted := a.Outcome == Overdue && strings.Contains(a.Details, " other job") && a.at.After(r.Due)
-		return counted || a.name == job.Name && !a.lastTick().Before(r.Due) && (a.Outcome == Overdue || a.Outcome == Missed)
+		// With --overlap, a tick may be given up before it is overdue, and is then not reported again.
+		names := a.Outcome == Overdue || a.Outcome == Missed || a.Outcome == Unstarted && job.Overlap
+		return counted || names && a.name == job.Name && !a.lastTick().Before(r.Due)
 	})
 	s.history.mu.Unlock()
 	// A replica that is cut off may not know that a pause has ended.
