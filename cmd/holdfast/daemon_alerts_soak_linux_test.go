@@ -129,9 +129,11 @@ func TestDaemonsAlertsFireAndEndInPrometheus(t *testing.T) {
 	p.await(`holdfast_store_cron_jobs_differ{name="rarer"} == 0`)
 
 	// Two ticks in a row make a daily job overdue within seconds. No replica is up for them.
-	tick := time.Now().Add(25 * time.Second).Truncate(10 * time.Second)
+	tick := time.Now().Add(40 * time.Second).Truncate(10 * time.Second)
 	e.write("missed", fmt.Sprintf("%s%d,%d %s echo ran >>missed.ran\n", named, tick.Second(), tick.Second()+1, tick.Format("4 15 * * * *")))
-	stopAll(e.watchingReplica(store, "missed", "missed"))
+	withdrawn := e.watchingReplica(store, "missed", "missed")
+	p.await(`holdfast_store_job_overdue{name="missed/job"}`)
+	stopAll(withdrawn)
 	p.await(firing("HoldfastJobOverdue", `name="missed/job"`))
 	e.command("holdfast", "cron", "--store", store, "--run", "job", "missed", "missed").start().wantExit(0)
 	returned := e.watchingReplica(store, "missed", "missed")
