@@ -217,7 +217,8 @@ func (s *simulation) checkAttempts(job *crontab.Job, tick holdfast.Tick, attempt
 			s.Errorf("tick %v of %s ran again after a success", tick.Time, job.Name)
 		}
 		missedAt, missed := s.history.logged(job.Name, tick.Time, "missed")
-		if missed && missedAt.Before(run.begin) && !s.had("outage step", tick.Time, run.begin) {
+		// In a change, two schedules may share the tick, and give it up at different times.
+		if missed && missedAt.Before(run.begin) && !s.had("outage step change", tick.Time, run.begin) {
 			s.Errorf("tick %v of %s ran after it was called missed", tick.Time, job.Name)
 		}
 	}
