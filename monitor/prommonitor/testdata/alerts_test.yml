@@ -132,13 +132,15 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: [{labels: '{}', value: 3}]}
       - {expr: *firing, eval_time: 11m}
 
-  - name: only a long pause alerts
+  # These share a test, because a day takes promtool seconds.
+  - name: only a long pause alerts, and a console is missed for only a day
     interval: 1m
     input_series:
       - {series: 'holdfast_store_job_paused{name="forgotten"}', values: 1x1450}
       - {series: 'holdfast_store_job_paused{name="resumed"}', values: 1x600 0x850}
+      - {series: 'holdfast_store_up{job="retired"}', values: 1 1 stale}
     promql_expr_test:
-      - {expr: *firing, eval_time: 9h}
+      - {expr: *firing, eval_time: 9h, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="retired"}', value: 1}]}
       - {expr: *firing, eval_time: 24h5m, exp_samples: [{labels: '{alertname="HoldfastJobPaused", name="forgotten"}', value: 1}]}
 
   - name: a group without replicas alerts, but not a restart of its only one
@@ -152,18 +154,16 @@ tests:
       - {expr: *firing, eval_time: 6m, exp_samples: [{labels: '{alertname="HoldfastCronAbandoned", name="dead"}', value: 1}]}
       - {expr: *firing, eval_time: 11m}
 
-  - name: a console that was seen within a day is missed, but not one that restarts or moves
+  - name: a console that is gone is missed, but not one that restarts or moves
     interval: 1m
     input_series:
       - {series: 'holdfast_store_up{job="dead", instance="a"}', values: 1 1 stale}
-      - {series: 'holdfast_store_up{job="restarted", instance="a"}', values: 1 1 stale _ _ 1x1500}
+      - {series: 'holdfast_store_up{job="restarted", instance="a"}', values: 1 1 stale _ _ 1x10}
       - {series: 'holdfast_store_up{job="moved", instance="a"}', values: 1 1 stale}
-      - {series: 'holdfast_store_up{job="moved", instance="b"}', values: _ _ _ 1x1500}
+      - {series: 'holdfast_store_up{job="moved", instance="b"}', values: _ _ _ 1x10}
     promql_expr_test:
       - {expr: *firing, eval_time: 4m}
       - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
-      - {expr: *firing, eval_time: 23h, exp_samples: [{labels: '{alertname="HoldfastConsoleDown", job="dead"}', value: 1}]}
-      - {expr: *firing, eval_time: 24h5m}
 
   - name: a refused reload alerts until it is repaired
     interval: 1m
