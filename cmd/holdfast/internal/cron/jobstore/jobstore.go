@@ -31,10 +31,10 @@ type Store struct {
 	writes sema.Semaphore
 	warned sync.Map // see WarnAboutState
 
-	mu      sync.Mutex // guards the fields below
-	failure error      // nil unless the store is down
-	changed time.Time  // when it last failed, or came back
-	noted map[string]bool // see NoteInOutage
+	mu      sync.Mutex      // guards the fields below
+	failure error           // nil unless the store is down
+	changed time.Time       // when it last failed, or came back
+	noted   map[string]bool // see NoteInOutage
 }
 
 // New returns a Store. An error of client must match holdfast.ErrUnavailable.
