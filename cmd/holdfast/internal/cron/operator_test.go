@@ -25,10 +25,16 @@ func (s *simulation) checkNotSilent(job *crontab.Job, r holdfast.Record) {
 
 // An alert ends once its cause is repaired.
 func (s *simulation) checkAlertEnds(job *crontab.Job, r holdfast.Record) {
-	hasCause := s.Now().After(s.firstOwedTick(job))
+	now, since := time.Now(), s.lastActivity(job)
+	if job.Name == "g/c" && since.Equal(s.returned) {
+		since = since.Add(-job.CatchUp)
+	}
+	hasCause := s.Now().After(job.Schedule.Next(since))
 	inFile := job.Name != "g/c" || !s.dropped
 	// Some replicas still have another schedule, or the store has yet to learn what has happened.
-	unsettled := s.hadSince("change canary outage", time.Now())
+	unsettled := s.hadSince("change canary outage", now)
+	// A job that loses its replicas just after a change may be overdue early, by its old schedule.
+	unsettled = unsettled || !s.served(job, now, now) && s.hadSince("change", since)
 	if s.lasts("the alert of "+job.Name, r.Overdue && inFile && !hasCause && !unsettled, time.Minute) {
 		s.Errorf("%s is overdue, although it owes no tick: %+v", job.Name, r)
 	}

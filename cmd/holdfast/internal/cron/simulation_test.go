@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -28,6 +29,7 @@ type simulation struct {
 	former   []*crontab.Job       // the jobs as they were before each change of a schedule
 	dropped  bool                 // the last job is not in the file at present
 	owedFrom map[string]time.Time // when a job was last given to the replicas on purpose, or resumed
+	returned time.Time            // when the last job came back after its latest removal
 	repaired map[string]time.Time // the start of a job's last manual run that succeeded while it was overdue; needs history.mu
 	lives    []*life
 	faults   []*fault
@@ -209,7 +211,13 @@ func (s *simulation) strike() {
 // toggleLastJob takes that job out of the file, or puts it back.
 func (s *simulation) toggleLastJob() {
 	s.dropped = !s.dropped
-	s.owedFrom["g/c"] = time.Now()
+	records, err := record.StoreOf(s.operator, "g/c")
+	s.must(err)
+	state, err := records.GetJob(s.Context(), "g/c", 0)
+	s.must(err)
+	if !s.dropped && !state.Removed.IsZero() {
+		s.owedFrom["g/c"], s.returned = time.Now(), time.Now()
+	}
 	s.reloadAll(s.file())
 }
 
