@@ -4,7 +4,7 @@
 #
 #   [FULL=1] [SOAK_SEED=N] [SHARD=1/2] [RESUME=0] scripts/release-check.sh [AREA]...
 #
-# CONTRIBUTING.md describes the areas and the variables.
+# test/README.md describes the areas and the variables.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 source scripts/areas.sh

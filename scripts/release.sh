@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds an archive of the command, its SBOM, a wheel and an npm tarball for each system, the Node client,
-# deb and rpm packages for Linux, and their checksums. CONTRIBUTING.md describes the variables.
+# deb and rpm packages for Linux, and their checksums. docs/releasing.md describes the variables.
 #
 #   SYSTEMS=linux/amd64 scripts/release.sh
 set -euo pipefail

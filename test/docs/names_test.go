@@ -190,7 +190,7 @@ func TestDoctorChecks(t *testing.T) {
 	}
 }
 
-// TestDependencies checks that CONTRIBUTING.md and test/README.md together list
+// TestDependencies checks that the page on dependencies and test/README.md together list
 // exactly the direct requirements of go.mod.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
@@ -200,7 +200,7 @@ func TestDependencies(t *testing.T) {
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
 	_, ofTests, _ := strings.Cut(read(t, "test/README.md"), "## Dependencies of the tests")
-	_, ofPrograms, _ := strings.Cut(read(t, "CONTRIBUTING.md"), "## Dependencies")
+	_, ofPrograms, _ := strings.Cut(read(t, "docs/reference/dependencies.md"), "## Modules")
 	for _, r := range row.FindAllString(ofPrograms+ofTests, -1) {
 		if !required[r] {
 			t.Errorf("%s is listed as a dependency, but go.mod does not require it directly", r)
@@ -208,6 +208,6 @@ func TestDependencies(t *testing.T) {
 		delete(required, r)
 	}
 	for r := range required {
-		t.Errorf("neither CONTRIBUTING.md nor test/README.md has a row that starts with %s", r)
+		t.Errorf("neither docs/reference/dependencies.md nor test/README.md has a row that starts with %s", r)
 	}
 }
