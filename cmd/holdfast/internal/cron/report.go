@@ -146,7 +146,7 @@ func (f *follower) reportPassed(last holdfast.RunInfo) {
 	} else if state.Skips(first) {
 		first = f.job().Schedule.Next(state.Pauses[0].Until)
 	}
-	f.reportGap(first, f.tick.Previous, "no replica was awake, or the clock was set forward")
+	f.reportGap(first, f.tick.Previous, "no replica was awake and had the job, or the clock was set forward")
 }
 
 func (f *follower) reportGap(first, last time.Time, cause string) {
