@@ -21,6 +21,9 @@ func TestReleaseClients(t *testing.T) {
 		tree, bin := v.tree(t), currentCommand(t)
 		path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
 		runTool(t, filepath.Join(tree, "scripts", "clients.sh"), "node")
+		if v == v060 {
+			expectWithdrawnAdoptionsToRelease(t, tree)
+		}
 		for client, command := range map[string][]string{
 			"python": {"python3", "-m", "unittest", "discover", tree + "/clients/python/tests"},
 			"node":   {"node", tree + "/clients/node/test/client.test.mjs"},
@@ -50,5 +53,33 @@ func TestReleaseClients(t *testing.T) {
 				cli{"env", sqliteKind.url(t)}.run(t, 0, "", append(inEmptyFolder, command...)...)
 			})
 		}
+	}
+}
+
+// expectWithdrawnAdoptionsToRelease corrects the two assertions of v0.6.0 that expect a withdrawn
+// adoption to keep its lock. Nobody had a handle for such a lock, so it was stranded for its TTL.
+func expectWithdrawnAdoptionsToRelease(t *testing.T, tree string) {
+	for _, edit := range []struct{ file, old, new string }{
+		{
+			"clients/python/tests/test_handles.py",
+			`.acquire)
+        self.assertRaises(holdfast.HeldError, holdfast.lock("k", wait=0.1).acquire)
+
+    def test_abandoned_adoption`,
+			`.acquire)
+        holdfast.lock("k", wait=15).acquire().release()
+
+    def test_abandoned_adoption`,
+		},
+		{
+			"clients/node/test/handover.test.mjs",
+			`for (const name of ["abandoned", "aborted"]) await assertHeld(name);`,
+			`for (const name of ["abandoned", "aborted"]) await holdfast.withLock(name, () => {}, { waitMs: 15_000 });`,
+		},
+	} {
+		path := filepath.Join(tree, edit.file)
+		text, err := os.ReadFile(path)
+		must(t, err)
+		must(t, os.WriteFile(path, []byte(strings.Replace(string(text), edit.old, edit.new, 1)), 0o644))
 	}
 }
