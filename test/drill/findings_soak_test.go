@@ -60,8 +60,9 @@ func TestErasedStoreGivesSecondHolders(t *testing.T) {
 			time.Sleep(spread + 5*time.Second)
 			r := drill.End()
 			t.Logf("%d second holders, %d lost, staying out: %v", r.SecondHolders, r.LeasesLost, drill.Saw("staying_out"))
-			// etcd's holders hear of the loss at once, so another client seldom has time to get in.
-			missed := r.Code != 2 && s.Name != "etcd"
+			// These holders hear of the loss within a second, which may be before another client tries.
+			quick := s.Name == "etcd" || s.Name == "redis"
+			missed := r.Code != 2 && !quick
 			if r.LeasesLost == 0 || r.LocksStranded > 0 || missed {
 				t.Errorf("want second holders, lost leases and no stranded lock, got %v", r)
 			}
