@@ -166,20 +166,15 @@ func (a account) useOnlyJob() {
 	a.want(exit.Refused, "run other -- true", `"other" is forbidden`)
 }
 
-func TestPrintedRightsForEightNamesAllowADrill(t *testing.T) {
-	for name, newAccount := range map[string]func(*testing.T, string, func(string) string) account{"kubernetes": serviceAccount, "s3": minIOAccount} {
-		t.Run(name, func(t *testing.T) {
-			flags := ""
-			for _, n := range "12345678" {
-				flags += " --lock=drill:" + string(n)
-			}
-			a := newAccount(t, flags, func(rights string) string { return rights })
-			if out := a.run(3, "drill --name drill --for 12s"); !strings.Contains(out, "longest pause      none") {
-				t.Errorf("a request has failed:\n%s", out)
-			}
-			a.run(exit.Refused, "drill --for 1s")
-		})
+// On S3, the policy for these names exceeds the 2,048 characters that a session of MinIO allows.
+func TestPrintedRoleForEightNamesAllowsADrill(t *testing.T) {
+	flags := ""
+	for _, n := range "12345678" {
+		flags += " --lock=drill:" + string(n)
 	}
+	a := serviceAccount(t, flags, func(role string) string { return role })
+	a.want(3, "drill --name drill --for 12s", "longest pause +none")
+	a.run(exit.Refused, "drill --for 1s")
 }
 
 func TestPrintedRoleWorksWithOnlyAnElectorsRights(t *testing.T) {
