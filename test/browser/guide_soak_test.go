@@ -46,7 +46,7 @@ func (s *shop) command(line string) *servertest.Process {
 
 // line returns the guide's command that starts with these words.
 func (s *shop) line(start string) string {
-	return fromGuide(s.t, "jobs.md", `(?m)^(`+regexp.QuoteMeta(start)+`.*)$`)
+	return fromGuide(s.t, "jobs.md", `(?m)^(?:\$ )?(`+regexp.QuoteMeta(start)+`.*)$`)
 }
 
 // run runs that command, which must succeed and print the texts.

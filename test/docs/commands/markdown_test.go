@@ -15,7 +15,8 @@ import (
 type block struct {
 	language string
 	text     string
-	line     int // of the first line of text
+	line     int    // of the first line of text
+	section  string // the heading of the second level above it
 }
 
 func (b block) isShell() bool { return b.language == "sh" || b.language == "console" }
@@ -28,17 +29,19 @@ func (b block) needsTest() bool {
 // parseBlocks returns the fenced blocks of doc, without the indentation of their fences.
 func parseBlocks(doc string) (found []block) {
 	var current *block
-	var indent string
+	var indent, section string
 	for i, line := range strings.Split(doc, "\n") {
 		language, isFence := strings.CutPrefix(strings.TrimSpace(line), "```")
 		switch {
 		case isFence && current == nil:
-			current = &block{language: language, line: i + 2}
+			current = &block{language: language, line: i + 2, section: section}
 			indent, _, _ = strings.Cut(line, "`")
 		case isFence:
 			found, current = append(found, *current), nil
 		case current != nil:
 			current.text += strings.TrimPrefix(line, indent) + "\n"
+		case strings.HasPrefix(line, "## "):
+			section = strings.TrimPrefix(line, "## ")
 		}
 	}
 	return found
