@@ -52,7 +52,7 @@ func (found *Record) describeDue(r record.Record, state *record.JobState, now ti
 	lagged := differs && !r.Tick.IsZero() && found.group != nil && found.group.AgreesOn(state, now)
 	excused := !r.Next.IsZero() && (found.State.Skips(r.Next) || r.Next.Before(state.Returned))
 	switch {
-	case r.Token == 0 || changed || lagged && r.Tick.Before(state.Due):
+	case r.Token == 0, changed, lagged && r.Tick.Before(state.Due):
 		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
 	case lagged && r.Tick.Before(state.Next):
 		found.Schedule, found.Due, gap = state.Schedule, state.Next, state.Next.Sub(state.Due)

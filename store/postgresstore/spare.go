@@ -132,7 +132,8 @@ func (s *sparePool) acquire(ctx context.Context) loan {
 	if err == nil {
 		// A pooler accepts a login although it has no connection to the server, and queues the statement.
 		info, _ := c.Conn().PgConn().CustomData()[connInfoKey].(*connInfo)
-		if info != nil && info.direct || c.Ping(ctx) == nil {
+		direct := info != nil && info.direct
+		if direct || c.Ping(ctx) == nil {
 			return loan{conn: c, spare: s}
 		}
 		c.Conn().Close(ctx)

@@ -54,7 +54,8 @@ func (s *Store) takeMisuse(reply *script.Reply) error {
 	}
 	// Once the hold has gone, another library may have locked the key with any value.
 	value, expires := keyspace.ParseLockValue(found.Text(0)).Owner, found.Int(1) >= 0
-	if keyspace.IsOwnerID(value, expires) || expires && s.peersMayPoll() {
+	mayBePeer := expires && s.peersMayPoll()
+	if keyspace.IsOwnerID(value, expires) || mayBePeer {
 		return nil
 	}
 	return errOverwritten

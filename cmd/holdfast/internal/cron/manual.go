@@ -37,8 +37,9 @@ func (d *Daemon) recordBefore(ctx context.Context, s Start) holdfast.Record {
 		return holdfast.Record{}
 	}
 	r, err := c.Record(ctx, s.Job.Name)
+	unscheduled := err == nil && r.Schedule == ""
 	switch last := r.LastRun; {
-	case errors.Is(err, holdfast.ErrNotHeld) || err == nil && r.Schedule == "":
+	case errors.Is(err, holdfast.ErrNotHeld) || unscheduled:
 		d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "no replica has loaded this job; unless it is new, check the group and the store"})
 	case last.Tick.Equal(s.Tick.Time) && last.Outcome == holdfast.RunSucceeded:
 		ended := last.Started.Add(last.Took).In(s.Tick.Time.Location()).Format(time.RFC3339)

@@ -86,7 +86,9 @@ func read[T any](ctx context.Context, s *Store, get func(*holdfast.Client) (T, e
 	if err == nil {
 		result, err = get(c)
 	}
-	if err = asOutage(err); showsOutage && (err == nil || ctx.Err() == nil && errors.Is(err, holdfast.ErrUnavailable)) {
+	err = asOutage(err)
+	unreachable := ctx.Err() == nil && errors.Is(err, holdfast.ErrUnavailable)
+	if showsOutage && (err == nil || unreachable) {
 		s.setOutage(err)
 	}
 	return result, err
