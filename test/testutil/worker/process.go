@@ -44,6 +44,7 @@ func New(tb testing.TB, store string, wrapper ...string) *Process {
 	cmd := exec.Command(args[0], args[1:]...)
 	// The race detector would sleep for a second at each exit.
 	cmd.Env, cmd.Stderr = append(os.Environ(), Env+"="+store, "GORACE=atexit_sleep_ms=0"), os.Stderr
+	cmd.SysProcAttr = ownGroup()
 	in, err := cmd.StdinPipe()
 	servertest.Check(tb, err)
 	out, err := cmd.StdoutPipe()
