@@ -76,7 +76,8 @@ func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Find
 	for i := range found {
 		if !s.options.NoQuarantine && found[i].Check == "persistence" && found[i].Severity == driver.Warning {
 			found[i].Risk = fmt.Sprintf("A restart erases the node's locks. No second holder can start: the node does not vote for %v, and renewals then restore the locks that are still held.", s.options.MaxTTL)
-			found[i].Remedy = "Configure Redis to persist its writes, so that locks survive a restart."
+			found[i].Remedy = "Configure Redis to persist its writes, so that locks survive a restart. " +
+				"Use CONFIG SET first, because enabling appendonly by a restart loses the server's data."
 		}
 	}
 	f := driver.Finding{Check: "vote", Severity: driver.Fine, Found: "the node votes"}

@@ -95,7 +95,8 @@ func (s *snapshot) checkPersistence() []driver.Finding {
 		if known && saves == "" {
 			f.Found = "nothing is written to disk: a restart loses all locks"
 		}
-		f.Remedy = "Enable the append-only file, or wait for the longest TTL before restarting a stopped server."
+		f.Remedy = "Enable the append-only file, or wait for the longest TTL before restarting a stopped server. " +
+			"Use CONFIG SET first, because a restart with only redis.conf changed loses the server's data."
 		f.Settings = configSet("appendonly", "yes")
 	}
 	return append(s.checkDisk(), f)
