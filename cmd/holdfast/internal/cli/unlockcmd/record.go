@@ -63,7 +63,7 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 		return recordChangedError(r)
 	}
 	flags, question, text := describeReset(r)
-	if !timeline.IsPeriodic(r) && !r.Removed && !u.JSON {
+	if timeline.IsRegistered(r) && !r.Removed && !u.JSON {
 		u.Out.Infof("warning", "after a reset, holdfast cron waits for the next tick; to repeat a run now, use holdfast cron --run NAME GROUP FILE")
 	}
 	if err := u.confirmRecord(ctx, r, flags, question); err != nil {

@@ -44,6 +44,9 @@ func TestResetForgetsATickInTheFuture(t *testing.T) {
 			if err := u.unlock(t.Context(), "k"); err != nil || !strings.Contains(stderr.String(), "so any tick may run") {
 				t.Errorf("unlock = %v with %q, want a message about ticks", err, stderr)
 			}
+			if strings.Contains(stderr.String(), "cron --run") {
+				t.Errorf("unlock printed %q, although no daemon has the job", stderr)
+			}
 			if ran, err := runTick(); !ran || err != nil {
 				t.Errorf("after the reset, Do = %v, %v", ran, err)
 			}
