@@ -32,7 +32,7 @@ func (l *commandLine) readRun() error {
 	case l.has("command") && !dashes && isFlag(l.rest[0]):
 		return errWordsAfterString
 	case dashes && !l.has("command") && (len(l.rest) < 2 || !strings.HasPrefix(l.rest[0], "-") || l.rest[1] != "--"):
-		return exit.Usagef("missing lock name; put one before --")
+		return l.missingName()
 	case argtext.IsStoreURL(l.rest[0]) && !(isResourceURL(l.rest[0]) && endsName(l.rest[0], l.rest[1:])):
 		return MisplacedURL("lock name")
 	}
@@ -48,6 +48,16 @@ func (l *commandLine) readRun() error {
 	}
 	l.takeOperands(len(l.rest))
 	return nil
+}
+
+// missingName returns the error for a "--" right after the flags, the last of which may have
+// taken the name as its value.
+func (l *commandLine) missingName() error {
+	const text = "missing lock name; put one before --"
+	if n := len(l.flags); n > 0 && !isFlag(l.flags[n-1]) {
+		return exit.Usagef("%s (the word there is the value of --%s)", text, l.names[len(l.names)-1])
+	}
+	return exit.Usagef(text)
 }
 
 var errWordsAfterString = exit.Usagef("-c takes the whole command as one argument; quote the command and put -c last")
