@@ -82,7 +82,7 @@ succeeded or new. A replica is live, stopped, or lost after two minutes of
 silence. Those with the same DIGEST have the same names, schedules and flags.
 
 A pause stops no run, and its ticks are never made up. A paused job is not
-overdue. Only holdfast cron newer than v0.4.0 obeys a pause.
+overdue. Only holdfast cron obeys a pause.
 
 Except to pause or resume one NAME, jobs lists what it would change and asks
 first. Without a terminal, use --yes. If a job has PATTERN as its name, only

@@ -18,7 +18,7 @@ the old holder is still running, so use --now only if that holder has stopped.
 
 Exit codes:
     0  the lock was revoked, the latch opened or the run forgotten
-   64  invalid flag, value or lock name, or no terminal for confirmation
+   64  invalid flag, value or name, --now is needed, or no terminal to confirm
    66  the lock is not held, or --reset found no job
    69  the store is unreachable
    75  not revoked: the holder has changed, or you declined
