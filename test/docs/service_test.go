@@ -32,6 +32,9 @@ import (
 func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item string) (started, sold bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute) // limits the work
 	defer cancel()
+	if n, err := rdb.Exists(ctx, "stock:"+item).Result(); n == 0 {
+		return false, false, err // an unknown item must not get a key for its tokens
+	}
 	mutex := locks.Mutex("lock:item:"+item, &holdfast.MutexOptions{Wait: 5 * time.Second})
 	err = mutex.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
 		started = true
@@ -124,6 +127,9 @@ func TestServiceSellsItsStockAndStops(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", c.item, reply.StatusCode, c.want)
 		}
 	}
+	if keys := rdb.Keys(ctx, "*unknown*").Val(); len(keys) > 0 {
+		t.Errorf("the request for an unknown item has left the keys %q", keys)
+	}
 	stop()
 	servertest.Check(t, testutil.Receive(t, "the end of serve", done))
 }
@@ -154,12 +160,12 @@ func TestServiceRejectsAPausedHolder(t *testing.T) {
 }
 
 func TestServiceTellsASaleThatNeverStartedFromAnUnconfirmedOne(t *testing.T) {
-	server := redistest.Start(t, redistest.Spec{})
-	server.Do("SET", "stock:hat", "not a number")
+	server, data := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
+	data.Do("SET", "stock:hat", "not a number")
 	locks, err := holdfast.Open(t.Context(), "redis://"+server.Addr(), nil)
 	servertest.Check(t, err)
 	defer locks.Close(context.Background())
-	handler := sellHandler(locks, dataClient(t, server.Addr()))
+	handler := sellHandler(locks, dataClient(t, data.Addr()))
 	status := func(ctx context.Context) int {
 		request, reply := httptest.NewRequestWithContext(ctx, "POST", "/sell/hat", nil), httptest.NewRecorder()
 		request.SetPathValue("item", "hat")
