@@ -64,7 +64,7 @@ func (r result) advice() (list []string) {
 	}
 	add(r.secondHolders > 0 || r.erased > 0, "The store forgot locks that were held: it lost data, a replica lagged, or it had two masters. "+
 		"Run holdfast doctor, and follow the store's page in docs/stores for restarts, failovers and proxies. "+
-		"A forgotten lock can get a second holder even if this run had none. A longer TTL does not help; fencing tokens protect your data.")
+		"Any forgotten lock can get a second holder. A longer TTL does not help; fencing tokens protect your data.")
 	add(r.tokensBack > 0, "A fenced resource rejects a holder whose token went back. "+
 		"If the store has lost its data for good, raise the epoch, as docs/guides/change-store.md describes.")
 	add(r.unfinished, "The store had not recovered when the drill ended, so the pause is longer than shown. "+
