@@ -15,7 +15,7 @@ import (
 )
 
 func addInterest(ctx context.Context, locks *holdfast.Client, guard *fence.SQL, id string) error {
-	return locks.Do(ctx, "account:"+id, func(ctx context.Context, lease *holdfast.Lease) error {
+	return locks.Do(ctx, "lock:account:"+id, func(ctx context.Context, lease *holdfast.Lease) error {
 		return guard.Do(ctx, lease, func(tx *sql.Tx) error {
 			var balance int64
 			err := tx.QueryRowContext(ctx, `SELECT balance FROM account WHERE id = ?`, id).Scan(&balance)
@@ -86,8 +86,8 @@ func ExampleSQL_CheckTx() {
 		// Read and write through tx here.
 		return tx.Commit()
 	}
-	fmt.Println(write(fence.Token("account:a", 2)))
-	fmt.Println(errors.Is(write(fence.Token("account:a", 1)), fence.ErrStale))
+	fmt.Println(write(fence.Token("lock:account:a", 2)))
+	fmt.Println(errors.Is(write(fence.Token("lock:account:a", 1)), fence.ErrStale))
 	// Output:
 	// <nil>
 	// true

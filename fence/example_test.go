@@ -20,13 +20,13 @@ func ExampleHandler() {
 		fmt.Println("served", r.Method, r.URL.Path)
 	})
 	mux := http.NewServeMux()
-	lockName := func(r *http.Request) string { return "account:" + r.PathValue("id") }
+	lockName := func(r *http.Request) string { return "lock:account:" + r.PathValue("id") }
 	mux.Handle("/accounts/{id}", fence.Handler(guard, lockName, accounts))
 	server := httptest.NewServer(mux)
 	defer server.Close()
 
 	// A real client passes its *holdfast.Lease.
-	former, current := fence.Token("account:7", 33), fence.Token("account:7", 34)
+	former, current := fence.Token("lock:account:7", 33), fence.Token("lock:account:7", 34)
 	resp, err := fence.Client(nil, current).Get(server.URL + "/accounts/7")
 	if err != nil {
 		log.Fatal(err)
@@ -42,7 +42,7 @@ func ExampleHandler() {
 func ExampleLeaseHandler() {
 	var guard *fence.SQL // from fence.NewSQL
 
-	lockName := func(r *http.Request) string { return "account:" + r.PathValue("id") }
+	lockName := func(r *http.Request) string { return "lock:account:" + r.PathValue("id") }
 	remove := func(w http.ResponseWriter, r *http.Request, lease fence.Lease) error {
 		err := guard.Do(r.Context(), lease, func(tx *sql.Tx) error {
 			_, err := tx.ExecContext(r.Context(), "DELETE FROM account WHERE id = ?", r.PathValue("id"))

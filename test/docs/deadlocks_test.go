@@ -17,13 +17,13 @@ import (
 
 // This file runs the Go blocks of guides/deadlocks.md in real cycles.
 
-// lockInReverse holds account:2, and waits for account:1 once the guide's code has acquired that.
+// lockInReverse holds lock:account:2, and waits for lock:account:1 once the guide's code has acquired that.
 func lockInReverse(ctx context.Context, locks *holdfast.Client) <-chan error {
 	result := make(chan error, 1)
 	go func() {
-		result <- locks.Do(ctx, "account:2", func(ctx context.Context, _ *holdfast.Lease) error {
+		result <- locks.Do(ctx, "lock:account:2", func(ctx context.Context, _ *holdfast.Lease) error {
 			time.Sleep(time.Second)
-			return locks.Do(ctx, "account:1", func(context.Context, *holdfast.Lease) error { return nil })
+			return locks.Do(ctx, "lock:account:1", func(context.Context, *holdfast.Lease) error { return nil })
 		})
 	}()
 	synctest.Wait()
@@ -50,14 +50,14 @@ func TestGuideBreaksDeadlock(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer locks.Close(ctx)
-		err = locks.Do(ctx, "account:1", func(ctx context.Context, _ *holdfast.Lease) error {
-			return locks.Do(ctx, "account:2", transfer) // this ctx carries account:1
+		err = locks.Do(ctx, "lock:account:1", func(ctx context.Context, _ *holdfast.Lease) error {
+			return locks.Do(ctx, "lock:account:2", transfer) // this ctx carries lock:account:1
 		})
 		if errors.Is(err, holdfast.ErrDeadlock) {
 			log.Print(err) // names the members, as does HeldError.Deadlock
 		}
 
-		if want := `holds "account:2" and waits for "account:1"`; !strings.Contains(logged.String(), want) {
+		if want := `holds "lock:account:2" and waits for "lock:account:1"`; !strings.Contains(logged.String(), want) {
 			t.Errorf("the call returned %v and logged %q, want a deadlock whose member %s", err, &logged, want)
 		}
 		if err := <-reverse; err != nil {
@@ -75,12 +75,12 @@ func TestGuideShowsDeadlockOfBoundContext(t *testing.T) {
 		locks := lab.Client(nil)
 		reverse := lockInReverse(ctx, lab.Client(&holdfast.Options{Deadlocks: holdfast.BreakDeadlocks}).Client)
 
-		outer, err := locks.Mutex("account:1", nil).Lock(ctx)
+		outer, err := locks.Mutex("lock:account:1", nil).Lock(ctx)
 		if err != nil {
 			log.Fatal(err)
 		}
 		defer outer.Unlock()
-		inner, err := locks.Mutex("account:2", nil).Lock(outer.Bind(ctx)) // ctx alone would hide a cycle
+		inner, err := locks.Mutex("lock:account:2", nil).Lock(outer.Bind(ctx)) // ctx alone would hide a cycle
 
 		if err := errors.Join(err, inner.Unlock()); err != nil {
 			t.Error(err)
