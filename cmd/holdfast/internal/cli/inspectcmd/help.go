@@ -76,10 +76,11 @@ const jobsExamples = `  holdfast jobs 'shop/*'            # the jobs of one grou
   holdfast jobs --resume 'shop/*'
   holdfast jobs --forget --state removed`
 
-const jobsNotes = `STATE is problem, overdue, failed, abandoned (no replica is live), waiting (a
-tick is still being tried), paused, removed (from the crontab), running,
-succeeded or new. A replica is live, stopped, or lost after two minutes of
-silence. Those with the same DIGEST have the same names, schedules and flags.
+const jobsNotes = `STATE is problem, overdue, failed (which includes interrupted), abandoned (no
+replica is live), waiting (a tick is still being tried), paused, removed (from
+the crontab), running, succeeded or new. A replica is live, stopped, or lost
+after two minutes of silence. Replicas with the same DIGEST have jobs with the
+same names, schedules and flags.
 
 A pause stops no run, and its ticks are never made up. A paused job is not
 overdue. Only holdfast cron obeys a pause.
