@@ -21,7 +21,7 @@ var sentinelConnections = Workload{
 	Columns: []Column{{"connections", "connections to three sentinels"}},
 	measure: func(t *trial) Values {
 		t.startWorker(defaultTTL).call(connect)
-		t.sleep(3 * time.Second) // The search for the master has connections of its own.
+		t.sleep(18 * time.Second) // The first periodic lookup, within 15 s, adds a connection that stays.
 		return Values{"connections": float64(t.clientsOfSentinels())}
 	},
 }
