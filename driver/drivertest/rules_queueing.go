@@ -85,6 +85,8 @@ func queueOneClient(e *env) {
 	g := e.holdForQueue()
 	clients := []*client{e.first, e.first, e.newClient()}
 	tickets := make([]ticket, count)
+	// Nothing refreshes the tickets until their owners wait.
+	expiry := time.Now().Add(e.ticketLife())
 	for i := range tickets {
 		tickets[i] = clients[i%len(clients)].newTicket(g.Hold.Name, e.longTTL)
 		tickets[i].request.Fair = true
@@ -111,9 +113,13 @@ func queueOneClient(e *env) {
 	}
 	e.sleep(e.unit / 20)
 	freed := timed(func() { e.first.mustRelease(g.Hold) })
+	released := freed.to
 	for i, t := range tickets {
 		next := <-grants
 		if next == nil || next.Hold.Owner != t.request.Owner {
+			if next != nil && released.After(expiry) {
+				e.skipIfPast(expiry, "a ticket has lost its place")
+			}
 			e.fatalf("ticket %d was not the next to be granted, %v after the release was confirmed", i+1, time.Since(freed.to))
 		}
 		if next.at.from.After(e.deadlineFor(freed)) {
