@@ -129,6 +129,28 @@ func TestRunWaitsForBusyStore(t *testing.T) {
 	}
 }
 
+// The writers appear after the store's first reply, so the library retries, not the command.
+func TestWaitingRunDoesNotWarnOfOtherWriters(t *testing.T) {
+	dir := t.TempDir()
+	q := newWaitQueue(t, "sqlite:"+dir)
+	q.add("true")
+	q.awaitWaiters()
+	run := q.runs[0]
+	stop := testutil.ImitateSQLiteWriters(t, dir) // The run must not freeze in a write.
+	run.signal(syscall.SIGSTOP)
+	stop()
+	q.release()
+	stop = testutil.ImitateSQLiteWriters(t, dir)
+	run.signal(syscall.SIGCONT)
+	time.Sleep(6 * time.Second)
+	q.checkWaiting()
+	stop()
+	run.wantExit(0)
+	if text := run.err.String(); text != "" {
+		t.Errorf("the run printed %q", text)
+	}
+}
+
 // A run that gets no CPU time while it opens the store does not blame the store.
 func TestStarvedRunOpensStoreAgain(t *testing.T) {
 	server := redistest.Start(t, redistest.Spec{})

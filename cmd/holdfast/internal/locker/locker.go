@@ -47,7 +47,7 @@ type Grant struct {
 // Prepare reads the enclosing locks and chooses the client's options.
 func (l *Locker) Prepare() {
 	l.cursor.names = slices.Sorted(slices.Values(l.names()))
-	report := connect.NewObserver(l.Out)
+	report := l.QuietWhileBusy(connect.NewObserver(l.Out))
 	o := holdfast.Options{Label: l.label(), Observer: func(ctx context.Context, e holdfast.Event) {
 		l.cursor.observe(e)
 		l.brake.Observe(e)
