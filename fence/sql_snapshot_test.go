@@ -82,9 +82,13 @@ func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
 	}
 }
 
-// A step of each case is a lock's name, which is checked, or a statement.
 func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
-	url := mysqltest.Shared(t).URL(t)
+	checkOrdersOfSteps(t, mysqltest.Shared(t).URL(t))
+}
+
+// checkOrdersOfSteps tests that a check refuses the program's old snapshot, and takes none itself.
+// A step of each case is a lock's name, which is checked, or a statement.
+func checkOrdersOfSteps(t *testing.T, url string) {
 	d := openMySQL(t, url)
 	g, second := d.guard(t, nil), d.guard(t, &fence.SQLOptions{Table: "second"})
 	must(d.Exec("CREATE TABLE data AS SELECT 0 AS n"))
@@ -225,7 +229,7 @@ func TestMySQLStatementsRaiseNoWarning(t *testing.T) {
 	tx, statements := must(d.Begin()), must(table.New("mysql", ""))
 	defer tx.Rollback()
 	writer, reader := statements.Writer, statements.Reader
-	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin, statements.Session, statements.Counters} {
+	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin, statements.Session, statements.Counters, statements.Enlist} {
 		// A warning may belong to the preparation, so the arguments go into the text.
 		text := s.Text
 		for _, arg := range s.Args(token(1)) {

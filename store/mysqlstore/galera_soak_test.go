@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,44 +14,13 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
-	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// startGaleraNode starts an empty node that listens for its peers at addr.
-func startGaleraNode(t *testing.T, addr, peer string, settings ...string) *mysqltest.Server {
-	const provider = "/usr/lib/galera/libgalera_smm.so"
-	if _, err := os.Stat(provider); err != nil {
-		testutil.Missing(t, "galera-4")
-	}
-	return mysqltest.Start(t, mysqltest.Options{Settings: append(settings,
-		"wsrep-on=ON", "wsrep-provider="+provider, "binlog-format=ROW", "wsrep-sst-method=skip",
-		"wsrep-cluster-address=gcomm://"+peer, "wsrep-node-address="+addr, "wsrep-sst-receive-address="+servertest.Addr(t),
-		"wsrep-provider-options=gcache.size=16M;gmcast.listen_addr=tcp://"+addr+";ist.recv_addr="+servertest.Addr(t),
-	)})
-}
-
-func startGalera(t *testing.T) (first, second *mysqltest.Server) {
-	if !mysqltest.Shared(t).MariaDB() {
-		t.Skip("not applicable: MySQL does not include Galera")
-	}
-	addr := servertest.Addr(t)
-	first = startGaleraNode(t, addr, "")
-	first.Exec(t, "DROP USER app") // The second node creates it again, on both.
-	status := func(name string) string {
-		return first.Exec(t, "SELECT variable_value FROM information_schema.global_status WHERE variable_name = '"+name+"'")
-	}
-	// Both nodes are empty, so the second can claim the state of the first without a copy.
-	dir, uuid, seqno := t.TempDir(), status("wsrep_local_state_uuid"), status("wsrep_last_committed")
-	servertest.WriteFile(t, dir, "grastate.dat", "version: 2.1", "uuid: "+uuid, "seqno: "+seqno)
-	second = startGaleraNode(t, servertest.Addr(t), addr, "wsrep-data-home-dir="+dir, "wsrep-start-position="+uuid+":"+seqno)
-	return first, second
-}
-
 // The clients of each case alternate between the nodes.
 func TestConformanceAcrossGaleraNodes(t *testing.T) {
-	first, second := startGalera(t)
+	first, second := mysqltest.StartGaleraPair(t)
 	var opened atomic.Int64
 	conform(t, first, func(tb testing.TB, url string) *fixture {
 		if opened.Add(1)%2 == 0 {
@@ -65,7 +33,7 @@ func TestConformanceAcrossGaleraNodes(t *testing.T) {
 
 // A latch that has been set on one node is closed on the other, although that lags.
 func TestGaleraReadsAreCurrent(t *testing.T) {
-	first, second := startGalera(t)
+	first, second := mysqltest.StartGaleraPair(t)
 	url := first.URL(t)
 	open(t, url).init()
 	mysqltest.Exec(t, url, "CREATE TABLE ballast (id INT PRIMARY KEY, n INT); INSERT INTO ballast SELECT seq, 0 FROM seq_1_to_20000")
@@ -94,13 +62,13 @@ func TestGaleraReadsAreCurrent(t *testing.T) {
 }
 
 func TestGaleraGetsNoSignals(t *testing.T) {
-	first, _ := startGalera(t)
+	first, _ := mysqltest.StartGaleraPair(t)
 	_, err := open(t, first.URL(t)).init().backend.OpenSignals(t.Context())
 	wantError(t, err, errors.ErrUnsupported, "")
 }
 
 func TestGaleraNodesExcludeEachOther(t *testing.T) {
-	first, second := startGalera(t)
+	first, second := mysqltest.StartGaleraPair(t)
 	url := first.URL(t)
 	open(t, url).init().wantFinding("role", driver.Warning)
 	second.Exec(t, "SET wsrep_sync_wait = 1; SELECT COUNT(*) FROM mysql.user")

@@ -97,11 +97,17 @@ func abandon(session fencerSession, requests []string) {
 // A shopProgram returns the next transaction of a worker that has a name of its own.
 type shopProgram func(r *rand.Rand, own string) []string
 
-func (p shopProgram) run(t *testing.T, f fencer, db *sql.DB, fenced bool) shopTotals {
+// A shopLoad is a number of workers, and of transactions on each one's connection.
+type shopLoad struct{ workers, transactions int }
+
+// Galera treats a connection that has never written in another way.
+var shopLoads = map[string]shopLoad{"used connections": {4, 25}, "new connections": {12, 1}}
+
+func (p shopProgram) run(t *testing.T, f fencer, db *sql.DB, load shopLoad, fenced bool) shopTotals {
 	r, work := rand.New(rand.NewPCG(sample.Seed(), 1)), map[fencerSession][][]string{}
-	for worker := range 4 {
+	for worker := range load.workers {
 		session := f.connect(t)
-		for range 25 {
+		for range load.transactions {
 			requests := p(r, fmt.Sprint("order:", worker))
 			if !fenced {
 				requests = slices.DeleteFunc(requests, func(request string) bool { return strings.HasPrefix(request, "fence ") })
@@ -129,12 +135,14 @@ func TestFenceChangesNoResultOfACorrectProgram(t *testing.T) {
 				s, db := newShop(t, server)
 				f := s.startFencer(language, currentFencers(t))
 				for name, program := range programs {
-					t.Run(name, func(t *testing.T) {
-						with, without := program.run(t, f, db, true), program.run(t, f, db, false)
-						if with != without || with == (shopTotals{}) {
-							t.Errorf("got %+v with the fence, and %+v without it", with, without)
-						}
-					})
+					for connections, load := range shopLoads {
+						t.Run(name+"/"+connections, func(t *testing.T) {
+							with, without := program.run(t, f, db, load, true), program.run(t, f, db, load, false)
+							if with != without || with == (shopTotals{}) {
+								t.Errorf("got %+v with the fence, and %+v without it", with, without)
+							}
+						})
+					}
 				}
 			})
 		}

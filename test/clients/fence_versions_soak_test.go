@@ -11,8 +11,11 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// The first has no test for an old snapshot, and the second has added its checksum.
-var v050Fencers, v060Fencers = fencersOf("d28376b"), fencersOf("7efa6117")
+var (
+	v050Fencers = fencersOf("d28376b")  // has no test for an old snapshot
+	v060Fencers = fencersOf("7efa6117") // has added the checksum for that test
+	v070Fencers = fencersOf("70bd0ce8") // makes that test only in a late fence
+)
 
 func TestFenceSharesItsTableWithReleases(t *testing.T) {
 	t.Parallel()
@@ -24,7 +27,7 @@ func TestFenceSharesItsTableWithReleases(t *testing.T) {
 			s, db := newShop(t, server)
 			const rounds = 20
 			work := map[fencerSession][][]string{}
-			for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), currentFencers(t)} {
+			for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), v070Fencers(t), currentFencers(t)} {
 				for _, language := range fencerLanguages {
 					session := s.startFencer(language, build).connect(t)
 					for range rounds {
@@ -56,13 +59,13 @@ func wantOldSnapshot(t *testing.T, session fencerSession) {
 func TestFenceRefusesASnapshotFromBeforeAnyVersionsWrite(t *testing.T) {
 	t.Parallel()
 	const lookUp = "SELECT COUNT(*) FROM counter"
-	for _, server := range []string{"mysql", "snapshot-isolation"} {
+	for _, server := range mysqlShopServers {
 		for _, language := range fencerLanguages {
 			t.Run(server+"/"+language, func(t *testing.T) {
 				s, _ := newShop(t, server)
 				session := s.startFencer(language, currentFencers(t)).connect(t)
 				session.must(t, "lock order")
-				for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), currentFencers(t)} {
+				for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), v070Fencers(t), currentFencers(t)} {
 					other := s.startFencer("go", build).connect(t)
 					for _, start := range [][]string{{"BEGIN", lookUp}, {"BEGIN", lookUp, "fence order"}, {"BEGIN", "fence order", lookUp}} {
 						session.must(t, start...)
@@ -83,7 +86,7 @@ func TestFenceOfAnAdopterRefusesASnapshotFromBeforeTheHandover(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			s, _ := newShop(t, "mysql")
 			worker := s.startFencer(language, currentFencers(t)).connect(t)
-			for _, build := range []fencerBuild{v060Fencers(t), currentFencers(t)} {
+			for _, build := range []fencerBuild{v060Fencers(t), v070Fencers(t), currentFencers(t)} {
 				view := s.startFencer(language, build).connect(t)
 				detach := func() string { return view.must(t, "lock stock", "BEGIN", "fence stock", "COMMIT", "detach stock") }
 				worker.must(t, "BEGIN", lookUp)

@@ -99,12 +99,24 @@ func (s fencerSession) must(t *testing.T, requests ...string) string {
 	return value
 }
 
-// Snapshot isolation is the default in recent versions of MariaDB.
-var snapshotIsolationServer = servertest.Once(func(tb testing.TB) *mysqltest.Server {
-	return mysqltest.Start(tb, mysqltest.Options{Binlog: true, Settings: []string{"innodb-snapshot-isolation=ON"}})
-})
+// mariaDBVariants has the servers with settings that Oracle's MySQL lacks.
+var mariaDBVariants = map[string]func(testing.TB) *mysqltest.Server{
+	// Snapshot isolation is the default in recent versions of MariaDB.
+	"snapshot-isolation": servertest.Once(func(tb testing.TB) *mysqltest.Server {
+		return mysqltest.Start(tb, mysqltest.Options{Binlog: true, Settings: []string{"innodb-snapshot-isolation=ON"}})
+	}),
+	"galera": servertest.Once(func(tb testing.TB) *mysqltest.Server {
+		return mysqltest.StartGalera(tb, mysqltest.Options{})
+	}),
+	"galera-binlog": servertest.Once(func(tb testing.TB) *mysqltest.Server {
+		return mysqltest.StartGalera(tb, mysqltest.Options{Binlog: true})
+	}),
+}
 
-var shopServers = []string{"postgres", "mysql", "snapshot-isolation"}
+var (
+	mysqlShopServers = []string{"mysql", "snapshot-isolation", "galera", "galera-binlog"}
+	shopServers      = append([]string{"postgres"}, mysqlShopServers...)
+)
 
 // newShop returns a site whose database has the fence's table and those of the scenarios.
 func newShop(t *testing.T, server string) (*site, *sql.DB) {
@@ -113,11 +125,11 @@ func newShop(t *testing.T, server string) (*site, *sql.DB) {
 		dialect = fence.Postgres
 	}
 	s, db := newFenceSite(t, dialect)
-	if server == "snapshot-isolation" {
+	if variant, ok := mariaDBVariants[server]; ok {
 		if !mysqltest.Shared(t).MariaDB() {
 			t.Skip("not applicable: MySQL has no such setting")
 		}
-		url := snapshotIsolationServer(t).URL(t)
+		url := variant(t).URL(t)
 		s.env = append(s.env, "DATABASE_URL="+url)
 		db = mysqltest.Open(t, url)
 	}

@@ -47,7 +47,7 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var define_FENCE_STATEMENTS_default;
 var init_define_FENCE_STATEMENTS = __esm({
   "<define:FENCE_STATEMENTS>"() {
-    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { counters: "SHOW SESSION STATUS WHERE Variable_name IN (\n  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',\n  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'\n)", create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)", session: "SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value" } };
+    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { counters: "SHOW SESSION STATUS WHERE Variable_name IN (\n  'wsrep_local_state',\n  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',\n  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'\n)", create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", enlist: "SELECT 1 FROM {table} WHERE 0 FOR UPDATE", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)", session: "SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value" } };
   }
 });
 
@@ -1793,11 +1793,14 @@ var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 var sessions = /* @__PURE__ */ new Map();
 var tried = /* @__PURE__ */ new Set();
 var Probe = class {
-  constructor(transaction) {
+  constructor(transaction, table) {
     this.transaction = transaction;
+    this.table = table;
   }
   transaction;
+  table;
   #session = "";
+  #galera = false;
   #counters = { savepoints: 0, readings: 0, activity: 0 };
   /** Call this after isOpen, and before the fence uses its table. */
   async ask() {
@@ -1815,9 +1818,20 @@ var Probe = class {
     if (last && now2.readings !== last.readings + 1) last = void 0;
     if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
     if (now2.activity === last?.activity) return "fenced";
-    if (!await transaction.savepoint()) return giveUp(noSavepoint);
+    const engines = await this.#countEngines();
+    if (engines === void 0) return giveUp(noSavepoint);
+    if (this.#galera && engines === 1) {
+      await transaction.rows(render("mysql", statements.mysql.enlist, this.table));
+      return await this.#countEngines() === 2 ? "unused" : "used";
+    }
+    return engines === 0 ? "unused" : "used";
+  }
+  /** Sets a savepoint if the library can, updates the counters, and returns how many engines take part in the transaction. */
+  async #countEngines() {
+    const before = this.#counters.savepoints;
+    if (!await this.transaction.savepoint()) return void 0;
     await this.#read();
-    return this.#counters.savepoints === now2.savepoints ? "unused" : "used";
+    return this.#counters.savepoints - before;
   }
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
   async warnOfLeak() {
@@ -1848,6 +1862,7 @@ var Probe = class {
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
+      else if (name === "wsrep_local_state") this.#galera = true;
       else this.#counters.activity += Number(value);
     }
   }
@@ -1974,7 +1989,7 @@ var Check = class {
   }
   async runOnMySQL(names) {
     await this.requireTransaction();
-    const probe = new Probe(this.transaction);
+    const probe = new Probe(this.transaction, this.table);
     const state = await probe.ask();
     await probe.warnOfLeak();
     const outdated = state === "used" ? await this.outdatedName(names) : void 0;

@@ -102,7 +102,7 @@ class Check {
 
   private async runOnMySQL(names: string[]): Promise<void> {
     await this.requireTransaction();
-    const probe = new Probe(this.transaction);
+    const probe = new Probe(this.transaction, this.table);
     const state = await probe.ask();
     await probe.warnOfLeak();
     const outdated = state === "used" ? await this.outdatedName(names) : undefined;

@@ -35,9 +35,13 @@ const tried = new Set<string>();
 /** What one fence knows of its transaction. */
 export class Probe {
   #session = "";
+  #galera = false;
   #counters: Counters = { savepoints: 0, readings: 0, activity: 0 };
 
-  constructor(private readonly transaction: Transaction) {}
+  constructor(
+    private readonly transaction: Transaction,
+    private readonly table: string,
+  ) {}
 
   /** Call this after isOpen, and before the fence uses its table. */
   async ask(): Promise<State> {
@@ -57,9 +61,22 @@ export class Probe {
     if (now.savepoints === (last?.savepoints ?? 0)) return "unused";
     if (now.activity === last?.activity) return "fenced";
     // The savepoints that were counted may be those of earlier transactions.
-    if (!(await transaction.savepoint())) return giveUp(noSavepoint);
+    const engines = await this.#countEngines();
+    if (engines === undefined) return giveUp(noSavepoint);
+    if (this.#galera && engines === 1) {
+      // That one may be InnoDB, or the log that Galera emulates.
+      await transaction.rows(render("mysql", statements.mysql.enlist, this.table));
+      return (await this.#countEngines()) === 2 ? "unused" : "used";
+    }
+    return engines === 0 ? "unused" : "used";
+  }
+
+  /** Sets a savepoint if the library can, updates the counters, and returns how many engines take part in the transaction. */
+  async #countEngines(): Promise<number | undefined> {
+    const before = this.#counters.savepoints;
+    if (!(await this.transaction.savepoint())) return undefined;
     await this.#read();
-    return this.#counters.savepoints === now.savepoints ? "unused" : "used";
+    return this.#counters.savepoints - before;
   }
 
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
@@ -95,6 +112,7 @@ export class Probe {
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
+      else if (name === "wsrep_local_state") this.#galera = true;
       else this.#counters.activity += Number(value);
     }
   }

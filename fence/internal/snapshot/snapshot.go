@@ -12,6 +12,10 @@
 //   - An earlier fence has ruled it out, and the session has neither run a SELECT nor changed
 //     its transaction since then. The counters do not tell a locking SELECT from a plain one.
 //
+// Galera without a binary log emulates one, which counts as an engine in every transaction of a
+// session that has ever written. A single engine may therefore be that log or InnoDB. To tell
+// which, the fence makes InnoDB take part, and sees whether that adds a second engine.
+//
 // The process remembers the earlier fence, because a user variable would keep proxies from
 // sharing the connection. The Python and Node clients follow the same steps.
 package snapshot
@@ -37,7 +41,8 @@ type Probe struct {
 type counters struct {
 	savepoints int64 // Handler_savepoint
 	readings   int64 // Com_show_status
-	activity   int64 // the sum of the others
+	activity   int64 // the sum of the other counters
+	galera     bool  // whether there is a row wsrep_local_state
 }
 
 const (
@@ -64,9 +69,9 @@ func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) 
 	if now.readings == 0 {
 		return Probe{Possible: true}, nil // This server only imitates MySQL.
 	}
+	p.counters = now
 	if owner := takeUnprobed(tx); owner != nil {
 		owner.nested.Store(true)
-		p.counters = now
 		return p, nil // Nothing tells the first fence from the program's statements.
 	}
 	follows := last.readings > 0 && now.readings == last.readings+1
@@ -76,17 +81,39 @@ func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) 
 	unused := now.savepoints == last.savepoints
 	onlyFenced := follows && now.activity == last.activity+1 // The query for the session counts.
 	if unused || onlyFenced {
-		p.counters = now
 		return p, nil
 	}
 
 	// The savepoints that were counted may be those of earlier transactions.
+	p.Possible, err = p.usedInnoDB(ctx, tx, t)
+	return p, err
+}
+
+// usedInnoDB reports whether InnoDB may have taken part in tx before the call.
+func (p *Probe) usedInnoDB(ctx context.Context, tx sqltx.Tx, t *table.Table) (bool, error) {
+	engines, err := p.countEngines(ctx, tx, t)
+	if err != nil {
+		return false, err
+	}
+	mayBeOnlyTheLog := p.counters.galera && engines == 1
+	if !mayBeOnlyTheLog {
+		return engines != 0, nil
+	}
+	if _, err := tx.ExecContext(ctx, t.Enlist.Text); err != nil {
+		return false, err
+	}
+	engines, err = p.countEngines(ctx, tx, t)
+	return engines != 2, err
+}
+
+// countEngines sets a savepoint, updates the counters, and returns how many engines take part in tx.
+func (p *Probe) countEngines(ctx context.Context, tx sqltx.Tx, t *table.Table) (engines int64, err error) {
+	before := p.counters.savepoints
 	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
-		return p, err
+		return 0, err
 	}
 	p.counters, err = read(ctx, tx, t)
-	p.Possible = p.counters.savepoints != now.savepoints
-	return p, err
+	return p.counters.savepoints - before, err
 }
 
 // Remember informs the session's next fence. The argument is the number of SELECT statements
@@ -116,6 +143,8 @@ func read(ctx context.Context, tx sqltx.Tx, t *table.Table) (c counters, err err
 			c.savepoints = value
 		case "Com_show_status":
 			c.readings = value
+		case "wsrep_local_state":
+			c.galera = true
 		default:
 			c.activity += value
 		}

@@ -39,8 +39,8 @@ type Table struct {
 	Seen Statement
 	// Lock and Origin reveal an old snapshot. They are empty where the server refuses one itself.
 	Lock, Origin Statement
-	// Session and Counters tell whether there may be a snapshot. They are empty if Origin is.
-	Session, Counters Statement
+	// Session, Counters and Enlist tell whether there may be a snapshot. They are empty if Origin is.
+	Session, Counters, Enlist Statement
 
 	name, probe string
 	// These queries return the text of a problem. They are empty where they do not apply.
@@ -77,6 +77,7 @@ func New(dialect, name string) (*Table, error) {
 		Origin:   statement("origin"),
 		Session:  statement("session"),
 		Counters: statement("counters"),
+		Enlist:   statement("enlist"),
 		name:     name,
 		probe:    load("probe.sql"),
 		defect:   load(dialect + "/defect.sql"),

@@ -75,7 +75,7 @@ class Fence:
         except LostError:
             await self._look_for_later_holder(transaction)
             raise
-        probe = Probe(transaction)  # The other servers refuse an old snapshot themselves.
+        probe = Probe(transaction, self.table)  # The other servers refuse an old snapshot themselves.
         state = await probe.ask() if transaction.dialect == "mysql" else "unknown"
         outdated = await self._outdated_names(transaction) if state == "used" else []
         await self._examine(transaction, state)

@@ -34,8 +34,10 @@ _sessions: "collections.OrderedDict[str, _Counters]" = collections.OrderedDict()
 class Probe:
     """What one fence knows of its transaction."""
 
-    def __init__(self, transaction: Transaction) -> None:
+    def __init__(self, transaction: Transaction, table: str) -> None:
         self._transaction = transaction
+        self._table = table
+        self._galera = False
         self._session = ""
         self._counters = _Counters(0, 0, 0)
 
@@ -61,9 +63,11 @@ class Probe:
         if last and now.activity == last.activity:
             return "fenced"
         # The savepoints that were counted may be those of earlier transactions.
-        await transaction.run(SAVEPOINT)
-        await self._read()
-        return "unused" if self._counters.savepoints == now.savepoints else "used"
+        engines = await self._count_engines()
+        if self._galera and engines == 1:  # That one may be InnoDB, or the log that Galera emulates.
+            await transaction.rows(render("mysql", STATEMENTS["mysql"]["enlist"], self._table))
+            return "unused" if await self._count_engines() == 2 else "used"
+        return "unused" if engines == 0 else "used"
 
     def remember(self) -> None:
         """Tell the session's next fence that this one, which has ended, has left no snapshot."""
@@ -72,9 +76,17 @@ class Probe:
         if len(_sessions) > _MAX_SESSIONS:
             _sessions.popitem(last=False)
 
+    async def _count_engines(self) -> int:
+        """Set a savepoint, update the counters, and return how many engines take part in the transaction."""
+        before = self._counters.savepoints
+        await self._transaction.run(SAVEPOINT)
+        await self._read()
+        return self._counters.savepoints - before
+
     async def _read(self) -> None:
         rows = await self._transaction.rows(STATEMENTS["mysql"]["counters"].strip())
         values = {name: int(value) for name, value in rows}
+        self._galera = values.pop("wsrep_local_state", None) is not None
         savepoints = values.pop("Handler_savepoint", 0)
         readings = values.pop("Com_show_status", 0)
         self._counters = _Counters(savepoints, readings, sum(values.values()) - self._transaction.selects)

@@ -75,6 +75,7 @@ RETURNING token
     "mysql": {
         "counters": """
 SHOW SESSION STATUS WHERE Variable_name IN (
+  'wsrep_local_state',
   'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',
   'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'
 )
@@ -103,6 +104,9 @@ SELECT CASE
   ELSE ''
 END
 LIMIT 1
+""",
+        "enlist": """
+SELECT 1 FROM {table} WHERE 0 FOR UPDATE
 """,
         "lock": """
 INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token
