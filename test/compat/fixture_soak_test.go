@@ -125,12 +125,6 @@ func (w *fixtureWriter) write(fencer, agent string) {
 	writeJSON(w.T, w.path+".json", w.fixture)
 }
 
-func writeJSON(t *testing.T, name string, value any) {
-	text, err := json.MarshalIndent(value, "", "  ")
-	must(t, err)
-	must(t, os.WriteFile(name, append(text, '\n'), 0o644))
-}
-
 // seed gives a name a counter that is far above the floor and all earlier counters.
 func (w *fixtureWriter) seed(name string) {
 	if _, ok := w.Tokens[name]; !ok {
