@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // The clients of each release pass their own tests under the current agent.
@@ -44,6 +45,13 @@ func TestReleaseClients(t *testing.T) {
 		wrappers := map[string]string{"private": "", "api": "", "protocol": shared}
 		if v.has(v060) {
 			maps.Copy(wrappers, map[string]string{"arguments": "", "stuck": "", "stream": shared, "outcome": shared, "handover": shared})
+		}
+		if v.has(v070) {
+			t.Run(string(v)+"/node/redis", func(t *testing.T) {
+				t.Parallel()
+				server := "REDIS_URL=" + redistest.Start(t, redistest.Spec{}).URL()
+				cli{"env", sqliteKind.url(t)}.run(t, 0, "", path, server, "node", tree+"/clients/node/test/redis.test.mjs")
+			})
 		}
 		for file, wrapper := range wrappers {
 			t.Run(string(v)+"/node/"+file, func(t *testing.T) {

@@ -65,3 +65,13 @@ func testCronJSON(t *testing.T, c cli) {
 	checkFields(t, first(t, job["runs"]), "tick:time")
 	c.run(t, 66, "jobs other")
 }
+
+func testReboot(t *testing.T, c cli) {
+	file := servertest.WriteFile(t, t.TempDir(), "crontab", "# holdfast: --name start\n@reboot true\n")
+	plan := c.run(t, 0, "cron --check --json shop", file).withField(t, "next_ticks")
+	checkFields(t, plan, "name=shop/start line=2 schedule=@reboot next_ticks=[]")
+	p := c.start(t, "cron --json shop", file)
+	checkFields(t, p.event(t, "finished"), "name=shop/start outcome=succeeded code=0")
+	must(t, p.cmd.Process.Signal(syscall.SIGTERM))
+	p.wait(t, 0)
+}

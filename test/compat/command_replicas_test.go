@@ -23,7 +23,7 @@ import (
 func (c cli) withGroups(t *testing.T) cli {
 	s, f := load(t, v060, v060.fixtures(), sqliteKind)
 	locks := open(t, s.url, holdfast.Options{Timeout: testutil.Timeout})
-	resumeGroup(t, locks, f)
+	resumeGroups(t, locks, f)
 	// A group forgets old crontabs. Only the job's own state then shows its removal.
 	groups, err := record.StoreOf(locks, liveGroup)
 	must(t, err)
@@ -139,9 +139,7 @@ func testRepair(t *testing.T, c cli) {
 
 // The daemon takes over a tick that is months old, and finds its lock held.
 func testOverdueTick(t *testing.T, c cli) {
-	if !testutil.Soak {
-		t.Skip("not applicable: a daemon takes seconds to report a wait, so only the soak waits for that")
-	}
+	soakOnly(t, "a daemon takes seconds to report a wait")
 	ticks := yearly(3)
 	earlier := fakereplica.New(t, open(t, c.url, holdfast.Options{Timeout: testutil.Timeout}), "shop", "earlier")
 	earlier.Schedule = schedule.MustParse(ticks)
@@ -161,5 +159,58 @@ func testOverdueTick(t *testing.T, c cli) {
 	key := fmt.Sprint(earlier.Schedule.Tick(time.Now()).Time.Unix(), " overdue")
 	if first, err := open(t, c.url, holdfast.Options{}).Job("shop/job").ClaimAlert(t.Context(), key); first || err != nil {
 		t.Errorf("ClaimAlert(%q) = %v, %v; want false", key, first, err)
+	}
+}
+
+func testOrphansAndRefusals(t *testing.T, c cli) {
+	s, f := load(t, v070, v070.fixtures(), sqliteKind)
+	c.url = s.url
+	resumeGroups(t, open(t, c.url, holdfast.Options{Timeout: testutil.Timeout}), f)
+	check := func(jobs, groups []object) {
+		checkFields(t, find(jobs, "name", orphanedJob), "orphaned=true")
+		group := find(groups, "name", emptiedGroup)
+		checkFields(t, group, "live=1 reload_refused=true")
+		checkFields(t, first(t, group["replicas"]), "reload_refused=true")
+	}
+	check(c.run(t, 0, "jobs --quiet --json").objects(t), c.run(t, 0, "jobs --quiet --json --replicas").objects(t))
+
+	web := c.serve(t, "")
+	web.awaitRead(t)
+	list := web.getJSON(t, "/api/v1/jobs", 200)
+	check(objectsOf(list["jobs"]), objectsOf(list["groups"]))
+	web.checkMetrics(t, `cron_reload_refused{name="mill"}`)
+}
+
+// registerOverdueJob registers shop/job, which has missed two ticks. It returns a crontab with that
+// job, and the second tick.
+func registerOverdueJob(t *testing.T, locks *holdfast.Client) (file string, last time.Time) {
+	ticks := yearly(3)
+	tick := schedule.MustParse(ticks).Tick(time.Now())
+	jobs, err := record.StoreOf(locks, "shop")
+	must(t, err)
+	must(t, jobs.UpdateJob(t.Context(), "shop/job", 0, func(job *record.JobState, now time.Time) {
+		job.SetSchedule(tick.Schedule, tick.Previous, tick.Time, now)
+	}))
+	return servertest.WriteFile(t, t.TempDir(), "crontab", crontabLine("--name job", ticks, "true")), tick.Time
+}
+
+func testOverdueManualRun(t *testing.T, c cli) {
+	file, _ := registerOverdueJob(t, open(t, c.url, holdfast.Options{Timeout: testutil.Timeout}))
+	for _, event := range []string{"settled", "repeat"} {
+		checkFields(t, c.run(t, 0, "cron --json --run job shop", file).event(t, event), "name=shop/job tick:time message:string")
+	}
+}
+
+// With different keys, replicas of two releases would both report the ticks.
+func testKeyOfMissedTicks(t *testing.T, c cli) {
+	soakOnly(t, "a daemon takes seconds to report missed ticks")
+	locks := open(t, c.url, holdfast.Options{Timeout: testutil.Timeout})
+	file, last := registerOverdueJob(t, locks)
+	p := c.start(t, "cron --json --on-failure", `echo '{"event":"reported"}'`, "shop", file)
+	p.event(t, "reported")
+	must(t, p.cmd.Process.Signal(syscall.SIGTERM))
+	p.wait(t, 0)
+	if first, err := locks.Job("shop/job").ClaimAlert(t.Context(), fmt.Sprint(last.Unix(), false)); first || err != nil {
+		t.Errorf("ClaimAlert for the tick %v = %v, %v; want false", last, first, err)
 	}
 }

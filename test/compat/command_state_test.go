@@ -97,9 +97,7 @@ func testJobStateJSON(t *testing.T, c cli) {
 }
 
 func testStayingOut(t *testing.T, c cli) {
-	if !testutil.Soak {
-		t.Skip("not applicable: a waiter takes seconds to notice a loss, so only the soak waits for that")
-	}
+	soakOnly(t, "a waiter takes seconds to notice a loss")
 	s := hashKind.start(t)
 	c.url = s.url
 	holder := c.hold(t, "job", "--ttl 1h")

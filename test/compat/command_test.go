@@ -51,6 +51,12 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"jobs": testJobSelection, "console-replicas": testConsoleReplicas, "digest": testCrontabDigest, "repair": testRepair,
 		"overdue": testOverdueTick, "agent": testAgentFeatures, "doctor": testPlannedFailoverCheck, "urls": testPythonTLSURLs,
 	},
+	v070: {
+		"drill": testDrill, "drill-recovery": testDrillRecovery, "drill-outage": testDrillOutage, "drill-ttl": testDrillTTL,
+		"drill-erasure": testDrillErasure, "drill-stranded": testDrillStranded, "drill-quarantine": testDrillQuarantine,
+		"drill-names": testDrillNames, "reboot": testReboot, "orphans": testOrphansAndRefusals, "overdue-run": testOverdueManualRun,
+		"missed-key": testKeyOfMissedTicks, "misuse": testMisuseWarnings, "doctor": testClusterFailoverTime,
+	},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.
@@ -242,4 +248,12 @@ func testPlannedFailoverCheck(t *testing.T, c cli) {
 	p := cli{c.bin, s.url}.start(t, "doctor --json")
 	p.exitCode(t) // It depends on the machine.
 	checkFields(t, find(p.objects(t), "check", "planned-failover"), "severity=warning found:string risk:string remedy:string")
+}
+
+func testClusterFailoverTime(t *testing.T, c cli) {
+	soakOnly(t, "a cluster takes seconds to start")
+	c.url = "redis+cluster://" + strings.Join(redistest.SharedCluster(t).Addrs(), ",") + "?timeout=1m"
+	p := c.start(t, "doctor --json")
+	p.exitCode(t) // It depends on the machine.
+	checkFields(t, find(p.objects(t), "check", "failover-time"), "severity=fine found:string")
 }

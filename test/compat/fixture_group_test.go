@@ -21,11 +21,21 @@ const (
 	repairedJob = liveGroup + "/repaired" // a manual run has counted for its tick
 )
 
+// Since v0.7.0, they have a third group. Its replica is live, has only a job with --each left, and
+// has then refused a reload.
+const (
+	emptiedGroup = "mill"
+
+	orphanedJob = emptiedGroup + "/orphaned"
+	returnedJob = emptiedGroup + "/returned" // was removed and came back, before it too became an orphan
+)
+
 // A listedReplica is what jobs --replicas prints about one daemon.
 type listedReplica struct {
 	State, Host, Version, Digest string
 	PID, Jobs                    int
 	Started, Seen                time.Time
+	ReloadRefused                bool `json:"reload_refused,omitempty"`
 }
 
 type listedOrigin struct {
@@ -47,20 +57,27 @@ func checkGroups(t *testing.T, c *holdfast.Client, f fixture) {
 		}
 	}
 	checkCrontabs(t, c, f)
+	if f.version.has(v070) {
+		checkReturn(t, c)
+	}
 
-	resumeGroup(t, c, f)
+	resumeGroups(t, c, f)
 	for name, want := range f.States {
 		r := read(name)
 		checkSame(t, "the origin of "+name, []listedOrigin{{r.State.Group, r.State.File, r.State.Line}}, []listedOrigin{want.Cron})
 		if r.Removed != want.Removed || !sameWait(r.Waiting, want.Waiting) {
 			t.Errorf("%s: Removed = %v and Waiting = %+v, want %v and %+v", name, r.Removed, r.Waiting, want.Removed, want.Waiting)
 		}
+		if f.version.has(v070) && r.Orphaned != want.Orphaned {
+			t.Errorf("%s: Orphaned = %v, want %v", name, r.Orphaned, want.Orphaned)
+		}
 	}
 }
 
 func sameReplica(r holdfast.Replica, l listedReplica) bool {
 	return r.Host == l.Host && r.PID == l.PID && r.Version == l.Version && r.Jobs == l.Jobs && r.Crontab == l.Digest &&
-		r.Stopped == (l.State == "stopped") && sameTime(r.Started, l.Started) && sameTime(r.Seen, l.Seen)
+		r.Stopped == (l.State == "stopped") && sameTime(r.Started, l.Started) && sameTime(r.Seen, l.Seen) &&
+		r.ReloadRefused == l.ReloadRefused
 }
 
 func sameWait(a, b holdfast.WaitingTick) bool {
@@ -71,7 +88,7 @@ func sameWait(a, b holdfast.WaitingTick) bool {
 func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
 	s, err := record.StoreOf(c, liveGroup)
 	must(t, err)
-	for name, replicas := range f.Replicas {
+	for _, name := range []string{stoppedGroup, liveGroup} {
 		g, err := s.GetGroup(t.Context(), name)
 		must(t, err)
 		if g == nil || len(g.Crontabs) != 2 || g.Changes == 0 {
@@ -79,7 +96,7 @@ func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
 		}
 		last, earlier := g.Crontabs[0], g.Crontabs[1]
 		left := map[string]time.Time{liveGroup: earlier.Dropped, stoppedGroup: earlier.Stopped}[name]
-		if last.Digest != replicas[0].Digest || last.Loaded.IsZero() || left.IsZero() {
+		if last.Digest != f.Replicas[name][0].Digest || last.Loaded.IsZero() || left.IsZero() {
 			t.Errorf("the crontabs of %s are %+v, want that of its replica and one that was given up", name, g.Crontabs)
 		}
 	}
@@ -90,17 +107,33 @@ func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
 	}
 }
 
-// resumeGroup keeps the replica of liveGroup live, and its tick waiting. It adds to the stored times,
+// checkReturn checks the first tick after a job's return, which no command prints.
+func checkReturn(t *testing.T, c *holdfast.Client) {
+	s, err := record.StoreOf(c, emptiedGroup)
+	must(t, err)
+	job, err := s.GetJob(t.Context(), returnedJob, 0)
+	must(t, err)
+	if job.Returned.IsZero() || !job.Returned.Equal(job.Due) {
+		t.Errorf("the state of %s is %+v, want one that has returned for its due tick", returnedJob, job)
+	}
+}
+
+// resumeGroups keeps the live replicas live, and the tick of waitingJob waiting. It adds to the stored times,
 // so a time that c cannot read stays in the past.
-func resumeGroup(t *testing.T, c *holdfast.Client, f fixture) {
+func resumeGroups(t *testing.T, c *holdfast.Client, f fixture) {
 	s, err := record.StoreOf(c, liveGroup)
 	must(t, err)
 	shift := f.age() + ticketLife
-	must(t, s.UpdateGroup(t.Context(), liveGroup, func(g *record.GroupState, _ time.Time) bool {
-		for i, r := range g.Replicas {
-			g.Replicas[i].Seen = r.Seen.Add(shift)
+	for name := range f.Replicas {
+		if name == stoppedGroup {
+			continue
 		}
-		return true
-	}))
+		must(t, s.UpdateGroup(t.Context(), name, func(g *record.GroupState, _ time.Time) bool {
+			for i, r := range g.Replicas {
+				g.Replicas[i].Seen = r.Seen.Add(shift)
+			}
+			return true
+		}))
+	}
 	must(t, s.UpdateJob(t.Context(), waitingJob, 0, func(job *record.JobState, _ time.Time) { job.Wait.Until = job.Wait.Until.Add(shift) }))
 }

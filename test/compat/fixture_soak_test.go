@@ -106,6 +106,7 @@ func (w *fixtureWriter) write(fencer, agent string) {
 		w.jobs()
 		w.jobStates()
 		w.replica()
+		w.emptiedReplica()
 		w.listCron()
 	}
 	w.agents(agent)
@@ -321,32 +322,68 @@ func (w *fixtureWriter) replica() {
 	w.cli.run(w.T, 0, "cron --json --run repaired", liveGroup, file).event(w.T, "settled")
 	w.hold(waitingJob)
 
-	await := func(name, field string) {
-		pollCommand(w.T, name+" has the field "+field, func() bool {
-			p := w.cli.start(w.T, "jobs --json", name)
-			return p.exitCode(w.T) == 0 && p.withField(w.T, "state")[field] != nil
-		})
-	}
 	daemon := w.daemon(file, liveGroup)
-	await(removedJob, "cron")
+	w.awaitField(removedJob, "cron")
 	servertest.WriteFile(w.T, dir, "crontab", kept)
 	must(w, daemon.cmd.Process.Signal(syscall.SIGHUP))
-	await(removedJob, "removed")
-	await(waitingJob, "waiting")
+	w.awaitField(removedJob, "removed")
+	w.awaitField(waitingJob, "waiting")
 	// It counts as live for two more minutes, and no longer changes its record.
 	must(w, daemon.cmd.Process.Kill())
 	<-daemon.done
 }
 
+// emptiedReplica leaves emptiedGroup and its jobs.
+func (w *fixtureWriter) emptiedReplica() {
+	dir := w.TempDir()
+	line := func(flags string) string { return crontabLine(flags, yearly(6), "true") }
+	orphaned, returned := line("--name orphaned"), line("--name returned")
+	daemon := w.daemon(servertest.WriteFile(w.T, dir, "crontab", orphaned+returned), emptiedGroup)
+	reload := func(text string) {
+		servertest.WriteFile(w.T, dir, "crontab", text)
+		must(w, daemon.cmd.Process.Signal(syscall.SIGHUP))
+	}
+	w.awaitField(returnedJob, "cron")
+
+	// No command shows when the removal is in the job's state, but the warning of a paused job follows it.
+	w.cli.run(w.T, 0, "jobs --pause", returnedJob)
+	reload(orphaned)
+	testutil.Eventually(w, "the removal is on record", func() bool {
+		return strings.Contains(readFile(w.T, daemon.output), "is paused, but is not in the crontab")
+	})
+	reload(orphaned + line("--name returned --attempts 2")) // With its old digest, it would seem back before its state says so.
+	pollCommand(w.T, "the job has returned", func() bool {
+		return w.cli.run(w.T, 0, "jobs --json", returnedJob).withField(w.T, "state")["removed"] == nil
+	})
+	w.cli.run(w.T, 0, "jobs --resume", returnedJob)
+
+	reload(line("--each"))
+	w.awaitField(returnedJob, "orphaned")
+	reload("nonsense\n")
+	pollCommand(w.T, "the refusal is on record", func() bool {
+		return w.cli.run(w.T, 0, "jobs --json --replicas", emptiedGroup).withField(w.T, "replicas")["reload_refused"] == true
+	})
+	must(w, daemon.cmd.Process.Kill())
+	<-daemon.done
+}
+
+// awaitField waits until jobs prints a field for the job.
+func (w *fixtureWriter) awaitField(name, field string) {
+	pollCommand(w.T, name+" has the field "+field, func() bool {
+		p := w.cli.start(w.T, "jobs --json", name)
+		return p.exitCode(w.T) == 0 && p.withField(w.T, "state")[field] != nil
+	})
+}
+
 // listCron records what the release says about the groups and their jobs.
 func (w *fixtureWriter) listCron() {
 	w.Replicas, w.States = map[string][]listedReplica{}, map[string]listedState{}
-	for _, name := range []string{stoppedGroup, liveGroup} {
+	for _, name := range []string{stoppedGroup, liveGroup, emptiedGroup} {
 		var replicas []listedReplica
 		decode(w.T, w.cli.run(w.T, 0, "jobs --json --replicas", name).withField(w.T, "replicas")["replicas"], &replicas)
 		w.Replicas[name] = replicas
 	}
-	for _, name := range []string{pausedJob, overlappingJob, removedJob, waitingJob, repairedJob} {
+	for _, name := range []string{pausedJob, overlappingJob, removedJob, waitingJob, repairedJob, orphanedJob, returnedJob} {
 		var state listedState
 		decode(w.T, w.cli.run(w.T, 0, "jobs --json", name).withField(w.T, "registered_schedule"), &state)
 		w.States[name] = state

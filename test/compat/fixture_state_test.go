@@ -31,6 +31,9 @@ type listedState struct {
 	Cron    listedOrigin
 	Removed bool                 `json:",omitempty"`
 	Waiting holdfast.WaitingTick `json:",omitzero"`
+
+	// Since v0.7.0.
+	Orphaned bool `json:",omitempty"`
 }
 
 type listedOutcome struct {

@@ -133,7 +133,7 @@ func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	kinds := kindsOf(v)
 	// These releases changed the common records and little else, so the gate checks few stores.
-	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}}[v]
+	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}}[v]
 	if brief = brief && !testutil.Soak; brief {
 		kinds = few
 	}

@@ -25,6 +25,14 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// soakOnly skips a test in the gate. A test in commandTests cannot use the build tag for that.
+func soakOnly(t *testing.T, reason string) {
+	t.Helper()
+	if !testutil.Soak {
+		t.Skipf("not applicable: %s, so only the soak waits for that", reason)
+	}
+}
+
 const moduleRoot = "../.."
 
 // currentCommand returns the path of the command, which is built once.

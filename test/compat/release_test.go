@@ -19,6 +19,7 @@ const (
 	v040    version = "v0.4.0"
 	v050    version = "v0.5.0"
 	v060    version = "v0.6.0"
+	v070    version = "v0.7.0"
 	current version = "current"
 )
 
