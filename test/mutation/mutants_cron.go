@@ -64,6 +64,9 @@ var cronMutants = []mutant{
 	{"a long lag is not corrected", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
 		{cron + "roster/review.go", "if agreed && ", "if !agreed && "},
 	}},
+	{"a clock that was ahead moves the due tick", test{cron, "TestTickFromAClockThatWasAheadDoesNotMoveTheDueTick"}, []edit{
+		{cron + "roster/review.go", "if last.Tick.After(r.config.Now()) {", "if false {"},
+	}},
 	{"one replica's rarer schedule hides a hung job", test{cron, "TestRarerScheduleOfOneReplicaHidesNoHungJob"}, []edit{
 		{"internal/record/group.go", "!g.anyLive(now, hasOther)", "(true || g.anyLive(now, hasOther))"},
 	}},

@@ -341,6 +341,27 @@ func TestJobIsJudgedByTheScheduleThatItsReplicasHave(t *testing.T) {
 	}
 }
 
+func TestTickFromAClockThatWasAheadDoesNotMoveTheDueTick(t *testing.T) {
+	const often, rarely = jobA + "* * * * * ./ok", jobA + "40 * * * * ./ok"
+	inFleet(t, noon, func(f *fleet) {
+		lagging := f.start(often)
+		f.start(rarely)
+		f.step(time.Hour)
+		time.Sleep(2 * time.Minute)
+		f.step(-time.Hour)
+		_, before := f.job()
+		if !before.LastRun.Tick.After(before.State.Due) {
+			f.Fatalf("no tick has run ahead of %v: %+v", before.State.Due, before.LastRun)
+		}
+
+		lagging.stop()
+		time.Sleep(time.Minute)
+		if _, r := f.job(); !r.State.Due.Equal(before.State.Due) {
+			f.Errorf("the due tick has moved from %v to %v", before.State.Due, r.State.Due)
+		}
+	})
+}
+
 func TestRarerScheduleOfOneReplicaHidesNoHungJob(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		f.start(jobA + "* * * * * ./ok 1h")
