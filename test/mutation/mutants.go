@@ -45,4 +45,5 @@ const (
 var mutants = slices.Concat(
 	engineMutants, onceMutants, kvstoreMutants, sqliteMutants, redisMutants,
 	redisSharedMutants, sqlMutants, zookeeperMutants, etcdMutants, promiseMutants, agentAndShardMutants, cronMutants,
+	drillMutants,
 )

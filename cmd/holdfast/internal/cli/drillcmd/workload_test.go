@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -129,6 +130,24 @@ func TestTokenThatGoesBackIsOneFinding(t *testing.T) {
 	})
 }
 
+// repeating gives each new client the same token for the name that it visits.
+type repeating struct{ driver.Store }
+
+func (r repeating) Try(ctx context.Context, req driver.Request) (driver.Grant, error) {
+	g, err := r.Store.Try(ctx, req)
+	if strings.HasSuffix(req.Name, ":26") {
+		g.First, g.Last = 7, 7
+	}
+	return g, err
+}
+
+func TestRepeatedTokenIsAFinding(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.route(func() driver.Store { return repeating{s.server.Store()} })
+		s.drill(defaultTTL, func() {}).want(holdfast.Critical, "second holders 0", "raise the epoch")
+	})
+}
+
 // forgetful confirms a release that it has not made, as a lagging replica appears to.
 type forgetful struct {
 	*drivertest.Faulty
@@ -151,6 +170,26 @@ func TestLostReleaseStrandsALockForItsTTL(t *testing.T) {
 
 		o = s.drill(defaultTTL, func() { forget.Store(true); time.Sleep(10 * time.Second) })
 		o.want(holdfast.Warning, "locks stranded 1, for at least", "drill:*, may stay")
+	})
+}
+
+func TestGrantThatIsOnItsWayIsNotStranded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, p := newLedger(), newPlan("memory", "drill", defaultTTL)
+		l.open(p)
+		for !l.mayBeStranded(p.busy) {
+			time.Sleep(tick)
+		}
+		for _, fingerprint := range []string{"first", "", "second", "third"} {
+			l.noteHold(p.busy, fingerprint)
+		}
+		if n := l.counts().stranded; n != 0 {
+			t.Fatalf("%d locks are stranded, although no hold was seen twice", n)
+		}
+		l.noteHold(p.busy, "third")
+		if n := l.counts().stranded; n != 1 {
+			t.Errorf("%d locks are stranded after a hold was seen twice, want 1", n)
+		}
 	})
 }
 
@@ -221,10 +260,33 @@ func TestAdviceNamesTheSettingThatCapsTheTTL(t *testing.T) {
 	outcome{t: t, result: r}.want(holdfast.Warning, "session timeout was 40s", "session_timeout", "maxSessionTimeout")
 }
 
-func TestSuspendIsNotBlamedOnTheStore(t *testing.T) {
+// fakeSuspends returns the time for which the machine seems to have been suspended.
+func fakeSuspends(t *testing.T) *atomic.Int64 {
 	var suspended atomic.Int64
-	defer func(source func(time.Time) time.Duration) { clock.SuspendSource = source }(clock.SuspendSource)
+	source := clock.SuspendSource
+	t.Cleanup(func() { clock.SuspendSource = source })
 	clock.SuspendSource = func(time.Time) time.Duration { return time.Duration(suspended.Load()) }
+	return &suspended
+}
+
+func TestStallDoesNotExcuseTheLeasesThatALongOutageEnded(t *testing.T) {
+	suspended := fakeSuspends(t)
+	inSite(t, func(s *site) {
+		o := s.drill(defaultTTL, func() {
+			defer s.cut(driver.ErrUnavailable)()
+			time.Sleep(5 * time.Second)
+			suspended.Add(int64(2 * longStall))
+			time.Sleep(defaultTTL)
+		})
+		o.want(holdfast.Warning, "suspended or starved")
+		if o.expired < len(slotTags) || o.excused > 0 {
+			s.Errorf("want only expired leases, got %+v", o.tally)
+		}
+	})
+}
+
+func TestSuspendIsNotBlamedOnTheStore(t *testing.T) {
+	suspended := fakeSuspends(t)
 	inSite(t, func(s *site) {
 		o := s.drill(defaultTTL, func() {
 			suspended.Add(int64(time.Minute))
