@@ -58,6 +58,26 @@ func TestFenceLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 	})
 }
 
+func TestFenceAfterAnEngineWithoutSavepointsIsLate(t *testing.T) {
+	t.Parallel()
+	if !mysqltest.Shared(t).MariaDB() {
+		t.Skip("not applicable: only MariaDB has Aria")
+	}
+	const readAria = "SELECT n FROM price"
+	eachMySQLFencer(t, func(t *testing.T, f fencer) {
+		other := f.connect(t)
+		other.must(t, "BEGIN", "CREATE TABLE price (n INTEGER) ENGINE=Aria", "INSERT INTO price VALUES (1)", "COMMIT")
+		for _, mode := range []string{"DEFAULT", "ANSI"} {
+			session := f.connect(t)
+			session.must(t, "lock stock", "BEGIN", "SET sql_mode = "+mode, readAria, "fence stock", "COMMIT", "unlock stock")
+			session.must(t, "BEGIN", readAria, increment("stock")[0])
+			other.must(t, fencedTransaction("stock", increment("stock"), "COMMIT")...)
+			session.must(t, "lock stock")
+			wantOldSnapshot(t, session)
+		}
+	})
+}
+
 // wantNoSnapshot checks that a session's open transaction sees the next commit of another, and commits it.
 func wantNoSnapshot(t *testing.T, session, other fencerSession) {
 	t.Helper()

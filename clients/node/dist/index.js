@@ -1586,6 +1586,7 @@ function invalid2(message, cause) {
 init_define_FENCE_STATEMENTS();
 var noTransaction = ["25P01", "3B001", "1305"];
 var notPreparable = "1295";
+var engineWithoutSavepoints = "1178";
 var transactionInProgress = "1568";
 var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
 var Transaction = class {
@@ -1600,6 +1601,8 @@ var Transaction = class {
   source;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
+  /** Whether isOpen has found that the transaction has used an engine without savepoints, such as Aria. */
+  usedOtherEngine = false;
   /** How many SELECTs the fence has sent. */
   selects = 0;
   constructor(run2, library = {}) {
@@ -1678,7 +1681,9 @@ var Transaction = class {
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
       if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
-      throw error;
+      if (!hasSQLCode(error, [engineWithoutSavepoints])) throw error;
+      this.usedOtherEngine = true;
+      return true;
     }
   }
   /** Outside a transaction, this statement only repeats the default for the next one. */
@@ -1805,6 +1810,7 @@ var Probe = class {
   /** Call this after isOpen, and before the fence uses its table. */
   async ask() {
     const { transaction } = this;
+    if (transaction.usedOtherEngine) return "used";
     const saved = transaction.sentSavepoint || await transaction.savepoint();
     if (!saved) return giveUp(noSavepoint);
     const session = await transaction.rows(statements.mysql.session);
@@ -1880,10 +1886,12 @@ async function tableDefect(transaction, table, state) {
   const engine = engineClause.exec(definition)?.[1];
   if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
   if (engine) return "the InnoDB engine";
+  const query = `SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`;
+  if (transaction.usedOtherEngine) return await transaction.query(query);
   const mayRead = state === "unused" || state === "used";
   if (!mayRead || !transaction.sentSavepoint) return void 0;
   await transaction.savepoint();
-  const defect = await transaction.query(`SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`);
+  const defect = await transaction.query(query);
   await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
   return defect;
 }

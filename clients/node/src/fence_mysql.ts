@@ -46,6 +46,7 @@ export class Probe {
   /** Call this after isOpen, and before the fence uses its table. */
   async ask(): Promise<State> {
     const { transaction } = this;
+    if (transaction.usedOtherEngine) return "used";
     const saved = transaction.sentSavepoint || (await transaction.savepoint());
     if (!saved) return giveUp(noSavepoint);
     const session = await transaction.rows(statements.mysql.session);
@@ -133,11 +134,13 @@ export async function tableDefect(transaction: Transaction, table: string, state
   const engine = engineClause.exec(definition)?.[1]; // The SQL mode ANSI hides it.
   if (engine === "InnoDB") return keyClause.test(definition) ? "" : "a unique key on the column name alone";
   if (engine) return "the InnoDB engine";
+  const query = `SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`;
+  if (transaction.usedOtherEngine) return (await transaction.query(query)) as string;
   const mayRead = state === "unused" || state === "used";
   if (!mayRead || !transaction.sentSavepoint) return undefined;
   // On Oracle's MySQL this query takes a snapshot, which an unused transaction drops again.
   await transaction.savepoint();
-  const defect = await transaction.query(`SELECT (${render("mysql", statements.mysql.defect, table)}) AS value LIMIT 1`);
+  const defect = await transaction.query(query);
   await transaction.run("ROLLBACK TO SAVEPOINT holdfast_fence");
   return defect as string;
 }

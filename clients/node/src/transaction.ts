@@ -20,6 +20,7 @@ interface Library {
 
 const noTransaction = ["25P01", "3B001", "1305"];
 const notPreparable = "1295"; // Prisma prepares every statement, which Oracle's MySQL refuses for some.
+const engineWithoutSavepoints = "1178";
 const transactionInProgress = "1568";
 const usage =
   "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; " +
@@ -38,6 +39,8 @@ export class Transaction {
   readonly source?: string;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
+  /** Whether isOpen has found that the transaction has used an engine without savepoints, such as Aria. */
+  usedOtherEngine = false;
   /** How many SELECTs the fence has sent. */
   selects = 0;
 
@@ -126,7 +129,9 @@ export class Transaction {
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
       if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
-      throw error;
+      if (!hasSQLCode(error, [engineWithoutSavepoints])) throw error;
+      this.usedOtherEngine = true;
+      return true;
     }
   }
 

@@ -46,8 +46,9 @@ type counters struct {
 }
 
 const (
-	savepoint     = "SAVEPOINT holdfast_fence"
-	notPreparable = "Error 1295"
+	savepoint       = "SAVEPOINT holdfast_fence"
+	notPreparable   = "Error 1295"
+	usedOtherEngine = "Error 1178" // The transaction has used an engine without savepoints, such as Aria.
 )
 
 // Ask probes tx. Call it before the fence uses its table.
@@ -55,6 +56,9 @@ func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) 
 	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
 		if strings.Contains(err.Error(), notPreparable) {
 			return p, nil // The driver prepares every statement. In doubt, the fence must not read.
+		}
+		if strings.Contains(err.Error(), usedOtherEngine) {
+			return Probe{Possible: true}, nil
 		}
 		return p, err
 	}

@@ -132,9 +132,10 @@ class _Function(Transaction):
         if not getattr(sys.modules.get("sqlalchemy"), "__version__", "").startswith("1."):
             yield
             return
-        await self.run(SAVEPOINT)
+        # If an engine still refuses this, the transaction has outlasted the late fence's first write.
+        saved = await self.savepoint()
         yield
-        if not await self._succeeds(f"RELEASE {SAVEPOINT}"):
+        if saved and not await self._succeeds(f"RELEASE {SAVEPOINT}"):
             raise Error(OUTSIDE, "invalid")
 
 

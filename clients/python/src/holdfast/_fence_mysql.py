@@ -45,7 +45,9 @@ class Probe:
         """Call this before the fence uses its table."""
         transaction = self._transaction
         if not transaction.sent_savepoint:
-            await transaction.run(SAVEPOINT)
+            await transaction.savepoint()
+        if transaction.used_other_engine:
+            return "used"
         session = await transaction.rows(STATEMENTS["mysql"]["session"].strip())
         if not session:  # Such a function may also fail on a result with several rows.
             warn_once("fence cannot detect an old snapshot, because its function does not return all rows")
@@ -108,7 +110,8 @@ async def table_defect(transaction: Transaction, table: str, state: State) -> st
     if state not in ("unused", "used"):
         return None
     # On Oracle's MySQL this query takes a snapshot, which an unused transaction drops again.
-    await transaction.run(SAVEPOINT)
+    saved = await transaction.savepoint()
     defect: str = await transaction.query(render("mysql", STATEMENTS["mysql"]["defect"], table))
-    await transaction.run(f"ROLLBACK TO {SAVEPOINT}")
+    if saved:
+        await transaction.run(f"ROLLBACK TO {SAVEPOINT}")
     return defect

@@ -13,6 +13,7 @@ OUTSIDE = "this statement would commit by itself; call fence inside a transactio
 SAVEPOINT = "SAVEPOINT holdfast_fence"
 
 _NO_TRANSACTION = ("25P01", "3B001", 1305)
+_USED_OTHER_ENGINE = (1178,)
 
 
 def has_code(error: BaseException | None, codes: tuple[object, ...]) -> bool:
@@ -50,6 +51,7 @@ class Transaction:
         self.connection = connection  # the driver's object, if it is known
         self._open: bool | None = None  # the answer of is_open
         self.sent_savepoint = False  # is_open has set one
+        self.used_other_engine = False  # one without savepoints, such as Aria
         self.selects = 0  # how many the fence has sent
 
     def library_errors(self) -> contextlib.AbstractContextManager[object]:
@@ -114,8 +116,18 @@ class Transaction:
 
     async def _keeps_a_savepoint(self) -> bool:
         """This takes no snapshot, and also exposes a function that gives each statement a transaction."""
-        self.sent_savepoint = await self._succeeds(SAVEPOINT) and await self._succeeds(f"RELEASE {SAVEPOINT}")
-        return self.sent_savepoint
+        self.sent_savepoint = await self.savepoint() and await self._succeeds(f"RELEASE {SAVEPOINT}")
+        return self.sent_savepoint or self.used_other_engine
+
+    async def savepoint(self) -> bool:
+        """Set a savepoint. Return False if there is no transaction, or if one of its engines has none."""
+        try:
+            return await self._succeeds(SAVEPOINT)
+        except Exception as error:
+            if not has_code(error, _USED_OTHER_ENGINE):
+                raise
+        self.used_other_engine = True
+        return False
 
     async def _succeeds(self, statement: str) -> bool:
         """Run a statement about a savepoint, and report whether its transaction was there."""

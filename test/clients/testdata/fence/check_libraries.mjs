@@ -28,6 +28,9 @@ async function column(query) {
   return (result.rows ?? result[0]).map((row) => String(Object.values(row)[0]));
 }
 
+const hasAria = dialect === "mysql" && (await column("SHOW ENGINES")).includes("Aria");
+if (hasAria) await admin.query("CREATE TABLE price ENGINE=Aria AS SELECT 1 AS n");
+
 // Returns the number of statements that are prepared in a library's session.
 async function countPrepared(execute) {
   const number = async (query) => Number(/'(\d+)'/.exec(inspect(await execute(query), { depth: 3 }))[1]); // The results differ in shape.
@@ -62,6 +65,14 @@ for (const [name, open] of Object.entries(libraries)) {
       await admin.query("DELETE FROM holdfast_fence");
       await admin.query("DELETE FROM item");
       lease = await holdfast.acquire("k");
+    });
+
+    test("a fence passes after an engine without savepoints", { skip: !hasAria }, async () => {
+      await library.transaction(async (fence, execute) => {
+        await execute("SELECT n FROM price");
+        await fence(lease);
+      });
+      assert.deepEqual(await column("SELECT token FROM holdfast_fence"), [String(lease.token)]);
     });
 
     async function fencedWrite() {

@@ -90,6 +90,17 @@ class OldSQLAlchemy(unittest.TestCase):
         with engine.connect() as connection:
             self.assert_refused(function_on(connection))
 
+    def test_function_after_an_engine_without_savepoints_needs_a_transaction_too(self) -> None:
+        if DIALECT != "mysql" or not engine.dialect.is_mariadb:
+            self.skipTest("only MariaDB has Aria")
+        engine.execute("CREATE TABLE price ENGINE=Aria AS SELECT 1 AS n")
+        with engine.begin() as connection:
+            connection.exec_driver_sql("SELECT n FROM price").all()
+            self.lease.fence(function_on(connection))
+        with engine.connect() as connection:
+            connection.exec_driver_sql("SELECT n FROM price").all()
+            self.assert_refused(function_on(connection))
+
 
 if __name__ == "__main__":
     engine.execute(holdfast.fence_schema(DIALECT))
