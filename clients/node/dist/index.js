@@ -1588,6 +1588,8 @@ var noTransaction = ["25P01", "3B001", "1305"];
 var notPreparable = "1295";
 var engineWithoutSavepoints = "1178";
 var transactionInProgress = "1568";
+var refused = ["1064", "1148", "1227", "1235", "1290"];
+var noSavepoints = "the server has refused a savepoint; this fence needs savepoints, but Do in Go does not";
 var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
 var Transaction = class {
   /** The answer of isOpen. */
@@ -1681,6 +1683,7 @@ var Transaction = class {
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
       if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
+      if (hasSQLCode(error, refused)) throw new HoldfastError(noSavepoints, "invalid", { cause: error });
       if (!hasSQLCode(error, [engineWithoutSavepoints])) throw error;
       this.usedOtherEngine = true;
       return true;

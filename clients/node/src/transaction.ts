@@ -22,6 +22,8 @@ const noTransaction = ["25P01", "3B001", "1305"];
 const notPreparable = "1295"; // Prisma prepares every statement, which Oracle's MySQL refuses for some.
 const engineWithoutSavepoints = "1178";
 const transactionInProgress = "1568";
+const refused = ["1064", "1148", "1227", "1235", "1290"]; // The statement is unknown, forbidden or not supported.
+const noSavepoints = "the server has refused a savepoint; this fence needs savepoints, but Do in Go does not";
 const usage =
   "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; " +
   "for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
@@ -129,6 +131,7 @@ export class Transaction {
     } catch (error) {
       if (hasSQLCode(error, noTransaction)) return false;
       if (hasSQLCode(error, [notPreparable])) return this.#refusesNewSettings();
+      if (hasSQLCode(error, refused)) throw new HoldfastError(noSavepoints, "invalid", { cause: error });
       if (!hasSQLCode(error, [engineWithoutSavepoints])) throw error;
       this.usedOtherEngine = true;
       return true;

@@ -228,6 +228,15 @@ if (dialect === "mysql") {
     assert.match(warn.mock.calls[0].arguments[0], /cannot detect an old snapshot/);
   });
 
+  test("a refusal of savepoints is explained, and a deadlock keeps the driver's error", async () => {
+    const failing = (errno) => (sql) => db.query(sql.startsWith("SAVEPOINT") ? `SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = ${errno}` : sql);
+    await holdfast.withLock("savepoints", async (lease) => {
+      await assert.rejects(fenced(lease, undefined, failing(1235)), { code: "invalid", message: /needs savepoints, but Do/ });
+      await assert.rejects(fenced(lease, undefined, failing(1213)), { errno: 1213 });
+    });
+    await db.query("ROLLBACK");
+  });
+
   test("only a function that leaves its statements prepared is warned of that", async (t) => {
     const warn = t.mock.method(process, "emitWarning", () => {});
     const warned = () => warn.mock.calls.some((call) => call.arguments[0].includes("max_prepared_stmt_count"));

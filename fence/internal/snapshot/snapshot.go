@@ -22,6 +22,8 @@ package snapshot
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
@@ -45,22 +47,37 @@ type counters struct {
 	galera     bool  // whether there is a row wsrep_local_state
 }
 
-const (
-	savepoint       = "SAVEPOINT holdfast_fence"
-	notPreparable   = "Error 1295"
-	usedOtherEngine = "Error 1178" // The transaction has used an engine without savepoints, such as Aria.
+const savepoint = "SAVEPOINT holdfast_fence"
+
+// The numbers of the errors with which a server answers a savepoint.
+var (
+	notPreparable   = []int{1295}
+	usedOtherEngine = []int{1178}                         // The transaction has used an engine without savepoints, such as Aria.
+	refused         = []int{1064, 1148, 1227, 1235, 1290} // The statement is unknown, forbidden or not supported.
 )
+
+// hasNumber reports whether err has one of the numbers. The MySQL driver has no method for that.
+func hasNumber(err error, numbers []int) bool {
+	return slices.ContainsFunc(numbers, func(n int) bool { return strings.Contains(err.Error(), fmt.Sprint("Error ", n)) })
+}
+
+// withoutSavepoint returns the result of Ask if its first savepoint has failed with err.
+func withoutSavepoint(err error) (Probe, error) {
+	switch {
+	case hasNumber(err, notPreparable):
+		return Probe{}, nil // The driver prepares every statement. In doubt, the fence must not read.
+	case hasNumber(err, usedOtherEngine):
+		return Probe{Possible: true}, nil
+	case hasNumber(err, refused):
+		return Probe{}, fmt.Errorf("%w; this fence needs savepoints, but Do with one lock does not", err)
+	}
+	return Probe{}, err
+}
 
 // Ask probes tx. Call it before the fence uses its table.
 func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) {
 	if _, err := tx.ExecContext(ctx, savepoint); err != nil {
-		if strings.Contains(err.Error(), notPreparable) {
-			return p, nil // The driver prepares every statement. In doubt, the fence must not read.
-		}
-		if strings.Contains(err.Error(), usedOtherEngine) {
-			return Probe{Possible: true}, nil
-		}
-		return p, err
+		return withoutSavepoint(err)
 	}
 	if err := sqltx.Scan(ctx, tx, &p.session, t.Session.Text); err != nil {
 		return p, err

@@ -166,6 +166,19 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         self.assertIn("all rows", logs.output[0])
         self.assert_no_snapshot()
 
+    def test_refusal_of_savepoints_is_explained_and_a_deadlock_keeps_its_class(self) -> None:
+        class Refusing(pymysql.cursors.Cursor):
+            def execute(self, statement: str) -> int:
+                refusal = f"SIGNAL SQLSTATE '42000' SET MYSQL_ERRNO = {number}"
+                return super().execute(refusal if statement.startswith("SAVEPOINT") else statement)
+
+        lease = self.take()
+        self.db.cursorclass = Refusing
+        number = 1235
+        self.assertRaisesRegex(holdfast.Error, "needs savepoints, but Do", lease.fence, self.db.cursor())
+        number = 1213
+        self.assertRaises(pymysql.OperationalError, lease.fence, self.db.cursor())
+
     def test_function_that_returns_a_count_of_rows_is_refused(self):
         self.assertRaisesRegex(TypeError, "rows", self.take().fence, self.db.cursor().execute)
 

@@ -14,6 +14,8 @@ SAVEPOINT = "SAVEPOINT holdfast_fence"
 
 _NO_TRANSACTION = ("25P01", "3B001", 1305)
 _USED_OTHER_ENGINE = (1178,)
+_REFUSED = (1064, 1148, 1227, 1235, 1290, 1295)  # The statement is unknown, forbidden or not supported.
+_NO_SAVEPOINTS = "the server has refused a savepoint; this fence needs savepoints, but Do in Go does not"
 
 
 def has_code(error: BaseException | None, codes: tuple[object, ...]) -> bool:
@@ -124,6 +126,8 @@ class Transaction:
         try:
             return await self._succeeds(SAVEPOINT)
         except Exception as error:
+            if has_code(error, _REFUSED):
+                raise Error(_NO_SAVEPOINTS, "invalid") from error
             if not has_code(error, _USED_OTHER_ENGINE):
                 raise
         self.used_other_engine = True
