@@ -154,6 +154,21 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
             lease.fence(self.db.cursor(), table="other_fence")
             self.assert_no_snapshot()
 
+    def test_two_fences_leave_no_snapshot_if_a_proxy_sends_early_reads_elsewhere(self) -> None:
+        replica, written = self.open(autocommit=True), False
+
+        def run(statement: str) -> pymysql.cursors.Cursor:
+            nonlocal written
+            written = written or statement.startswith("INSERT")
+            plain_read = statement.startswith("SELECT") and not statement.endswith("FOR UPDATE")
+            cursor = (replica if plain_read and not written else self.db).cursor()
+            cursor.execute(statement)
+            return cursor
+
+        for name in ("first", "second"):
+            self.take(name=name).fence(run)
+        self.assert_no_snapshot()
+
     def test_function_that_returns_one_row_is_warned_and_leaves_no_snapshot(self):
         def run(statement):
             cursor = self.db.cursor()

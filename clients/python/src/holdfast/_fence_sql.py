@@ -134,7 +134,7 @@ INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)
 ON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)
 """,
         "session": """
-SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value
+SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value FOR UPDATE
 """,
     },
     "sqlite": {
