@@ -34,6 +34,13 @@ type SQLOptions struct {
 	// Isolation is the isolation level of the writers' transactions. Fencing works at
 	// every level. The default is the database's. Readers use REPEATABLE READ.
 	Isolation sql.IsolationLevel
+
+	// SeveralLocks says that the program fences further locks inside [SQL.Do]. On MySQL, each
+	// Do then sends a few more statements, including a savepoint, so that those fences can
+	// refuse an old snapshot. Without it, Do starts to send them only after the first such
+	// fence, which cannot notice an old snapshot and logs a warning through log/slog.
+	// It has no effect on other databases.
+	SeveralLocks bool
 }
 
 // SQL is a guard that keeps tokens in a table, with one row for each lock name. It is
@@ -73,6 +80,9 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 	if d != SQLite { // It has only one level, and some drivers refuse to set it.
 		g.snapshot.Isolation = sql.LevelRepeatableRead
 	}
+	if o.SeveralLocks {
+		g.owner.ExpectSecondFence()
+	}
 	return g, nil
 }
 
@@ -89,7 +99,7 @@ func Schema(d Dialect, name string) (string, error) {
 // Do begins a transaction, records the lease's token in it, calls fn once and commits.
 // If the token is stale, it returns [ErrStale] without calling fn. Transactions for one
 // lock name run one at a time, so calls must not be nested. For a second lock, call
-// [SQL.Check] at the start of fn.
+// [SQL.Check] at the start of fn, and set [SQLOptions.SeveralLocks].
 //
 // Only the statements on tx are fenced. If an ORM runs yours, use [SQL.CheckTx] instead.
 //

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"database/sql"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 
@@ -11,8 +12,22 @@ import (
 )
 
 // An Owner begins transactions with a fence. That fence needs no probe itself, but a second one
-// needs its counters. Few programs have a second one, so an Owner probes only once it has seen one.
-type Owner struct{ nested atomic.Bool }
+// needs its counters. Few programs have a second one, so an Owner probes only once it expects one.
+type Owner struct{ probes atomic.Bool }
+
+// ExpectSecondFence makes o probe each transaction that it begins from now on.
+func (o *Owner) ExpectSecondFence() { o.probes.Store(true) }
+
+const unprobedWarning = "holdfast: a second fence inside Do could not look for an old snapshot, so a read before it can lose an update; " +
+	"set SeveralLocks in the fence.SQLOptions of the guard whose Do you call"
+
+// noteUnexpectedFence is like ExpectSecondFence, and warns the first time.
+func (o *Owner) noteUnexpectedFence(ctx context.Context) {
+	warned := o.probes.Swap(true)
+	if !warned {
+		slog.WarnContext(ctx, unprobedWarning)
+	}
+}
 
 // unprobed maps each open *sql.Tx whose only fence has sent no probe to its *Owner.
 var unprobed sync.Map
@@ -27,12 +42,13 @@ func takeUnprobed(tx sqltx.Tx) *Owner {
 
 // Begin is like Ask for a new transaction. Call End when that has ended.
 func (o *Owner) Begin(ctx context.Context, tx *sql.Tx, t *table.Table) (Probe, error) {
-	if o.nested.Load() {
+	if t.Counters.Text == "" { // The server refuses an old snapshot itself.
+		return Probe{}, nil
+	}
+	if o.probes.Load() {
 		return Ask(ctx, tx, t)
 	}
-	if t.Counters.Text != "" {
-		unprobed.Store(tx, o)
-	}
+	unprobed.Store(tx, o)
 	return Probe{}, nil
 }
 

@@ -69,7 +69,7 @@ func withoutSavepoint(err error) (Probe, error) {
 	case hasNumber(err, usedOtherEngine):
 		return Probe{Possible: true}, nil
 	case hasNumber(err, refused):
-		return Probe{}, fmt.Errorf("%w; this fence needs savepoints, but Do with one lock does not", err)
+		return Probe{}, fmt.Errorf("%w; this fence needs savepoints, but Do without the option SeveralLocks does not", err)
 	}
 	return Probe{}, err
 }
@@ -92,7 +92,7 @@ func Ask(ctx context.Context, tx sqltx.Tx, t *table.Table) (p Probe, err error) 
 	}
 	p.counters = now
 	if owner := takeUnprobed(tx); owner != nil {
-		owner.nested.Store(true)
+		owner.noteUnexpectedFence(ctx)
 		return p, nil // Nothing tells the first fence from the program's statements.
 	}
 	follows := last.readings > 0 && now.readings == last.readings+1
