@@ -147,6 +147,24 @@ func checkOrdersOfSteps(t *testing.T, url string) {
 	}
 }
 
+// This is the guide's example of a late fence, and its remedy.
+func TestMySQLCheckAfterAWriteHidesCommitsUnlessTheLevelIsReadCommitted(t *testing.T) {
+	d := openMySQL(t, mysqltest.Shared(t).URL(t))
+	g := d.guard(t, nil)
+	must(d.Exec("CREATE TABLE log (n INTEGER)"))
+	must(d.Exec("CREATE TABLE seat (no INTEGER)"))
+	const count = "SELECT COUNT(*) FROM seat"
+	for level, missed := range map[sql.IsolationLevel]int{sql.LevelRepeatableRead: 1, sql.LevelReadCommitted: 0} {
+		tx := must(d.BeginTx(t.Context(), &sql.TxOptions{Isolation: level}))
+		must(tx.Exec("INSERT INTO log VALUES ()"))
+		want(t, g.Check(t.Context(), tx, token(1)), nil)
+		must(d.Exec("INSERT INTO seat VALUES (1)"))
+		var seen int
+		want(t, errors.Join(tx.QueryRow(count).Scan(&seen), tx.Commit()), nil)
+		equal(t, "missed sales at "+level.String(), d.number(t, count)-seen, missed)
+	}
+}
+
 func TestMySQLCheckInsideDoTakesNoSnapshot(t *testing.T) {
 	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
 	g, second := d.guard(t, nil), d.guard(t, nil)
