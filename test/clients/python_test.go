@@ -50,3 +50,12 @@ except holdfast.Error as error: print(error.code)'`)
 		t.Errorf("want the code other_store in:\n%s", out)
 	}
 }
+
+func TestWarningOfTwoDefaultStoresAdvisesAURL(t *testing.T) {
+	out := newSite(t, "sqlite").run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
+		holdfast run k -- true
+		HOLDFAST_STORE=sqlite: XDG_STATE_HOME=$PWD/state python3 -c 'import holdfast; holdfast.lock("k").acquire().release()' 2>&1`)
+	if want := "give all of them the same URL sqlite:/DIR"; !strings.Contains(out, want) {
+		t.Errorf("want %q in:\n%s", want, out)
+	}
+}

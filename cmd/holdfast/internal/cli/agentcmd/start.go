@@ -56,8 +56,9 @@ func (s *agentServer) newAgent() {
 		MachineWarnings: slices.DeleteFunc(forMachines.Warnings(s.Quiet), func(text string) bool { return slices.Contains(warnings, text) }),
 	}
 	if s.private { // Its program has a URL instead of flags.
+		withURL := strings.NewReplacer("the same --store ", "the same URL ", "--store ", "the URL ")
 		for i, text := range warnings {
-			warnings[i] = strings.ReplaceAll(text, "--store ", "the URL ")
+			warnings[i] = withURL.Replace(text)
 		}
 	}
 	if s.program.Args == nil { // A command shares the agent's standard error, which has them already.
