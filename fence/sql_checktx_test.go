@@ -145,6 +145,42 @@ func TestCheckTxCommitsOnlyUnderAValidLease(t *testing.T) {
 	})
 }
 
+// These types have the shapes of GORM's *DB, and of go-zero's session and model.
+type (
+	gormDB        struct{ Statement *gormStatement }
+	gormStatement struct{ ConnPool any }
+
+	Session interface {
+		ExecCtx(ctx context.Context, query string, args ...any) (sql.Result, error)
+	}
+	goZeroTx    struct{ *sql.Tx }
+	goZeroModel struct{ Session }
+)
+
+func (g goZeroTx) ExecCtx(ctx context.Context, query string, args ...any) (sql.Result, error) {
+	return g.ExecContext(ctx, query, args...)
+}
+
+func TestCheckTxFindsTheTransactionInALibrarysValue(t *testing.T) {
+	ctx, d := t.Context(), openSQLite(t, "wal")
+	g := d.guard(t, nil)
+	for name, wrap := range map[string]func(*sql.Tx) any{
+		"GORM":                  func(tx *sql.Tx) any { return &gormDB{&gormStatement{tx}} },
+		"GORM with PrepareStmt": func(tx *sql.Tx) any { return &gormDB{&gormStatement{&struct{ *sql.Tx }{tx}}} },
+		"go-zero's session":     func(tx *sql.Tx) any { return goZeroTx{tx} },
+		"go-zero's model":       func(tx *sql.Tx) any { return goZeroModel{goZeroTx{tx}} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			tx := must(d.BeginTx(ctx, nil))
+			want(t, errors.Join(g.CheckTx(ctx, wrap(tx), fence.Token(name, 2)), tx.Commit()), nil)
+			tx = must(d.BeginTx(ctx, nil))
+			want(t, g.CheckTx(ctx, wrap(tx), fence.Token(name, 1)), fence.ErrStale)
+			want(t, tx.Commit(), sql.ErrTxDone)
+		})
+	}
+	want(t, g.CheckTx(ctx, &gormDB{&gormStatement{d.DB}}, token(1)), holdfast.ErrInvalid)
+}
+
 // An opaqueTx can be ended, but runs no statements.
 type opaqueTx struct{ tx *sql.Tx }
 

@@ -187,6 +187,24 @@ func TestMySQLCheckInsideDoTakesNoSnapshot(t *testing.T) {
 	equal(t, "an old snapshot is refused", table.IsConflict(err), true)
 }
 
+func TestMySQLRefusesAnOldSnapshotAfterTheCountersWereReset(t *testing.T) {
+	ctx, server := t.Context(), mysqltest.Shared(t)
+	url := server.URL(t)
+	g := openMySQL(t, url).guard(t, nil)
+	// The driver cannot reset a session as some pools do, but root can reset its counters.
+	session := mysqltest.Open(t, server.AdminURL()+mysqltest.Config(t, url).DBName)
+	session.SetMaxOpenConns(1)
+	// The second check leaves Handler_savepoint at 1, as a late check does after the reset.
+	tx := must(session.BeginTx(ctx, nil))
+	want(t, errors.Join(g.Check(ctx, tx, token(1)), g.Check(ctx, tx, token(1)), tx.Commit()), nil)
+	must(session.Exec("FLUSH STATUS"))
+
+	tx = must(session.BeginTx(ctx, nil))
+	must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
+	want(t, g.Do(ctx, token(2), doNothing), nil)
+	equal(t, "refused", table.IsConflict(g.Check(ctx, tx, token(3))), true)
+}
+
 func TestMySQLTellsAnAdopterFromTheHolderBeforeIt(t *testing.T) {
 	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
 	g, locks := d.guard(t, nil), must(memstore.New(memstore.NewServer(), nil))

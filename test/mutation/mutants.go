@@ -43,6 +43,7 @@ const (
 )
 
 var mutants = slices.Concat(
+	fenceMutants,
 	engineMutants, onceMutants, kvstoreMutants, sqliteMutants, redisMutants,
 	redisSharedMutants, sqlMutants, zookeeperMutants, etcdMutants, promiseMutants, agentAndShardMutants, cronMutants,
 	drillMutants,
