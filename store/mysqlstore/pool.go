@@ -209,6 +209,8 @@ func (p *pool) PoolSize() int { return p.db.Stats().MaxOpenConnections }
 
 func (p *pool) OwnsPool() bool { return p.owned }
 
+func (p *pool) IdleConns() int { return p.db.Stats().Idle }
+
 func (p *pool) CloseIdle(keep int) {
 	p.db.SetMaxIdleConns(keep)
 	p.db.SetMaxIdleConns(sqlstore.MaxCalls)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestErrorsNameAFullPool(t *testing.T) {
@@ -16,4 +17,15 @@ func TestErrorsNameAFullPool(t *testing.T) {
 	check(t, err)
 	defer c.Close(t.Context())
 	backendtest.ErrorsNameFullPool(t, c, db)
+}
+
+func TestLossNamesTheIdleConnectionsOfTheApplication(t *testing.T) {
+	t.Parallel()
+	link := servertest.NewLink(t, mysqltest.Shared(t).Addr())
+	db := mysqltest.Open(t, link.URL(newURL(t)))
+	c, err := New(db, nil)
+	check(t, err)
+	defer c.Close(t.Context())
+	defer link.Heal()
+	backendtest.LossNamesIdleConnections(t, c, db, link.Forget)
 }

@@ -31,6 +31,7 @@ type database interface {
 	connect(ctx context.Context) error
 	OwnsPool() bool
 	PoolSize() int
+	IdleConns() int
 	CloseIdle(keep int)
 	// Close closes the connections that the store has opened.
 	Close()
@@ -164,8 +165,10 @@ func (d *poolDatabase) connect(ctx context.Context) error {
 	return lockerr.Explain(ctx, start, err)
 }
 
+func (d *poolDatabase) IdleConns() int { return int(d.pool.Stat().IdleConns()) }
+
 func (d *poolDatabase) CloseIdle(keep int) {
-	if int(d.pool.Stat().IdleConns()) <= keep {
+	if d.IdleConns() <= keep {
 		return
 	}
 	for i, c := range d.pool.AcquireAllIdle(context.Background()) {

@@ -17,6 +17,7 @@ type sqlDatabase struct {
 
 func (*sqlDatabase) connect(context.Context) error { return nil }
 func (d *sqlDatabase) PoolSize() int               { return d.db.Stats().MaxOpenConnections }
+func (d *sqlDatabase) IdleConns() int              { return d.db.Stats().Idle }
 func (*sqlDatabase) OwnsPool() bool                { return false }
 func (*sqlDatabase) CloseIdle(int)                 {}
 func (*sqlDatabase) Close()                        {}

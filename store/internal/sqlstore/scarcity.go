@@ -52,6 +52,9 @@ type Pool interface {
 	// OwnsPool reports whether the connections are the backend's, and not the application's.
 	OwnsPool() bool
 
+	// IdleConns returns the number of the pool's connections that are not in use.
+	IdleConns() int
+
 	// PoolSize returns the most connections that the pool may have, or 0 if there is no limit.
 	PoolSize() int
 

@@ -27,6 +27,7 @@ type Store struct {
 	slots    chan struct{} // has one element for each call of the backend
 	checking chan struct{} // held, after a slot, while the schema is checked or created
 	checked  atomic.Bool   // the tables exist and have the right version
+	patient  atomic.Int32  // statements of patient renewals that are running
 
 	acquires, releases batcher
 	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
@@ -310,7 +311,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 			exclusive = append(exclusive, &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i})
 		}
 	}
-	s.send(ctx, s.update(s.backend.Renew), exclusive, false, func(c *call, err error) {
+	s.send(ctx, s.renewal(s.backend.Renew), exclusive, false, func(c *call, err error) {
 		if h := hs[c.index]; err == nil && !c.Applied && h.Kind == driver.Write && c.Row.Owner != h.Owner {
 			shared = append(shared, &call{Op: sharedOp(h), index: c.index}) // It may have been downgraded.
 		} else {
@@ -318,7 +319,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		}
 	})
 	if len(shared) > 0 {
-		s.send(ctx, s.update(s.backend.RenewShared), shared, false, finish)
+		s.send(ctx, s.renewal(s.backend.RenewShared), shared, false, finish)
 	}
 	vanished := s.vanished(ctx, lost)
 	for _, c := range lost {

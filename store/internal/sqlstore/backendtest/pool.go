@@ -31,3 +31,30 @@ func ErrorsNameFullPool(t *testing.T, c *holdfast.Client, db *sql.DB) {
 		t.Errorf("TryLock returned %v", err)
 	}
 }
+
+// LossNamesIdleConnections gives db, which c uses, more idle connections than a lease has time to
+// try. Forget must make them all silent. It takes ten seconds.
+func LossNamesIdleConnections(t *testing.T, c *holdfast.Client, db *sql.DB, forget func()) {
+	const size = 10
+	db.SetMaxOpenConns(size)
+	db.SetMaxIdleConns(size)
+	var conns []*sql.Conn
+	for range size {
+		conn, err := db.Conn(t.Context())
+		check(t, err)
+		conns = append(conns, conn)
+	}
+	for _, conn := range conns {
+		conn.Close()
+	}
+	lease, err := c.Mutex("held", &holdfast.MutexOptions{TTL: 10 * time.Second}).Lock(t.Context())
+	check(t, err)
+	forget()
+	testutil.Receive(t, "the loss", lease.Context().Done())
+	if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !strings.Contains(err.Error(), "idle connections") {
+		t.Errorf("the lease ended with %v", err)
+	}
+	if db.Stats().Idle == 0 {
+		t.Error("the store has drained the application's pool")
+	}
+}

@@ -1,0 +1,53 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+)
+
+// A firewall that has forgotten one connection has usually forgotten the idle ones too. Each would
+// cost a renewal a whole timeout, and a lease has time for only a few.
+
+// renewal returns the statement for a batch method that renews holds.
+func (s *Store) renewal(renew func(context.Context, []*Op) error) statement {
+	return s.update(func(ctx context.Context, ops []*Op) error {
+		if lockerr.IsPatient(ctx) {
+			s.patient.Add(1)
+			defer s.patient.Add(-1)
+			return renew(ctx, ops)
+		}
+		hadIdle := s.backend.IdleConns() > 0 // If not, the request may only have waited for the pool.
+		err := renew(ctx, ops)
+		// The clock decides, because a socket can notice the deadline before the context does.
+		deadline, limited := ctx.Deadline()
+		timedOut := err != nil && limited && !time.Now().Before(deadline) && !errors.Is(err, ErrConflict)
+		switch {
+		case !timedOut:
+		case !s.backend.OwnsPool():
+			if idle := s.backend.IdleConns(); hadIdle && idle > 0 {
+				return idlePoolError{err, idle}
+			}
+		case s.patient.Load() > 0: // That renewal keeps a connection, which a slow or full server might not replace.
+			s.backend.CloseIdle(0)
+		}
+		return err
+	})
+}
+
+// An idlePoolError replaces the text of a timeout whose retry will get another idle connection of
+// the application's pool. The store must not close those.
+type idlePoolError struct {
+	error
+	idle int
+}
+
+func (e idlePoolError) Unwrap() error { return e.error }
+
+func (e idlePoolError) Error() string {
+	return fmt.Sprintf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
+		"if the server is healthy, open the store from a URL", e.idle)
+}
