@@ -19,7 +19,8 @@ const (
 	Version = 2
 	// MaxBatch is the maximum number of operations in one call of a Backend.
 	MaxBatch = 500
-	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen and signals.
+	// MaxCalls is the maximum number of concurrent calls of a Backend, besides Listen, signals,
+	// and one renewal while all others are silent.
 	MaxCalls = 3
 	// FrontSize is the number of tickets that Queue.Front returns for a name.
 	FrontSize = 32

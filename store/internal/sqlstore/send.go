@@ -31,6 +31,7 @@ type statement struct {
 	run         func(context.Context, []*Op) error
 	repeat      func(*Op) bool // if set, reports that an operation had no effect and no result
 	sharedNames bool           // a batch may have several operations for one name and ID
+	renews      bool           // see slotsFor
 	size        int            // without sharedNames, the size of a batch; 0 means MaxBatch
 }
 
@@ -72,11 +73,13 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 	blocked := false
 	for parts := st.partition(calls); len(parts) > 0; parts = parts[1:] {
 		var err error
+		slots := s.slots
 		if !hasSlot {
 			if n := parts[0][0].attempts - promptAttempts; n > 0 {
 				backoff.Sleep(ctx, min(time.Duration(n*n)*time.Millisecond, maxPause))
 			}
-			err = take(ctx, s.slots)
+			slots = s.slotsFor(ctx, st)
+			err = take(ctx, slots)
 		}
 		part := parts[0]
 		if err == nil {
@@ -84,7 +87,7 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 				err = st.run(ctx, resetOps(part))
 			}
 			hasSlot = false
-			s.freeSlot(err)
+			s.freeSlot(slots, err)
 		}
 		conflict := errors.Is(err, ErrConflict)
 		split := conflict || len(part) > 1 && errors.Is(err, driver.ErrCorrupt)

@@ -14,7 +14,7 @@ import (
 
 // renewal returns the statement for a batch method that renews holds.
 func (s *Store) renewal(renew func(context.Context, []*Op) error) statement {
-	return s.update(func(ctx context.Context, ops []*Op) error {
+	st := s.update(func(ctx context.Context, ops []*Op) error {
 		if lockerr.IsPatient(ctx) {
 			s.patient.Add(1)
 			defer s.patient.Add(-1)
@@ -36,6 +36,23 @@ func (s *Store) renewal(renew func(context.Context, []*Op) error) statement {
 		}
 		return err
 	})
+	st.renews = true
+	return st
+}
+
+// maxSilence is just below the time after which a renewal is overdue by default.
+const maxSilence = 2500 * time.Millisecond
+
+// slotsFor returns the semaphore for a statement. Calls on dead connections can keep all slots until
+// a lease has ended, so one renewal at a time may pass them while nothing gets a reply.
+func (s *Store) slotsFor(ctx context.Context, st statement) chan struct{} {
+	if !st.renews || lockerr.IsPatient(ctx) || !s.backend.OwnsPool() || len(s.slots) < cap(s.slots) {
+		return s.slots
+	}
+	if since := s.silentSince.Load(); since != nil && time.Since(*since) > maxSilence {
+		return s.extraSlot
+	}
+	return s.slots
 }
 
 // An idlePoolError replaces the text of a timeout whose retry will get another idle connection of

@@ -23,6 +23,32 @@ func (p *idlePool) OwnsPool() bool     { return p.owned }
 func (p *idlePool) IdleConns() int     { return p.idle }
 func (p *idlePool) CloseIdle(keep int) { p.idle = min(p.idle, keep) }
 
+func renewerOf(s *Store, name string) func(context.Context) error {
+	return func(ctx context.Context) (err error) {
+		s.Renew(ctx, []driver.Hold{{Name: name, TTL: time.Minute}}, func(_ int, _ driver.Validity, e error) { err = e })
+		return err
+	}
+}
+
+func TestRenewalPassesStatementsOnlyAfterASilence(t *testing.T) {
+	for _, owned := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := New(&idlePool{fake: &fake{t: t, sizes: map[string][]int{}}, owned: owned}, driver.Profile{})
+			defer s.Close(context.Background())
+			for range MaxCalls {
+				go renewerOf(s, "silent")(lockerr.Patient(t.Context()))
+			}
+			synctest.Wait()
+			// The first waits through the silence, and the reply to the second ends it.
+			for i, want := range []bool{false, owned, false} {
+				if err := lockerr.Request(3*time.Second).Do(t.Context(), renewerOf(s, "a")); (err == nil) != want {
+					t.Errorf("own pool %t: renewal %d returned %v", owned, i, err)
+				}
+			}
+		})
+	}
+}
+
 func TestSilentRenewalClosesOnlyTheStoresIdleConnections(t *testing.T) {
 	for name, c := range map[string]struct {
 		owned, patient bool
@@ -38,10 +64,7 @@ func TestSilentRenewalClosesOnlyTheStoresIdleConnections(t *testing.T) {
 			pool := &idlePool{&fake{t: t, sizes: map[string][]int{}}, c.owned, c.idle}
 			s := New(pool, driver.Profile{})
 			defer s.Close(context.Background())
-			renew := func(ctx context.Context) (err error) {
-				s.Renew(ctx, []driver.Hold{{Name: "silent", TTL: time.Minute}}, func(_ int, _ driver.Validity, e error) { err = e })
-				return err
-			}
+			renew := renewerOf(s, "silent")
 			if c.patient {
 				go renew(lockerr.Patient(t.Context()))
 			}

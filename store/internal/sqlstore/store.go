@@ -27,7 +27,11 @@ type Store struct {
 	slots    chan struct{} // has one element for each call of the backend
 	checking chan struct{} // held, after a slot, while the schema is checked or created
 	checked  atomic.Bool   // the tables exist and have the right version
-	patient  atomic.Int32  // statements of patient renewals that are running
+
+	// These get renewals past dead connections; see silence.go.
+	patient     atomic.Int32              // statements of patient renewals that are running
+	silentSince atomic.Pointer[time.Time] // the start of the first renewal after the latest reply, or nil
+	extraSlot   chan struct{}
 
 	acquires, releases batcher
 	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
@@ -97,6 +101,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Batches = true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.tasks, s.frugalTurn = task.NewGroup(), make(chan struct{}, 1)
+	s.extraSlot = make(chan struct{}, 1)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
@@ -156,13 +161,16 @@ func (s *Store) request(ctx context.Context, f func(context.Context) error) erro
 		return s.orClosed(err)
 	}
 	err = s.sparingly(ctx, f)
-	s.freeSlot(err)
+	s.freeSlot(s.slots, err)
 	return s.orClosed(err)
 }
 
 // freeSlot ends a call of the backend that has returned err.
-func (s *Store) freeSlot(err error) {
-	<-s.slots
+func (s *Store) freeSlot(slots <-chan struct{}, err error) {
+	<-slots
+	if err == nil || errors.Is(err, ErrConflict) {
+		s.silentSince.Store(nil)
+	}
 	s.scarcity.recordRequest(err)
 }
 
@@ -287,6 +295,7 @@ func ignoreNoTable(err error) error {
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
+	s.silentSince.CompareAndSwap(nil, &sent)
 	defer s.sweeper.recordRenewal(sent)
 	var lost []*call
 	finish := func(c *call, err error) {
