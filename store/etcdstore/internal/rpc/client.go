@@ -41,6 +41,8 @@ type Client struct {
 	members   memberSet
 	connIndex atomic.Uint32 // selects the connection in use
 
+	check atomic.Pointer[context.CancelFunc] // ends the running check of that connection; see silence.go
+
 	tasks   *task.Group
 	ctx     context.Context                 // ends with tasks; makes a member without a leader refuse requests
 	authCtx atomic.Pointer[context.Context] // ctx with the latest auth token
@@ -117,16 +119,20 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 			limit = time.Until(deadline) / 3 // leaves time to ask another member
 		}
 		var sent bool
-		if sent, err = sendOnce(ctx, *authCtx, limit, c.conn(connIndex), send); err == nil {
+		conn := c.conn(connIndex)
+		if sent, err = sendOnce(ctx, *authCtx, limit, conn, send); err == nil {
+			c.endCheck()
 			lockerr.Progress(ctx)
 			return nil
 		}
-		if isMemberFailure(err) && ctx.Err() != context.Canceled {
+		replaced := !c.members.has(conn)
+		if isMemberFailure(err) && ctx.Err() != context.Canceled && !replaced {
 			c.connIndex.CompareAndSwap(connIndex, connIndex+1)
 			if err == errNoReply {
-				c.seekMembers()
+				c.seekAlternative()
 			}
 		}
+		mayResend := isMemberFailure(err) && (repeatable || !sent)
 		switch spare := c.otherMembers() - failed; {
 		case needsLogin(err) && logins < 2:
 			logins++
@@ -137,8 +143,11 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 			if polls++; polls > spare {
 				backoff.Sleep(ctx, electionPause)
 			}
-		case isMemberFailure(err) && (repeatable || !sent) && spare > 0:
+		case mayResend && replaced:
+		case mayResend && spare > 0:
 			failed++
+		case isMemberFailure(err) && replaced: // gRPC's text would blame the client for closing it
+			return c.classify(errNoReply, true)
 		default:
 			return c.classify(err, sent && !repeatable)
 		}

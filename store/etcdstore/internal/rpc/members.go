@@ -69,7 +69,7 @@ func (c *Client) addMembers(host string, servers []hosts.Server) error {
 	}
 	if len(conns) > known {
 		for i, r := range m.resolvers {
-			r.UpdateState(resolver.State{Addresses: slices.Concat(m.addrs[i:], m.addrs[:i])})
+			r.UpdateState(m.stateLocked(i))
 		}
 		m.conns.Store(&conns)
 	}
@@ -77,6 +77,35 @@ func (c *Client) addMembers(host string, servers []hosts.Server) error {
 	m.extra.Add(int32(extra - m.extraOf[host]))
 	m.extraOf[host] = extra
 	return nil
+}
+
+// stateLocked returns the addresses in the order in which connection i tries them.
+func (m *memberSet) stateLocked(i int) resolver.State {
+	return resolver.State{Addresses: slices.Concat(m.addrs[i:], m.addrs[:i])}
+}
+
+// state returns the addresses for a connection that is not in the set yet.
+func (m *memberSet) state() resolver.State {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.stateLocked(0)
+}
+
+func (m *memberSet) has(conn *grpc.ClientConn) bool { return slices.Contains(*m.conns.Load(), conn) }
+
+// replace puts fresh and its resolver in the place of old. It reports false if old has no place.
+func (m *memberSet) replace(old, fresh *grpc.ClientConn, r *manual.Resolver) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	conns := slices.Clone(*m.conns.Load())
+	i := slices.Index(conns, old)
+	if i < 0 {
+		return false
+	}
+	r.UpdateState(m.stateLocked(i))
+	conns[i], m.resolvers[i] = fresh, r
+	m.conns.Store(&conns)
+	return true
 }
 
 func isIPv6(s hosts.Server) bool { return strings.HasPrefix(s.Addr, "[") }
@@ -95,10 +124,12 @@ func (c *Client) lookUp(ctx context.Context, host string) ([]hosts.Server, error
 	return servers, c.addMembers(host, servers)
 }
 
-// seekMembers looks for new addresses if there is no other member to turn to.
-func (c *Client) seekMembers() {
+// seekAlternative looks for new addresses and checks the connection, if there is no other member
+// to turn to.
+func (c *Client) seekAlternative() {
 	if c.borrowed == nil && c.otherMembers() == 0 {
 		c.Go(func(ctx context.Context) { _, _ = c.lookUp(ctx, c.config.Addrs[0]) })
+		c.checkConn()
 	}
 }
 
