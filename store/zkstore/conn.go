@@ -38,17 +38,22 @@ type session struct {
 // resumes the session.
 type conn struct {
 	*zk.Conn
-	addr  string
-	root  string
-	clock clock.Clock
-	ctx   context.Context // done once the connection has failed
-	fail  context.CancelCauseFunc
+	server hosts.Server
+	addr   string
+	root   string
+	clock  clock.Clock
+	ctx    context.Context // done once the connection has failed
+	fail   context.CancelCauseFunc
 
 	latestPassword string // what the password file had at the login
 
 	// The handshake sets these fields.
 	session session
 	timeout time.Duration // the negotiated session timeout
+
+	lastRead atomic.Int64 // when data last arrived, as a time.Duration since opened
+	opened   time.Time
+	checking atomic.Bool // see checkConn
 
 	lifetime       lifetime
 	gauge          gauge
@@ -76,7 +81,7 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{addr: server.String(), root: s.root, clock: s.clock, watches: map[string]*watch{}}
+	c := &conn{server: server, addr: server.String(), opened: time.Now(), root: s.root, clock: s.clock, watches: map[string]*watch{}}
 	c.gauge.timeout, c.gauge.report = s.timeout(), s.pace
 	c.ctx, c.fail = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
@@ -199,6 +204,7 @@ func (s *socket) Write(p []byte) (int, error) {
 func (s *socket) Read(p []byte) (int, error) {
 	_ = s.Conn.SetReadDeadline(time.Now().Add(s.owner.timeout / 4)) // if this fails, so does Read
 	n, err := s.reader.Read(p)
+	s.owner.lastRead.Store(int64(time.Since(s.owner.opened)))
 	if err != nil {
 		s.owner.fail(fmt.Errorf("connection lost: %w", err))
 	}

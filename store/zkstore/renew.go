@@ -58,6 +58,9 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 		})
 		return c, nil
 	})
+	if err != nil && ctx.Err() == context.DeadlineExceeded {
+		s.checkConn(entries, sent)
+	}
 	for i, e := range entries {
 		switch {
 		case err != nil:
