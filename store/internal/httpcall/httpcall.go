@@ -132,9 +132,13 @@ var ErrReused = errors.New("the connection was reused")
 // CloseIdle closes the connections that are not in use.
 func (c *Client) CloseIdle() {
 	for _, d := range c.lanes.doers {
-		if d, ok := d.(interface{ CloseIdleConnections() }); ok {
-			d.CloseIdleConnections()
-		}
+		closeIdle(d)
+	}
+}
+
+func closeIdle(d Doer) {
+	if d, ok := d.(interface{ CloseIdleConnections() }); ok {
+		d.CloseIdleConnections()
 	}
 }
 

@@ -86,6 +86,9 @@ func (l *lanes) noReply(lane int, conn net.Conn, replies uint64) (dispose bool) 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.replies == replies && lane == l.main && len(l.doers) > 1 {
+		if l.silent == nil { // A connection that an earlier stall has left there may have died with this one.
+			closeIdle(l.doers[1-lane])
+		}
 		l.silent = conn
 		return false
 	}
