@@ -34,6 +34,7 @@ const (
 	// These may be added to one of the above.
 	ownServers // It disturbs the servers.
 	longTTL    // It needs a quorum without the usual limit on the TTL.
+	secured    // It needs servers of its own, with TLS and a password.
 )
 
 // limits has the number of stores in a sample, and a slot for each scenario that may run on two cores.
@@ -50,6 +51,9 @@ func (n need) options() stores.Options {
 	o := stores.Options{Quarantine: true}
 	if n&longTTL != 0 {
 		o.MaxTTL = 10 * 365 * 24 * time.Hour
+	}
+	if n&secured != 0 {
+		o.TLS, o.Password = true, "dummy-secret"
 	}
 	return o
 }
@@ -132,7 +136,7 @@ func deploy(t *testing.T, store stores.Store, n need) stores.Deployment {
 	deploying.Lock()
 	defer deploying.Unlock()
 	start := func(tb testing.TB) stores.Deployment { return store.StartWith(tb, n.options()) }
-	if n&(alone|ownServers) != 0 || store.Has(stores.Quorum) || store.Only != nil {
+	if n&(alone|ownServers|secured) != 0 || store.Has(stores.Quorum) || store.Only != nil {
 		return start(t)
 	}
 	if shared[store.Name] == nil {
