@@ -163,6 +163,7 @@ func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle,
 
 // tryOnce makes one attempt. A grant that arrives after ctx is done is released.
 func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
+	req.due, _ = ctx.Deadline()
 	var decided atomic.Bool // set by the reply or by the cancellation, whichever is first
 	reply := make(chan result, 1)
 	run, caller := e.tasks.startAcquisition, context.Context(nil)

@@ -20,6 +20,7 @@ type requester struct {
 	cfg      HoldConfig
 	owner    string
 	values   context.Context // the latest caller's context; only its values are used
+	due      time.Time       // the deadline of that context, or zero
 	last     driver.Request
 	after    *driver.Busy // the latest one
 	queue    bool         // requests join the store's queue
@@ -145,7 +146,11 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 func (r *requester) newContext(caller context.Context) *timerq.Context {
 	e := r.engine
 	if caller == nil || caller.Done() == nil {
-		return e.timers.WithDeadline(r.values, r.last.NotAfter, nil)
+		values := r.values
+		if !r.due.IsZero() && r.due.Before(r.last.NotAfter) {
+			values = lockerr.WithDue(values, r.due)
+		}
+		return e.timers.WithDeadline(values, r.last.NotAfter, nil)
 	}
 	r.caller.Context = caller
 	ctx := e.timers.WithDeadline(r.values, r.last.NotAfter, &r.caller)

@@ -15,6 +15,7 @@ type waiter struct {
 	cfg    HoldConfig
 	values context.Context // the caller's context without its cancellation
 	since  time.Time
+	due    time.Time     // the deadline of the caller's context, or zero
 	ready  chan struct{} // receives one value when result is set
 	result result
 
@@ -39,6 +40,7 @@ func (e *Engine) newWaiter(ctx context.Context, name string, cfg HoldConfig, lim
 		w = &waiter{ready: make(chan struct{}, 1)}
 	}
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
+	w.due, _ = ctx.Deadline()
 	w.brief = e.brief.isBrief(ctx, name, limits, w.since)
 	return w
 }

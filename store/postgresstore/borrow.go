@@ -11,12 +11,16 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 const (
 	// A pool keeps up if a request gets a connection in a quarter of its time, within these limits.
 	minWait, maxWait = 50 * time.Millisecond, 250 * time.Millisecond
-	// hurryTime is how long requests skip that wait after one has sat through it.
+	// A request opens a spare pool only after half of its time, or after maxOpenWait, because other
+	// programs may need those connections.
+	maxOpenWait = 1500 * time.Millisecond
+	// hurryTime is how long requests skip the wait for an open spare pool after one has sat through it.
 	hurryTime = time.Second
 	// connectWait is how much longer a request waits if the pool is opening a connection.
 	connectWait = 2 * time.Second
@@ -44,7 +48,8 @@ type borrower struct {
 type borrowing struct {
 	ctx    context.Context // ends with the wait
 	cancel context.CancelFunc
-	due    time.Time
+	due    time.Time // from when it uses a spare pool that is open
+	openAt time.Time // from when it opens one
 
 	// These are guarded by borrower.mu.
 	racing bool // race has been started
@@ -91,7 +96,11 @@ func (b *borrower) begin(ctx context.Context) *borrowing {
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(max(deadline.Sub(now)/4, minWait), maxWait)
 	}
-	w := &borrowing{due: now.Add(wait)}
+	openWait := maxOpenWait
+	if due := lockerr.Due(ctx); !due.IsZero() {
+		openWait = min(due.Sub(now)/2, maxOpenWait)
+	}
+	w := &borrowing{due: now.Add(wait), openAt: now.Add(openWait)}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -180,7 +189,10 @@ func (b *borrower) spareFor(w *borrowing) *sparePool {
 		return nil
 	}
 	if now.After(w.due) { // Otherwise a pool that has recovered but is busy would keep its spare one.
-		b.hurryUntil, b.spare = now.Add(hurryTime), joinSpare(b.pool, b.spare)
+		b.spare = joinSpare(b.pool, b.spare, now.After(w.openAt))
+		if b.spare != nil {
+			b.hurryUntil = now.Add(hurryTime)
+		}
 	}
 	return b.spare
 }

@@ -155,3 +155,60 @@ func TestSparePoolReconnectsAndClosesWithSilentServer(t *testing.T) {
 		t.Errorf("Close took %v", d)
 	}
 }
+
+// Two programs have four connections each, and their role may have eight.
+func TestQueueThatEndangersNoLockLeavesOtherProgramsTheirConnections(t *testing.T) {
+	p := shared(t)
+	pgtest.Shared(t).Exec(t, "ALTER ROLE "+p.role+" CONNECTION LIMIT 8")
+	first := p.appPool(4)
+	locks, err := New(first.Pool, &Options{Table: p.table()})
+	check(t, err)
+	defer locks.Close(t.Context())
+	query := func(ctx context.Context, _ *holdfast.Lease) error {
+		_, err := first.Exec(ctx, "SELECT pg_sleep(0.2)")
+		return err
+	}
+	end := time.Now().Add(12 * time.Second)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for i := range 16 {
+		wg.Go(func() {
+			for time.Now().Before(end) {
+				if err := locks.Do(t.Context(), fmt.Sprint(i), query); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	time.Sleep(10 * time.Second)
+	p.appPool(4).exhaust()
+}
+
+func TestCallsWithLittleTimeGetASpareConnection(t *testing.T) {
+	for name, tt := range map[string]struct{ ttl, deadline time.Duration }{
+		"short TTL":      {3 * time.Second, time.Minute},
+		"short deadline": {time.Minute, time.Second},
+	} {
+		for _, way := range []string{"alone", "in a batch"} {
+			t.Run(name+"/"+way, func(t *testing.T) {
+				p := shared(t)
+				pool := p.appPool(1)
+				locks, err := New(pool.Pool, &Options{Table: p.table()})
+				check(t, err)
+				defer locks.Close(t.Context())
+				nothing := func(context.Context, *holdfast.Lease) error { return nil }
+				check(t, locks.Do(t.Context(), "first", nothing))
+				pool.exhaust()
+				if way == "in a batch" {
+					ahead := async(func() error { return locks.Do(t.Context(), "ahead", nothing) })
+					defer func() { check(t, <-ahead) }()
+					time.Sleep(50 * time.Millisecond)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), tt.deadline)
+				defer cancel()
+				check(t, locks.Mutex("brief", &holdfast.MutexOptions{TTL: tt.ttl, Wait: time.Millisecond}).Do(ctx, nothing))
+			})
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 )
@@ -319,5 +321,29 @@ func TestOwnStatementsOpenNoSparePool(t *testing.T) {
 	wantError(t, err, driver.ErrUnavailable, "")
 	if n := pool.attempts.Load(); n != 1 {
 		t.Errorf("the pool has %d connections", n)
+	}
+}
+
+func TestRequestOpensASparePoolAfterHalfOfItsTime(t *testing.T) {
+	const never = time.Hour
+	for _, tt := range []struct{ request, caller, want time.Duration }{
+		{3 * time.Second, never, 1500 * time.Millisecond},
+		{20 * time.Second, never, 1500 * time.Millisecond},
+		{time.Second, never, 500 * time.Millisecond},
+		{3 * time.Second, time.Second, 500 * time.Millisecond},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(lockerr.WithDue(t.Context(), time.Now().Add(tt.caller)), tt.request)
+			defer cancel()
+			var b borrower
+			w := b.begin(ctx)
+			defer b.end(w)
+			if got := time.Until(w.openAt); got != tt.want {
+				t.Errorf("%+v: it opens one after %v", tt, got)
+			}
+			if got := time.Until(w.due); got != maxWait {
+				t.Errorf("%+v: it uses an open one after %v", tt, got)
+			}
+		})
 	}
 }

@@ -48,12 +48,15 @@ type sparePool struct {
 }
 
 // joinSpare notes that a client needs the spare pool of original, and returns that. Joined is the
-// client's last result.
-func joinSpare(original *pgxpool.Pool, joined *sparePool) *sparePool {
+// client's last result. Unless mayOpen is set, the result is nil if there is no such pool yet.
+func joinSpare(original *pgxpool.Pool, joined *sparePool, mayOpen bool) *sparePool {
 	spares.Lock()
 	defer spares.Unlock()
 	s := spares.of[original]
 	if s == nil {
+		if !mayOpen {
+			return nil
+		}
 		config := original.Config()
 		config.MaxConns, config.MinConns, config.MinIdleConns = spareSize, 0, 0
 		pool, err := pgxpool.NewWithConfig(context.Background(), config)

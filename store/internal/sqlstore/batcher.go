@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
@@ -49,7 +50,7 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	if err := ctx.Err(); err != nil || s.tasks.Stopped() {
 		return s.orClosed(notSent(err))
 	}
-	if f := b.enqueue(c); f != nil {
+	if f := b.enqueue(c, lockerr.Due(ctx)); f != nil {
 		defer b.end(f)
 		s.send(ctx, b.statement, []*call{c}, true, func(_ *call, e error) { err = e })
 		return err
@@ -69,7 +70,7 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 }
 
 // enqueue adds c to the queue, or returns a flight if the caller has a slot to send it.
-func (b *batcher) enqueue(c *call) *flight {
+func (b *batcher) enqueue(c *call, due time.Time) *flight {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if f := b.flight; f == nil {
@@ -86,7 +87,7 @@ func (b *batcher) enqueue(c *call) *flight {
 	} else if f.sending && f.limit == nil {
 		f.limit = time.AfterFunc(slowBatch, func() { b.end(f) })
 	}
-	c.reply = make(chan error, 1)
+	c.due, c.reply = due, make(chan error, 1)
 	b.queue = append(b.queue, c)
 	return nil
 }
@@ -119,11 +120,13 @@ func (b *batcher) sendQueue() {
 	b.queue, b.flight.sending, b.concurrent = nil, true, len(calls) > 1
 	defer b.end(b.flight)
 	current := &batch{callers: len(calls), cancel: cancel}
+	var due time.Time
 	for _, c := range calls {
 		c.batch = current
+		due = lockerr.FirstDue(due, c.due)
 	}
 	b.mu.Unlock()
-	b.store.send(ctx, b.statement, calls, true, func(c *call, err error) { c.reply <- err })
+	b.store.send(lockerr.WithDue(ctx, due), b.statement, calls, true, func(c *call, err error) { c.reply <- err })
 }
 
 // end lets the next batch start, unless f has already ended.

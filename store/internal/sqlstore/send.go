@@ -22,6 +22,7 @@ type call struct {
 	abandoned atomic.Bool // the caller has left, so the operation must not be sent again
 
 	// These are set only if the call waits in a batcher.
+	due   time.Time // see lockerr.Due
 	reply chan error
 	batch *batch // nil while queued; guarded by batcher.mu
 }
