@@ -33,6 +33,8 @@ const (
 // It keeps its place in the application's pool meanwhile, so a refusal costs it nothing.
 type borrower struct {
 	pool     *pgxpool.Pool
+	home     *home
+	hooked   bool         // see hasHooks
 	borrowed atomic.Int32 // connections of pool that this client has
 
 	mu      sync.Mutex // guards the fields below
@@ -42,6 +44,29 @@ type borrower struct {
 	timerAt    time.Time // zero unless timer is running
 	hurryUntil time.Time
 	spare      *sparePool // the latest one that this client has joined
+	closed     bool
+}
+
+func newBorrower(pool *pgxpool.Pool) *borrower {
+	b := &borrower{pool: pool, home: joinHome(pool), hooked: hasHooks(pool, pool.Config())}
+	if b.lacksTarget() { // By the first request, the pool may be full.
+		b.home.learn(pool)
+	}
+	return b
+}
+
+// lacksTarget reports whether no spare connection can be used yet.
+func (b *borrower) lacksTarget() bool { return b.hooked && b.home.latest.Load() == nil }
+
+type searchPathKey struct{}
+
+// onSearchPath marks the requests that find or create t on the search path. All others name its
+// schema, so they still get a spare connection if the application changes its path for each tenant.
+func (t table) onSearchPath(ctx context.Context) context.Context {
+	if t.schema != "" {
+		return ctx
+	}
+	return context.WithValue(ctx, searchPathKey{}, true)
 }
 
 // A borrowing is a request's wait for a connection.
@@ -66,6 +91,9 @@ type loan struct {
 func (l loan) Conn() *pgx.Conn { return l.conn.Conn() }
 
 func (l loan) Release() {
+	if l.borrower != nil {
+		l.borrower.home.record(l.Conn())
+	}
 	l.conn.Release()
 	if l.borrower != nil {
 		l.borrower.borrowed.Add(-1)
@@ -172,15 +200,28 @@ func (b *borrower) exhausted(overdue time.Duration) bool {
 // race tries to get a spare connection for w, until its wait ends.
 func (b *borrower) race(w *borrowing) {
 	for ; w.ctx.Err() == nil; backoff.Sleep(w.ctx, recheckInterval) {
-		if spare := b.spareFor(w); spare != nil {
-			if c := spare.acquire(w.ctx); c.conn != nil && !b.deliver(w, c) {
+		spare := b.spareFor(w)
+		if spare == nil {
+			continue
+		}
+		if c := spare.acquire(w.ctx); c.conn != nil {
+			if !b.findsTable(w, c) || !b.deliver(w, c) {
 				c.Release()
 			}
+			return
 		}
 	}
 }
 
-// spareFor returns nil if w needs no spare pool.
+// findsTable reports false if w needs the application's search path, and c has another.
+func (b *borrower) findsTable(w *borrowing, c loan) bool {
+	if !c.spare.hooked || w.ctx.Value(searchPathKey{}) == nil {
+		return true
+	}
+	return b.home.latest.Load().schemas == knownInfo(c.Conn()).target.schemas
+}
+
+// spareFor returns nil if w needs no spare pool, or cannot use one yet.
 func (b *borrower) spareFor(w *borrowing) *sparePool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -188,8 +229,12 @@ func (b *borrower) spareFor(w *borrowing) *sparePool {
 	if w.ctx.Err() != nil || !b.exhausted(now.Sub(w.due)) {
 		return nil
 	}
+	if b.lacksTarget() {
+		b.home.learn(b.pool)
+		return nil
+	}
 	if now.After(w.due) { // Otherwise a pool that has recovered but is busy would keep its spare one.
-		b.spare = joinSpare(b.pool, b.spare, now.After(w.openAt))
+		b.spare = joinSpare(b.pool, b.home, b.spare, now.After(w.openAt))
 		if b.spare != nil {
 			b.hurryUntil = now.Add(hurryTime)
 		}
@@ -215,10 +260,13 @@ func (b *borrower) close() {
 	if b.timer != nil {
 		b.timer.Stop()
 	}
-	spare := b.spare
-	b.spare = nil
+	spare, wasClosed := b.spare, b.closed
+	b.spare, b.closed = nil, true
 	b.mu.Unlock() // A late call of deliver must be able to return its connection.
 	if spare != nil {
 		spare.leave()
+	}
+	if !wasClosed {
+		b.home.leave()
 	}
 }

@@ -70,11 +70,18 @@ func (a *appPool) spare() int32 { return a.opened.Load() - a.closed.Load() - a.S
 
 func (p place) borrow(a *appPool) store { return p.adopt(NewStore(a.Pool, p.options())) }
 
-// soon returns a context that ends if a request hangs.
+// borrowExhausted is like borrow, and exhausts the pool once its target is known.
+func (p place) borrowExhausted(a *appPool) (s store, release func()) {
+	s = p.borrow(a)
+	a.awaitTarget()
+	return s, a.exhaust()
+}
+
+// soon returns a context that ends if a request hangs. The request opens a spare pool early.
 func soon(tb testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(tb.Context(), testutil.Timeout)
 	tb.Cleanup(cancel)
-	return ctx
+	return lockerr.WithDue(ctx, time.Now())
 }
 
 func (s store) trySoon(name string) error {
@@ -107,10 +114,11 @@ func TestBatchLocksWhileItsTransactionsFillThePool(t *testing.T) {
 	t.Parallel()
 	p, hook := withSchema(t)
 	pool := p.appPool(0, hook)
-	release := pool.exhaust()
 	locks, err := New(pool.Pool, &Options{Client: holdfast.Options{Timeout: testutil.Timeout}})
 	check(t, err)
 	defer locks.Close(t.Context())
+	pool.awaitTarget()
+	release := pool.exhaust()
 
 	ctx, errs := soon(t), make([]error, 20)
 	var renewed, done sync.WaitGroup
@@ -161,12 +169,13 @@ func TestSparePoolHasTheHooksButNoMinimum(t *testing.T) {
 		}
 	})
 	testutil.Eventually(t, "the minimum", func() bool { return pool.Stat().IdleConns() == 3 })
-	pool.exhaust()
 	d := borrowPool(pool.Pool)
 	defer d.Close()
+	pool.awaitTarget()
+	pool.exhaust()
 	_, err := d.query(context.WithValue(soon(t), tenant{}, true), load("status"))
 	check(t, err)
-	testutil.Eventually(t, "AfterRelease", func() bool { return released.Load() == 1 })
+	testutil.Eventually(t, "AfterRelease", func() bool { return released.Load() == 2 }) // The first was for the target.
 	if _, traced := tracer.pools.Load(d.borrower.spare.pool); !traced || prepared.Load() != 1 || pool.attempts.Load() != 4 {
 		t.Errorf("traced: %v; PrepareConn saw the context %d times, want 1; %d connections, want 4", traced, prepared.Load(), pool.attempts.Load())
 	}
@@ -251,7 +260,7 @@ func TestSparePoolEndsWithTheApplicationsPool(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(1)
-	s, release := p.borrow(pool), pool.exhaust()
+	s, release := p.borrowExhausted(pool)
 	check(t, s.trySoon("a"))
 	release()
 	pool.Close()
@@ -263,7 +272,7 @@ func TestSparePoolGivesWayWhenTheApplicationNeedsAConnection(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(2)
-	s, release := p.borrow(pool), pool.exhaust()
+	s, release := p.borrowExhausted(pool)
 	check(t, s.trySoon("a"))
 	release()
 	c, err := pool.Acquire(t.Context())
@@ -290,9 +299,10 @@ func TestSparePoolEndsWhenIdleAndReturns(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(1)
-	pool.exhaust()
 	d := borrowPool(pool.Pool)
 	defer d.Close()
+	pool.awaitTarget()
+	pool.exhaust()
 	_, err := d.query(soon(t), load("status"))
 	check(t, err)
 	spare := spareOf(pool)

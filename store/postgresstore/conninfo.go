@@ -15,6 +15,7 @@ import (
 type connInfo struct {
 	conn   *pgconn.PgConn
 	config *pgx.ConnConfig
+	target *target
 
 	// direct is false behind a pooler, where the next transaction may run in another
 	// server process. Nothing may then be left in the process: no prepared statement, no
@@ -31,11 +32,17 @@ const connInfoKey = "holdfast.connInfo"
 
 var planner = sync.OnceValue(func() statement { return load("planner") })
 
+// knownInfo returns nil if c has not been examined.
+func knownInfo(c *pgx.Conn) *connInfo {
+	info, _ := c.PgConn().CustomData()[connInfoKey].(*connInfo)
+	return info
+}
+
 // connInfoOf examines a connection on its first use. An owned connection is one that the
 // application does not share.
 func connInfoOf(ctx context.Context, c *pgx.Conn, owned bool) (*connInfo, error) {
 	conn := c.PgConn()
-	if info, ok := conn.CustomData()[connInfoKey].(*connInfo); ok {
+	if info := knownInfo(c); info != nil {
 		return info, nil
 	}
 	info := &connInfo{conn: conn, config: c.Config()}
@@ -44,6 +51,10 @@ func connInfoOf(ctx context.Context, c *pgx.Conn, owned bool) (*connInfo, error)
 		return nil, err
 	}
 	info.direct = rows[0].int(0) == int64(conn.PID()) // A pooler announces a process ID of its own.
+	info.target = &target{
+		server: rows[0][2], database: rows[0][3], schemas: rows[0][4],
+		route: routeOf(info.config), dialer: dialerOf(info.config), direct: info.direct, closed: conn.CleanupDone(),
+	}
 	prepare := info.direct && info.config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	if owned && prepare {
 		if _, err := info.query(ctx, planner(), []string{"false"}); err != nil {

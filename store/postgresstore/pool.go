@@ -49,7 +49,7 @@ type poolDatabase struct {
 
 // borrowPool returns a database on the application's pool.
 func borrowPool(pool *pgxpool.Pool) *poolDatabase {
-	return &poolDatabase{pool: pool, borrower: &borrower{pool: pool}}
+	return &poolDatabase{pool: pool, borrower: newBorrower(pool)}
 }
 
 // idleTestTimeout is long, because the server may only be slow, and no request waits for the test.

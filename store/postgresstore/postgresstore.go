@@ -44,7 +44,7 @@ type Options struct {
 	Client holdfast.Options
 }
 
-// New returns a client that uses the application's pool. It sends no request, and
+// New returns a client that uses the application's pool. It waits for no request, and
 // closing the client leaves db open. A sql.DB may use any PostgreSQL driver, but only
 // with that of pgx are waiters notified; otherwise they poll.
 // Open one client, share it, and close it when done.
@@ -54,7 +54,9 @@ type Options struct {
 //
 // A pgxpool.Pool can be shared. While the application exhausts it, its clients use a
 // temporary pool of two connections, with the same configuration and hooks. Locks can still
-// be lost if the server refuses those, or a pooler has no connection for them.
+// be lost if the server refuses those, or a pooler has no connection for them. If the pool
+// has hooks, its first client borrows a connection in the background, to learn which database
+// the temporary pool must reach.
 //
 // While it waits for locks, the client opens one more connection outside the pool.
 func New[DB *pgxpool.Pool | *sql.DB](db DB, o *Options) (*holdfast.Client, error) {

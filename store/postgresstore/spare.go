@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/internal/task"
@@ -31,10 +32,13 @@ var spares = struct {
 	of map[*pgxpool.Pool]*sparePool
 }{of: make(map[*pgxpool.Pool]*sparePool)}
 
-// A sparePool is a small, temporary copy of an application's pool. It has the same hooks, which may
-// choose the role or the schema.
+// A sparePool is a small, temporary copy of an application's pool. It has the hooks of that pool's
+// Config, and lends only connections that reach the same database.
 type sparePool struct {
 	original, pool *pgxpool.Pool
+	hooked         bool   // see hasHooks
+	dialer         string // see dialerOf
+	home           *home  // of original
 	// turns has an element for each connection that is neither in use nor pausing. That is the
 	// length of its last pause, or 0 after a success.
 	turns  chan time.Duration
@@ -49,7 +53,7 @@ type sparePool struct {
 
 // joinSpare notes that a client needs the spare pool of original, and returns that. Joined is the
 // client's last result. Unless mayOpen is set, the result is nil if there is no such pool yet.
-func joinSpare(original *pgxpool.Pool, joined *sparePool, mayOpen bool) *sparePool {
+func joinSpare(original *pgxpool.Pool, h *home, joined *sparePool, mayOpen bool) *sparePool {
 	spares.Lock()
 	defer spares.Unlock()
 	s := spares.of[original]
@@ -63,7 +67,9 @@ func joinSpare(original *pgxpool.Pool, joined *sparePool, mayOpen bool) *sparePo
 		if err != nil { // Only a size below 1 causes that.
 			return nil
 		}
-		s = &sparePool{original: original, pool: pool, turns: make(chan time.Duration, spareSize), closed: make(chan struct{})}
+		s = &sparePool{original: original, pool: pool, home: h}
+		s.hooked, s.dialer = hasHooks(original, config), dialerOf(config.ConnConfig)
+		s.turns, s.closed = make(chan time.Duration, spareSize), make(chan struct{})
 		s.open, s.stop = context.WithCancel(context.Background())
 		for range spareSize {
 			s.turns <- 0
@@ -117,7 +123,7 @@ func (s *sparePool) stopIf(cond func() bool) bool {
 	return s.open.Err() != nil
 }
 
-// acquire returns a connection that reaches the server, or none. An attempt outlasts ctx, so that a
+// acquire returns a connection that reaches the database, or none. An attempt outlasts ctx, so that a
 // refusal is noticed, and a connection that comes late serves the next request.
 func (s *sparePool) acquire(ctx context.Context) loan {
 	var pause time.Duration
@@ -133,11 +139,11 @@ func (s *sparePool) acquire(ctx context.Context) loan {
 	defer context.AfterFunc(s.open, cancel)()
 	c, err := s.pool.Acquire(ctx)
 	if err == nil {
-		// A pooler accepts a login although it has no connection to the server, and queues the statement.
-		info, _ := c.Conn().PgConn().CustomData()[connInfoKey].(*connInfo)
-		direct := info != nil && info.direct
-		if direct || c.Ping(ctx) == nil {
-			return loan{conn: c, spare: s}
+		if reached, err := reach(ctx, c.Conn()); err == nil {
+			if !s.hooked || sameDatabase(s.home.latest.Load(), reached, s.dialer) {
+				return loan{conn: c, spare: s}
+			}
+			s.home.learn(s.original) // The application's pool may have moved too.
 		}
 		c.Conn().Close(ctx)
 		c.Release()
@@ -145,4 +151,17 @@ func (s *sparePool) acquire(ctx context.Context) loan {
 	pause = min(max(2*pause, minSparePause), maxSparePause)
 	time.AfterFunc(pause, func() { s.turns <- pause })
 	return loan{}
+}
+
+// reach returns the target of c, once that is known to reply.
+func reach(ctx context.Context, c *pgx.Conn) (*target, error) {
+	// A pooler accepts a login although it has no connection to the server, and queues the statement.
+	if info := knownInfo(c); info != nil && !info.direct {
+		return info.target, c.Ping(ctx)
+	}
+	info, err := connInfoOf(ctx, c, false)
+	if err != nil {
+		return nil, err
+	}
+	return info.target, nil
 }

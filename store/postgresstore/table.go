@@ -117,7 +117,7 @@ func Schema(url string) (string, error) {
 // would not exclude each other.
 func (b *backend) locate(ctx context.Context) (t table, namesakes int, err error) {
 	t = b.table
-	all, err := b.query(ctx, load("locate"), t.name, t.name+sqlstore.MetaSuffix)
+	all, err := b.query(t.onSearchPath(ctx), load("locate"), t.name, t.name+sqlstore.MetaSuffix)
 	if err != nil {
 		return t, 0, err
 	}
@@ -219,7 +219,7 @@ func (b *backend) CheckCreate(ctx context.Context) error {
 		return err
 	}
 	t := b.table
-	rights, err := b.query(ctx, load("may_create"), t.schema, strconv.FormatBool(t.qualified), t.locks(), t.meta())
+	rights, err := b.query(t.onSearchPath(ctx), load("may_create"), t.schema, strconv.FormatBool(t.qualified), t.locks(), t.meta())
 	if err == nil && !rights[0].bool(0) {
 		return refused("the schema is missing, or the user may not create tables in it; %s", createRemedy(insufficientPrivilege))
 	}
@@ -229,7 +229,7 @@ func (b *backend) CheckCreate(ctx context.Context) error {
 // create runs ddl, which creates the named tables for t.
 func (b *backend) create(ctx context.Context, t table, name, ddl string) error {
 	script := t.load("before_create", "{qualified}", strconv.FormatBool(t.qualified)).text + ddl
-	_, err := b.query(ctx, statement{text: script})
+	_, err := b.query(t.onSearchPath(ctx), statement{text: script})
 	if code := sqlState(err); code == insufficientPrivilege || code == invalidSchema {
 		return fmt.Errorf("%w: cannot create the %s: %s; %s", driver.ErrRefused, name, describe(err), createRemedy(code))
 	}

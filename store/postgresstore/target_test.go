@@ -1,0 +1,220 @@
+package postgresstore
+
+import (
+	"context"
+	"errors"
+	"net"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"time"
+	"weak"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+// awaitTarget waits until the pool's clients know where it leads.
+func (a *appPool) awaitTarget() {
+	testutil.Eventually(a.tb, "the pool's target", func() bool {
+		h, ok := homes.Load(weak.Make(a.Pool))
+		return ok && h.(*home).latest.Load() != nil
+	})
+}
+
+// connectTo returns a hook that sends new connections to the URL that it gets from url.
+func connectTo(url func() string) func(*pgxpool.Config) {
+	return func(config *pgxpool.Config) {
+		config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+			to, err := pgx.ParseConfig(url())
+			if err == nil {
+				*c = *to
+			}
+			return err
+		}
+	}
+}
+
+func fixed(url string) func() string { return func() string { return url } }
+
+func dialing(addr string) func(*pgxpool.Config) {
+	return func(config *pgxpool.Config) {
+		config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+			c.DialFunc = func(context.Context, string, string) (net.Conn, error) { return net.Dial("tcp", addr) }
+			return nil
+		}
+	}
+}
+
+func inSchema(name string) func(*pgxpool.Config) {
+	return func(config *pgxpool.Config) {
+		config.AfterConnect = func(ctx context.Context, c *pgx.Conn) error {
+			_, err := c.Exec(ctx, "SET search_path = "+name)
+			return err
+		}
+	}
+}
+
+func withoutHooks(c *pgxpool.Config) { c.BeforeConnect, c.AfterConnect = nil, nil }
+
+// reconfigured returns a pool of one connection, whose Config has since been changed for another.
+func (p place) reconfigured(first, next func(*pgxpool.Config)) *appPool {
+	var config *pgxpool.Config
+	pool := p.appPool(1, first, func(c *pgxpool.Config) { config = c })
+	next(config)
+	return pool
+}
+
+// wantNoGrant gives a request for a held lock the time to use a spare connection.
+func (s store) wantNoGrant(name string) {
+	s.tb.Helper()
+	ctx, cancel := context.WithTimeout(lockerr.WithDue(s.tb.Context(), time.Now()), 500*time.Millisecond)
+	defer cancel()
+	_, err := s.Try(ctx, request(name))
+	_, busy := errors.AsType[*driver.Busy](err)
+	if !busy && !errors.Is(err, context.DeadlineExceeded) {
+		s.tb.Errorf("the request for a held lock returned %v", err)
+	}
+}
+
+func TestSparePoolOfAReusedConfigGrantsNoHeldLock(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Shared(t)
+	url, other := server.DatabaseURL(t), server.DatabaseURL(t)
+	for _, schema := range []string{"a", "b"} {
+		p := place{TB: t, admin: url, base: url, role: schema}
+		p.exec("CREATE SCHEMA " + schema)
+		p.open().acquire("creates the tables")
+	}
+	elsewhere := connectTo(fixed(other))
+	for name, tt := range map[string]struct{ first, next func(*pgxpool.Config) }{
+		"database":     {elsewhere, connectTo(fixed(url + "&search_path=b"))},
+		"schema":       {inSchema("a"), inSchema("b")},
+		"added hook":   {withoutHooks, elsewhere},
+		"removed hook": {elsewhere, withoutHooks},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := place{TB: t, admin: url, base: url + "&search_path=a"}
+			used, unused := p.reconfigured(tt.first, tt.next), p.reconfigured(tt.first, tt.next)
+			p.adopt(NewStore(used.Pool, nil)).acquire(name)
+			for _, pool := range []*appPool{used, unused} {
+				pool.exhaust()
+				p.adopt(NewStore(pool.Pool, nil)).wantNoGrant(name)
+			}
+		})
+	}
+}
+
+func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
+	t.Parallel()
+	old := pgtest.Start(t, pgtest.Options{})
+	base := newPlace(t, old)
+	base.open().acquire("creates the tables")
+	promoted := old.StartReplica(t)
+	promoted.CatchUp(t)
+	promoted.Promote(t)
+	oldURL, newURL := base.base, base.via(promoted.Addr()).base
+	run := func(name string, f func(p place, name string)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := base
+			p.TB = t
+			f(p, name)
+		})
+	}
+
+	for name, hooks := range map[string][2]func(*pgxpool.Config){
+		"reused Config with an address": {connectTo(fixed(oldURL)), connectTo(fixed(newURL))},
+		"reused Config with a dialer":   {dialing(old.Addr()), dialing(promoted.Addr())},
+	} {
+		run(name, func(p place, name string) {
+			pool := p.reconfigured(hooks[0], hooks[1])
+			s := p.borrow(pool)
+			s.acquire(name)
+			pool.Reset()
+			pool.exhaust()
+			s.wantNoGrant(name)
+		})
+	}
+	run("failover behind one address", func(p place, name string) {
+		link := servertest.NewLink(p, old.Addr())
+		pool := p.via(link.Addr()).appPool(1)
+		s := p.borrow(pool)
+		s.acquire(name)
+		c, err := pool.Acquire(p.Context())
+		check(p, err)
+		defer c.Release()
+		link.Redirect(promoted.Addr())
+		s.wantNoGrant(name)
+		c.Conn().Close(p.Context()) // The pool lends nothing from here on.
+		check(p, s.trySoon(name))
+	})
+	run("failover by a hook", func(p place, name string) {
+		var url atomic.Value
+		url.Store(oldURL)
+		pool := p.appPool(1, connectTo(func() string { return url.Load().(string) }))
+		s, release := p.borrowExhausted(pool)
+		check(p, s.trySoon("before"))
+		url.Store(newURL)
+		pool.Reset()
+		release()
+		p.borrow(pool).acquire(name)
+		pool.exhaust()
+		err := s.trySoon(name)
+		if _, busy := errors.AsType[*driver.Busy](err); !busy {
+			p.Errorf("the request for a held lock returned %v", err)
+		}
+	})
+}
+
+func TestFullPoolWithoutHooksServesItsFirstClient(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	pool := p.appPool(1, withoutHooks)
+	pool.exhaust()
+	check(t, p.borrow(pool).trySoon("a"))
+}
+
+func TestTargetIsLearnedWithoutARequestAndOutlastsItsClient(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	pool := p.appPool(1)
+	release, first := pool.exhaust(), p.borrow(pool)
+	release()
+	pool.awaitTarget()
+	check(t, first.Close(t.Context()))
+	pool.exhaust()
+	check(t, p.borrow(pool).trySoon("a"))
+}
+
+func TestKnownTableIsServedOnAnySearchPath(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	pool := p.reconfigured(inSchema("a"), inSchema("b"))
+	s, _ := p.borrowExhausted(pool)
+	check(t, s.trySoon("a"))
+}
+
+func TestHomeEndsWithItsPool(t *testing.T) {
+	t.Parallel()
+	config, err := pgxpool.ParseConfig(shared(t).base)
+	check(t, err)
+	inSchema("a")(config)
+	pool, err := pgxpool.NewWithConfig(t.Context(), config)
+	check(t, err)
+	key := weak.Make(pool)
+	borrowPool(pool).Close()
+	pool.Close()
+	testutil.Eventually(t, "the end of the home", func() bool {
+		runtime.GC()
+		_, ok := homes.Load(key)
+		return !ok
+	})
+}
