@@ -28,6 +28,13 @@ func onFullPool(t *testing.T, pipelinePool int, f func(*testing.T, *holdfast.Cli
 		"single": func(t *testing.T) redis.UniversalClient {
 			return redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), PoolSize: smallPool, PipelinePoolSize: pipelinePool})
 		},
+		"MaxActiveConns": func(t *testing.T) redis.UniversalClient {
+			return redis.NewClient(&redis.Options{Addr: redistest.Shared(t).Addr(), MaxActiveConns: smallPool, PipelinePoolSize: pipelinePool})
+		},
+		"cluster with MaxActiveConns": func(t *testing.T) redis.UniversalClient {
+			addrs := redistest.SharedCluster(t).Addrs()
+			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, MaxActiveConns: smallPool, PipelinePoolSize: pipelinePool})
+		},
 		"cluster": func(t *testing.T) redis.UniversalClient {
 			addrs := redistest.SharedCluster(t).Addrs()
 			return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, PoolSize: smallPool, PipelinePoolSize: pipelinePool})
@@ -54,22 +61,30 @@ func onFullPool(t *testing.T, pipelinePool int, f func(*testing.T, *holdfast.Cli
 			if err != nil {
 				t.Fatal(err)
 			}
-			for range smallPool {
-				wg.Go(func() { rdb.BLPop(t.Context(), 0, prefix+"jobs") })
+			for range 2 * smallPool { // Concurrent dials can exceed MaxActiveConns.
+				wg.Go(func() {
+					// At MaxActiveConns, a command fails instead of waiting for a connection.
+					for errors.Is(rdb.BLPop(t.Context(), 0, prefix+"jobs").Err(), redis.ErrPoolExhausted) {
+						time.Sleep(time.Millisecond)
+					}
+				})
 			}
 			f(t, c, lease)
 		})
 	}
 }
 
-func namesPool(err error) bool {
+func namesPool(t *testing.T, err error) bool {
+	if strings.HasSuffix(t.Name(), "MaxActiveConns") {
+		return err != nil && strings.Contains(err.Error(), "MaxActiveConns")
+	}
 	return err != nil && strings.Contains(err.Error(), "pool (4) are in use")
 }
 
 func TestLeaseOutlastsAFullPool(t *testing.T) {
 	onFullPool(t, 0, func(t *testing.T, c *holdfast.Client, lease *holdfast.Lease) {
 		time.Sleep(7 * time.Second)
-		if _, err := c.Mutex("other", nil).TryLock(t.Context()); !namesPool(err) {
+		if _, err := c.Mutex("other", nil).TryLock(t.Context()); !namesPool(t, err) {
 			t.Errorf("TryLock returned %v", err)
 		}
 		time.Sleep(7 * time.Second)
@@ -82,7 +97,7 @@ func TestLeaseOutlastsAFullPool(t *testing.T) {
 func TestLossNamesAFullPoolThatHasNoSecondOne(t *testing.T) {
 	onFullPool(t, -1, func(t *testing.T, _ *holdfast.Client, lease *holdfast.Lease) {
 		testutil.Receive(t, "the loss", lease.Context().Done())
-		if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !namesPool(err) {
+		if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !namesPool(t, err) {
 			t.Errorf("the lease ended with %v", err)
 		}
 	})

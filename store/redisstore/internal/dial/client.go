@@ -57,6 +57,14 @@ func OptionsOf(c Client) *redis.Options {
 	return nil
 }
 
+// PoolLimit returns how many connections of a pool can be in use, and the option that says so.
+func PoolLimit(o *redis.Options) (conns int, option string) {
+	if o.MaxActiveConns > 0 && o.MaxActiveConns <= o.PoolSize {
+		return o.MaxActiveConns, "MaxActiveConns"
+	}
+	return o.PoolSize, "PoolSize"
+}
+
 // UserOf returns the ACL user of c, or "" if a wrapper hides it.
 //
 //go:noinline

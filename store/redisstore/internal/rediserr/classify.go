@@ -70,7 +70,9 @@ func classify(err error, src Source) error {
 		return classifyReply(reply.Error(), src)
 	case errors.As(err, &op) && op.Op == "dial":
 		return src.wrap(driver.ErrUnavailable, err, dialRemedy(err, src))
-	case errors.Is(err, redis.ErrPoolTimeout), errors.Is(err, redis.ErrPoolExhausted):
+	case errors.Is(err, redis.ErrPoolExhausted):
+		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load", "use a Redis client with a larger MaxActiveConns"})
+	case errors.Is(err, redis.ErrPoolTimeout):
 		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load", "use a Redis client with a larger PoolSize"})
 	}
 	r := tlsRemedy(err, src)

@@ -45,8 +45,9 @@ func (n *Node) blamePool(err error) error {
 	if err == nil || !errors.Is(err, context.DeadlineExceeded) || !n.poolExhausted() {
 		return err
 	}
-	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use; if the application keeps them busy, give Holdfast a client of its own",
-		err, dial.OptionsOf(n.rdb).PoolSize)
+	limit, option := dial.PoolLimit(dial.OptionsOf(n.rdb))
+	return fmt.Errorf("%w: all connections of the Redis client's pool (%d) are in use, which is its %s; if the application keeps them busy, give Holdfast a client of its own",
+		err, limit, option)
 }
 
 // poolExhausted reports whether the pool is the user's, and all its connections are in use.
@@ -55,8 +56,9 @@ func (n *Node) poolExhausted() bool {
 	if !n.borrowed || o == nil {
 		return false
 	}
+	limit, _ := dial.PoolLimit(o)
 	stats := n.poolStats(false)
-	return int(stats.TotalConns)-int(stats.IdleConns) >= o.PoolSize
+	return int(stats.TotalConns)-int(stats.IdleConns) >= limit
 }
 
 // execBesideUser is like execAll. While the user's pool is exhausted it sends a pipeline, for which
