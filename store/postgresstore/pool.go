@@ -234,10 +234,13 @@ func exhausted(size int, err error) error {
 
 // listenConfig runs the pool's hook, which may supply a new password.
 func (d *poolDatabase) listenConfig(ctx context.Context) (*pgx.ConnConfig, error) {
-	_, err := d.connRunner.listenConfig(ctx)
+	latest, err := d.connRunner.listenConfig(ctx)
 	config := d.pool.Config()
 	if err == nil && config.BeforeConnect != nil {
 		err = config.BeforeConnect(ctx, config.ConnConfig)
+	}
+	if err == nil && !d.OwnsPool() && !sameAddress(latest, config.ConnConfig) { // The hook is another pool's; see target.go.
+		return latest, nil
 	}
 	return config.ConnConfig, err
 }

@@ -36,6 +36,10 @@ func routeOf(c *pgx.ConnConfig) string {
 	return fmt.Sprintf("%q", parts)
 }
 
+func sameAddress(a, b *pgx.ConnConfig) bool {
+	return a.Host == b.Host && a.Port == b.Port && a.Database == b.Database
+}
+
 // dialerOf identifies the code that connects to an address.
 func dialerOf(c *pgx.ConnConfig) string { return fmt.Sprintf("%p %p", c.LookupFunc, c.DialFunc) }
 

@@ -218,3 +218,17 @@ func TestHomeEndsWithItsPool(t *testing.T) {
 		return !ok
 	})
 }
+
+func TestListenerOfAReusedConfigReachesThePoolsDatabase(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	d := borrowPool(p.reconfigured(withoutHooks, connectTo(fixed(pgtest.Shared(t).DatabaseURL(t)))).Pool)
+	defer d.Close()
+	_, err := d.query(t.Context(), load("status"))
+	check(t, err)
+	config, err := d.listenConfig(t.Context())
+	check(t, err)
+	if want := p.exec("SELECT current_database()"); config.Database != want {
+		t.Errorf("the listener connects to %q, want %q", config.Database, want)
+	}
+}
