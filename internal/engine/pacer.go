@@ -16,18 +16,18 @@ import (
 )
 
 // A pacer limits the attempts in flight on a driver.Pacer. The others wait in line for a slot.
+// The section "Bursts" of README.md lists its rules.
 type pacer struct {
 	engine *Engine
 
 	mu        sync.Mutex // guards the fields below and all slots
 	initial   int        // the store's limit for the start of a burst
-	limit     int
+	limit     slotLimit
 	inFlight  int
 	sending   map[string]int       // the attempts in flight, by name
 	lines     [lineCount]list.List // of *slot
 	nextLine  int
 	byName    map[string][]*slot // those in line
-	best      time.Duration      // the lowest latency since no attempt was in flight
 	repliedAt time.Time
 	cutAt     time.Time
 	outage    error // why an attempt could not reach the store since its latest reply, or nil
@@ -41,9 +41,6 @@ const (
 	lineCount
 )
 
-// minSlots is the limit below which timeouts do not cut it.
-const minSlots = 4
-
 // A slot is one attempt's place in line, and then its permission to be sent.
 //
 // The attempt's timeout counts from the store's latest reply, or from the arrival if that is later.
@@ -55,6 +52,7 @@ type slot struct {
 	timeout time.Duration
 	start   time.Time     // of the timeout
 	latest  time.Time     // the fixed deadline; zero if there is none
+	due     time.Time     // the deadline of the caller's context, or zero
 	changed chan struct{} // nil unless the attempt has had to wait
 
 	line    int
@@ -73,7 +71,7 @@ func newPacer(e *Engine) *pacer {
 	if !ok {
 		return nil
 	}
-	p := &pacer{engine: e, initial: math.MaxInt32, limit: math.MaxInt32, byName: make(map[string][]*slot)}
+	p := &pacer{engine: e, initial: math.MaxInt32, limit: slotLimit{slots: math.MaxInt32}, byName: make(map[string][]*slot)}
 	p.sending = make(map[string]int)
 	store.Pace(p.set)
 	return p
@@ -83,27 +81,27 @@ func (p *pacer) set(attempts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.initial = max(attempts, 1)
-	p.limit = p.initial
+	p.limit.slots = p.initial
 	p.admitLocked()
 }
 
 // enter returns a slot, which the caller must leave. If the slot is in line, it must wait first.
-func (p *pacer) enter(name string, timeout time.Duration, line int) (s *slot, inLine bool) {
-	s = &slot{pacer: p, name: name, timeout: timeout, start: time.Now()}
+func (p *pacer) enter(name string, timeout time.Duration, due time.Time, line int) (s *slot, inLine bool) {
+	s = &slot{pacer: p, name: name, timeout: timeout, start: time.Now(), due: due}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.inFlight == 0 {
 		// The server may have become slow since the last burst. After timeouts, however, the
 		// burst has not ended: its calls only pause before their retries.
-		p.best = 0
+		p.limit = slotLimit{slots: p.limit.slots}
 		burstEnded := s.start.Sub(p.cutAt) > 2*p.engine.timeout
-		if p.limit > p.initial || burstEnded {
-			p.limit = p.initial
+		if p.limit.slots > p.initial || burstEnded {
+			p.limit.slots = p.initial
 		}
 	}
 	// The calls for one name, whose requests may hang, must not keep out all others.
-	crowdedOut := p.sending[name] == 0 && len(p.sending) < min(p.limit, minSlots)
-	if p.inFlight < p.limit || crowdedOut {
+	crowdedOut := p.sending[name] == 0 && len(p.sending) < min(p.limit.slots, minSlots)
+	if p.inFlight < p.limit.slots || crowdedOut {
 		s.admitLocked()
 		return s, false
 	}
@@ -150,28 +148,37 @@ func (p *pacer) admitLocked() {
 		}
 		p.outage = nil
 	}
-	for p.outage == nil && p.inFlight < p.limit && len(p.byName) > 0 {
+	for p.outage == nil && p.inFlight < p.limit.slots && len(p.byName) > 0 {
 		p.nextLine = (p.nextLine + 1) % lineCount
 		line := &p.lines[p.nextLine]
 		if line.Len() == 0 {
 			continue
 		}
-		// Attempts with little time left would time out in quick succession, and each would add
+		// Attempts with little time left would fail in quick succession, and each would add
 		// to the server's backlog. The latest arrival has the most.
 		s := line.Front().Value.(*slot)
-		if left := s.timeLeftLocked(); left > 0 && left < s.timeout/2 {
+		if left := s.timeLeftOrFailLocked(); left > 0 && s.tooLateLocked(left) {
 			s = line.Back().Value.(*slot)
 		}
-		if s.timeLeftLocked() > 0 {
+		if s.timeLeftOrFailLocked() > 0 {
 			s.admitLocked()
 			s.endWaitLocked(nil)
 		}
 	}
 }
 
+// tooLateLocked reports whether s would probably get no reply within left, or before its caller leaves.
+func (s *slot) tooLateLocked(left time.Duration) bool {
+	needed := s.pacer.limit.allowance(s)
+	callerLeft := time.Until(s.due)
+	// Once the caller has left, s serves the name's next one.
+	callerLeaves := callerLeft > 0 && callerLeft < needed
+	return callerLeaves || left < max(needed, share(s.timeout, usefulShare))
+}
+
 func (s *slot) admitLocked() {
 	p := s.pacer
-	p.inFlight, s.limit = p.inFlight+1, p.limit
+	p.inFlight, s.limit = p.inFlight+1, p.limit.slots
 	p.sending[s.name]++
 }
 
@@ -206,8 +213,8 @@ func (s *slot) deadline(timeout time.Duration) time.Time {
 	return clock.Earlier(s.start.Add(timeout), s.latest)
 }
 
-// timeLeftLocked returns how much longer s may wait in line. If that time is up, it fails s.
-func (s *slot) timeLeftLocked() time.Duration {
+// timeLeftOrFailLocked returns how much longer s may wait in line. If that time is up, it fails s.
+func (s *slot) timeLeftOrFailLocked() time.Duration {
 	if s.element == nil {
 		return 0
 	}
@@ -227,7 +234,7 @@ func (s *slot) wait(ctx context.Context) bool {
 		if s.element != nil && p.engine.tasks.open.Err() != nil {
 			s.endWaitLocked(driver.ErrClosed)
 		}
-		left := s.timeLeftLocked()
+		left := s.timeLeftOrFailLocked()
 		p.mu.Unlock()
 		if left <= 0 {
 			return true
@@ -273,7 +280,7 @@ func (s *slot) record(ctx context.Context, latency time.Duration, err error) {
 	switch {
 	case err == nil, busy, lockerr.IsPermanent(err), errors.Is(err, driver.ErrTemporary):
 		p.repliedAt, p.outage = now, nil
-		p.raiseLocked(s, latency)
+		p.limit.onReply(s, latency, len(p.byName) > 0)
 	case ctx.Err() == context.DeadlineExceeded:
 		p.cutLocked(s, latency, now)
 	case ctx.Err() == nil && errors.Is(err, driver.ErrUnavailable):
@@ -281,26 +288,22 @@ func (s *slot) record(ctx context.Context, latency time.Duration, err error) {
 	}
 }
 
-// raiseLocked adds a slot if one is needed, unless replies would then take too long. It assumes the
-// worst: that the latency grows in proportion to the limit. The tolerated latency always exceeds the
-// best one, so the limit keeps growing if the delay is not the client's doing.
-func (p *pacer) raiseLocked(s *slot, latency time.Duration) {
-	if p.best == 0 || latency < p.best {
-		p.best = latency
-	}
-	tolerated := max(s.timeout/3, p.best+(s.timeout-p.best)/6)
-	if len(p.byName) > 0 && float64(p.limit)*latency.Seconds() < float64(s.limit)*tolerated.Seconds() {
-		p.limit++
-	}
-}
-
-// cutLocked lowers the limit after a timeout, once for the attempts that were in flight together. It
-// cuts deeply, because the server still has to work through them. An attempt that had little company
-// or little time says nothing about the load.
+// cutLocked lowers the limit after a timeout, once for the attempts that were in flight together. An
+// attempt says nothing about the load if it had little company or little time, or if the others are
+// answered in good time.
 func (p *pacer) cutLocked(s *slot, latency time.Duration, now time.Time) {
-	showsLoad := p.inFlight > minSlots && latency >= s.timeout/2
-	sentAfterLastCut := now.Sub(p.cutAt) >= max(latency, p.engine.timeout/3)
+	needed := share(s.timeout, usefulShare)
+	if now.Sub(p.repliedAt) < latency { // The replies meanwhile show how long an attempt takes.
+		needed = max(needed, p.limit.allowance(s))
+	}
+	if p.inFlight <= minSlots || latency < needed {
+		return
+	}
+	p.limit.observe(s, s.timeout)
+	showsLoad := p.limit.timeouts > floodShare
+	sentAfterLastCut := now.Sub(p.cutAt) >= max(latency, share(p.engine.timeout, promptShare))
 	if showsLoad && sentAfterLastCut {
-		p.limit, p.cutAt = min(p.limit, max(p.inFlight/4, minSlots)), now
+		p.limit.lowerTo(p.inFlight / cutDivisor)
+		p.cutAt = now
 	}
 }

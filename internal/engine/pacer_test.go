@@ -34,11 +34,13 @@ func (e *env) paced(n slots) *client {
 
 // throttle makes the server handle one request at a time. An attempt takes it d, and a renewal or
 // a release a tenth of that.
-func (c *client) throttle(d time.Duration) {
+func (c *client) throttle(d time.Duration) { c.net.Plan(throttled(d)) }
+
+func throttled(d time.Duration) func(drivertest.Call) drivertest.Fault {
 	var mu sync.Mutex
 	var busyUntil time.Time
 	cost := map[drivertest.Method]time.Duration{drivertest.Try: d, drivertest.Renew: d / 10, drivertest.Release: d / 10}
-	c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+	return func(call drivertest.Call) drivertest.Fault {
 		mu.Lock()
 		defer mu.Unlock()
 		if cost[call.Method] == 0 {
@@ -47,7 +49,7 @@ func (c *client) throttle(d time.Duration) {
 		delay := max(0, time.Until(busyUntil)) + cost[call.Method]
 		busyUntil = time.Now().Add(delay)
 		return drivertest.Fault{After: delay}
-	})
+	}
 }
 
 type outcome struct {

@@ -20,7 +20,7 @@ func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
 		line = resumedLine
 	}
 	now := time.Now()
-	a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), line)
+	a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), w.due, line)
 	if inLine {
 		q.status.beginRequest()
 		q.status.slot, a.slot.discounted = a.slot, now
@@ -54,7 +54,7 @@ func (status *storeStatus) discountLineLocked() {
 // sendSoon is send for TryLock, which waits for a slot only within its one timeout.
 func (r *requester) sendSoon(ctx, caller context.Context) (*hold, error) {
 	if e := r.engine; e.pacer != nil {
-		s, inLine := e.pacer.enter(r.key.Name, r.cfg.requestTimeout(e.timeout), hurriedLine)
+		s, inLine := e.pacer.enter(r.key.Name, r.cfg.requestTimeout(e.timeout), r.due, hurriedLine)
 		if inLine && !s.wait(ctx) {
 			return nil, lockerr.FromContext(ctx)
 		}
