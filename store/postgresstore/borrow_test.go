@@ -322,6 +322,7 @@ func TestOwnStatementsOpenNoSparePool(t *testing.T) {
 	pool := shared(t).appPool(1)
 	d := borrowPool(pool.Pool)
 	defer d.Close()
+	pool.awaitTarget()
 	own, err := d.acquire(t.Context())
 	check(t, err)
 	defer own.Release()

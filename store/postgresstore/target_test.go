@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -165,12 +166,15 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		url.Store(newURL)
 		pool.Reset()
 		release()
-		p.borrow(pool).acquire(name)
+		d := borrowPool(pool.Pool)
+		defer d.Close()
+		testutil.Eventually(p, "a request on the new server", func() bool {
+			_, err := d.query(p.Context(), load("status"))
+			return err == nil && strings.Contains(d.borrower.home.latest.Load().route, servertest.Port(promoted.Addr()))
+		})
 		pool.exhaust()
-		err := s.trySoon(name)
-		if _, busy := errors.AsType[*driver.Busy](err); !busy {
-			p.Errorf("the request for a held lock returned %v", err)
-		}
+		check(p, s.trySoon(name))
+		p.via(promoted.Addr()).open().wantNoGrant(name)
 	})
 }
 
