@@ -47,6 +47,12 @@ var sqlMutants = []mutant{
 	{"sqlstore confirms a renewal of another's hold", test{postgres, "TestConformance/ownership/renew"}, []edit{
 		{sqlstore + "store.go", "case c.Applied:", "case c.Applied || c.Row.live():"},
 	}},
+	{"a spare connection may reach any server", test{postgres, "TestSparePoolFollowsOnlyItsPoolToAnotherServer"}, []edit{
+		{postgres + "target.go", "own.server == spare.server", "true"},
+	}},
+	{"a spare connection may have any search path", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
+		{postgres + "borrow.go", "!c.spare.hooked", "true"},
+	}},
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
 	}},
