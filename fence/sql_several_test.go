@@ -33,13 +33,14 @@ func TestMySQLGuardForSeveralLocksIsRightInItsFirstTransaction(t *testing.T) {
 	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
 	must(d.Exec("CREATE TABLE data AS SELECT 0 AS n"))
 	var n int
-	want(t, transfer(ctx, must(newTransferGuard(ctx, d.DB)), token(1), fence.Token("b", 1), func(tx *sql.Tx) error {
+	g := must(newTransferGuard(ctx, d.DB))
+	want(t, transfer(ctx, g, token(1), fence.Token("b", 1), func(tx *sql.Tx) error {
 		must(d.Exec("UPDATE data SET n = 1"))
 		return tx.QueryRow("SELECT n FROM data").Scan(&n)
 	}), nil)
 	equal(t, "the number after leading fences", n, 1)
 
-	g := must(newTransferGuard(ctx, d.DB))
+	g = must(newTransferGuard(ctx, d.DB))
 	err := g.Do(ctx, token(1), func(tx *sql.Tx) error {
 		must(tx.Exec("SELECT n FROM data"))
 		want(t, g.Do(ctx, fence.Token("b", 2), doNothing), nil)
