@@ -38,8 +38,13 @@ var sidelines = []sideline{
 	{name: "burst", burst: true},
 }
 
-// maxStandstill is the time in which other calls and waiters must go on.
-const maxStandstill = 15 * time.Second
+const (
+	// maxStandstill is the time in which other calls must go on.
+	maxStandstill = 15 * time.Second
+	// maxWakeUp is the same for a waiter. A subscription of Redlock ends after 13 s of silence, and
+	// the request that follows may meet another dead connection.
+	maxWakeUp = 20 * time.Second
+)
 
 // A firewall forgets the connections of twenty clients for each TTL, each at another moment between
 // two renewals. New connections work. With the short TTL it happens twice, because a client may
@@ -166,7 +171,7 @@ func (f *forgotten) callAcross(ctx context.Context, prefix string, dead <-chan s
 
 // waitAcross waits for a lock whose release is announced on a dead connection.
 func (f *forgotten) waitAcross(ctx context.Context, name string, dead <-chan struct{}) error {
-	ctx, cancel := context.WithTimeout(ctx, f.moment+maxStandstill)
+	ctx, cancel := context.WithTimeout(ctx, f.moment+maxWakeUp)
 	defer cancel()
 	wanted := kind{name: name, mode: mutex}
 	l, err := wanted.lock(ctx, f.direct)
