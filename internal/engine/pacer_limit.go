@@ -25,6 +25,8 @@ const (
 	riseShare = 1.0 / 4
 	// latencyMargin is the factor by which the next replies may be slower than the last ones.
 	latencyMargin = 1.5
+	// minTrial is the least factor by which a trial may raise the latency, which noise would hide.
+	minTrial = 1.2
 	// retreatPower takes back more slots than were added, so that a fleet's limits do not creep up.
 	retreatPower = 1.5
 	// minRetreat is the factor below which a rise counts as noise.
@@ -85,14 +87,16 @@ func (l *slotLimit) onReply(s *slot, latency time.Duration, needed bool) {
 	if !l.proven() || good || enough {
 		l.best = l.mean
 	}
-	if l.mean.latency > l.best.latency+riseShare*(timeout-l.best.latency) {
+	tolerated := max(minTrial*l.best.latency, l.best.latency+riseShare*(timeout-l.best.latency))
+	if l.mean.latency > tolerated {
 		l.retreat()
 	} else if needed && l.hasRoom(s, latency) {
 		l.slots++
 	}
 }
 
-// hasRoom reports whether another slot is safe, even if the latency grows in proportion to the limit.
+// hasRoom reports whether to try another slot. It assumes the worst: that the latency grows in
+// proportion to the limit.
 func (l *slotLimit) hasRoom(s *slot, latency time.Duration) bool {
 	prompt := promptShare * s.timeout.Seconds()
 	if !l.proven() {
@@ -100,7 +104,8 @@ func (l *slotLimit) hasRoom(s *slot, latency time.Duration) bool {
 	}
 	worst := l.mean.latency * float64(l.slots) / l.mean.slots
 	halfwayToTimeout := (l.mean.latency + s.timeout.Seconds()) / 2
-	return worst < max(prompt, min(latencyMargin*l.mean.latency, halfwayToTimeout))
+	trial := min(latencyMargin*l.mean.latency, halfwayToTimeout)
+	return worst < max(prompt, trial, minTrial*l.mean.latency)
 }
 
 // retreat lowers the limit as far as its own growth explains the latency's. The rest of the rise is

@@ -87,3 +87,14 @@ func TestRareTimeoutsAmongRepliesDoNotCutTheLimit(t *testing.T) {
 		traffic.Steady(e, c.Client, 20, traffic.Phase{Name: "lossy", Seconds: 20, Percent: 95})
 	})
 }
+
+func TestLimitGrowsAfterTheLatencyJumpsCloseToTheTimeout(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.paced(16)
+		traffic.Steady(e, c.Client, 20,
+			traffic.Phase{Name: "fast", Begin: c.attemptsTake(60 * time.Millisecond), Seconds: 2, Percent: 100},
+			traffic.Phase{Name: "slow", Begin: c.attemptsTake(2800 * time.Millisecond), Seconds: 30},
+			traffic.Phase{Name: "still slow", Seconds: 5, Percent: 95},
+		)
+	})
+}

@@ -1,7 +1,7 @@
 package main
 
 var pacerMutants = []mutant{
-	{"the pacer keeps its best latency", test{engine, "TestLimitFollowsAServerThatChanges"}, []edit{
+	{"the pacer keeps its best latency", test{engine, "TestLimitGrowsAfterTheLatencyJumpsCloseToTheTimeout"}, []edit{
 		{engine + "pacer_limit.go", "\t}\n\tl.best = l.mean\n", "\t}\n"},
 	}},
 	{"the pacer takes no slots back", test{engine, "TestLimitsDoNotCreepUpOnASaturatedServer"}, []edit{
