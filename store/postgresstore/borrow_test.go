@@ -53,16 +53,15 @@ func (a *appPool) exhaust() (release func()) {
 	for range a.Stat().MaxConns() {
 		c, err := a.Acquire(a.tb.Context())
 		check(a.tb, err)
-		check(a.tb, c.Ping(a.tb.Context())) // A pooler assigns a session here.
 		conns = append(conns, c)
+		a.tb.Cleanup(c.Release)
+		check(a.tb, c.Ping(a.tb.Context())) // A pooler assigns a session here.
 	}
-	release = func() {
+	return func() {
 		for _, c := range conns {
 			c.Release()
 		}
 	}
-	a.tb.Cleanup(release)
-	return release
 }
 
 // spare returns the number of connections that are open outside the pool.

@@ -93,9 +93,10 @@ func TestSparePoolOfAReusedConfigGrantsNoHeldLock(t *testing.T) {
 		p.exec("CREATE SCHEMA " + schema)
 		p.open().acquire("creates the tables")
 	}
-	elsewhere := connectTo(fixed(other))
+	pgtest.Exec(t, other, "CREATE SCHEMA a")
+	elsewhere := connectTo(fixed(other + "&search_path=a"))
 	for name, tt := range map[string]struct{ first, next func(*pgxpool.Config) }{
-		"database":     {elsewhere, connectTo(fixed(url + "&search_path=b"))},
+		"database":     {elsewhere, connectTo(fixed(url + "&search_path=a"))},
 		"schema":       {inSchema("a"), inSchema("b")},
 		"added hook":   {withoutHooks, elsewhere},
 		"removed hook": {elsewhere, withoutHooks},

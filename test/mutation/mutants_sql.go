@@ -50,6 +50,9 @@ var sqlMutants = []mutant{
 	{"a spare connection may reach any server", test{postgres, "TestSparePoolFollowsOnlyItsPoolToAnotherServer"}, []edit{
 		{postgres + "target.go", "own.server == spare.server", "true"},
 	}},
+	{"a spare connection may reach any database", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
+		{postgres + "target.go", ", own.database != spare.database", ""},
+	}},
 	{"a spare connection may have any search path", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
 		{postgres + "borrow.go", "!c.spare.hooked", "true"},
 	}},
