@@ -137,7 +137,7 @@ func (p *pool) queryOnce(ctx context.Context, c call, each func(), dest ...any) 
 func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
 	// A sql.Stmt cannot tell a wait for a connection from a wait for the reply. Preparing would
 	// cost a slow renewal another round trip.
-	if c.prepare && !lockerr.IsPatient(ctx) && !p.noPrepare.Load() && !p.noAutocommit.Load() && p.syncWaitBefore.Load() == nil && !p.full() {
+	if c.prepare && !lockerr.IsPatient(ctx) && !p.noPrepare.Load() && !p.noAutocommit.Load() && p.syncWaitBefore.Load() == nil && !p.Full() {
 		if err := p.runPrepared(ctx, c, f); errorNumber(err) != erTooManyPrepared {
 			return p.classify(err)
 		}
@@ -151,7 +151,7 @@ func (p *pool) run(ctx context.Context, c call, f func(runner) error) error {
 	}))
 }
 
-func (p *pool) full() bool {
+func (p *pool) Full() bool {
 	s := p.db.Stats()
 	return s.MaxOpenConnections > 0 && s.InUse >= s.MaxOpenConnections
 }
@@ -172,7 +172,7 @@ func (p *pool) runPrepared(ctx context.Context, c call, f func(runner) error) er
 
 func (p *pool) runText(ctx context.Context, text string, f func(textRunner) error) error {
 	conn, err := p.db.Conn(ctx)
-	if err != nil && ctx.Err() != nil && p.full() {
+	if err != nil && ctx.Err() != nil && p.Full() {
 		err = errPoolFull
 	}
 	if err != nil {

@@ -32,6 +32,7 @@ type database interface {
 	OwnsPool() bool
 	PoolSize() int
 	IdleConns() int
+	Full() bool
 	CloseIdle(keep int)
 	// Close closes the connections that the store has opened.
 	Close()
@@ -165,6 +166,11 @@ func (d *poolDatabase) connect(ctx context.Context) error {
 	return lockerr.Explain(ctx, start, err)
 }
 
+func (d *poolDatabase) Full() bool {
+	stat := d.pool.Stat()
+	return stat.AcquiredConns() == stat.MaxConns()
+}
+
 func (d *poolDatabase) IdleConns() int { return int(d.pool.Stat().IdleConns()) }
 
 func (d *poolDatabase) CloseIdle(keep int) {
@@ -203,8 +209,8 @@ func (d *poolDatabase) query(ctx context.Context, st statement, args ...string) 
 func (d *poolDatabase) queryOnce(ctx context.Context, st statement, args []string) ([]record, error) {
 	c, err := d.acquire(ctx)
 	if err != nil {
-		if stat := d.pool.Stat(); ctx.Err() != nil && !d.OwnsPool() && stat.AcquiredConns() == stat.MaxConns() {
-			return nil, exhausted(int(stat.MaxConns()), err)
+		if ctx.Err() != nil && !d.OwnsPool() && d.Full() {
+			return nil, exhausted(d.PoolSize(), err)
 		}
 		return nil, classify(err, false)
 	}

@@ -22,6 +22,11 @@ func (*sqlDatabase) OwnsPool() bool                { return false }
 func (*sqlDatabase) CloseIdle(int)                 {}
 func (*sqlDatabase) Close()                        {}
 
+func (d *sqlDatabase) Full() bool {
+	stats := d.db.Stats()
+	return stats.InUse > 0 && stats.InUse == stats.MaxOpenConnections
+}
+
 func (d *sqlDatabase) query(ctx context.Context, st statement, args ...string) ([]record, error) {
 	open := func() int { return d.db.Stats().OpenConnections }
 	return skipClosed(ctx, open, func() ([]record, error) { return d.queryOnce(ctx, st, args) })
@@ -55,8 +60,8 @@ func (d *sqlDatabase) queryOnce(ctx context.Context, st statement, args []string
 		return nil, classify(ctx.Err(), true)
 	default:
 	}
-	if stats := d.db.Stats(); stats.InUse > 0 && stats.InUse == stats.MaxOpenConnections {
-		return nil, exhausted(stats.InUse, ctx.Err())
+	if d.Full() {
+		return nil, exhausted(d.PoolSize(), ctx.Err())
 	}
 	return nil, classify(ctx.Err(), false)
 }

@@ -62,11 +62,21 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 	case <-s.tasks.Context().Done():
 		return driver.ErrClosed
 	case <-ctx.Done():
+		cause := s.blamePool(ctx.Err())
 		if b.leave(c) {
-			return fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
+			return fmt.Errorf("%w: %w", driver.ErrUnknown, cause)
 		}
-		return notSent(ctx.Err())
+		return notSent(cause)
 	}
+}
+
+// blamePool names the application's full pool in the timeout of a call that has left its batch, and
+// so misses the backend's error.
+func (s *Store) blamePool(err error) error {
+	if err != context.DeadlineExceeded || s.backend.OwnsPool() || !s.backend.Full() {
+		return err
+	}
+	return fmt.Errorf("all connections of the pool (%d) are in use: %w; give Holdfast a pool of its own", s.backend.PoolSize(), err)
 }
 
 // enqueue adds c to the queue, or returns a flight if the caller has a slot to send it.

@@ -55,6 +55,9 @@ type Pool interface {
 	// IdleConns returns the number of the pool's connections that are not in use.
 	IdleConns() int
 
+	// Full reports whether all connections that the pool may have are in use.
+	Full() bool
+
 	// PoolSize returns the most connections that the pool may have, or 0 if there is no limit.
 	PoolSize() int
 

@@ -12,6 +12,7 @@ import (
 )
 
 func (f *fake) PoolSize() int      { return 0 }
+func (f *fake) Full() bool         { return false }
 func (f *fake) IdleConns() int     { return 0 }
 func (f *fake) OwnsPool() bool     { return true }
 func (f *fake) CloseIdle(keep int) { f.record("keep", keep) }

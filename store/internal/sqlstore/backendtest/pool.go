@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -27,8 +28,14 @@ func ErrorsNameFullPool(t *testing.T, c *holdfast.Client, db *sql.DB) {
 	if err := lease.Check(); !errors.Is(err, holdfast.ErrLost) || !strings.Contains(err.Error(), "a pool of its own") {
 		t.Errorf("the lease ended with %v", err)
 	}
-	if _, err := c.Mutex("other", options).TryLock(t.Context()); err == nil || !strings.Contains(err.Error(), "a pool of its own") {
-		t.Errorf("TryLock returned %v", err)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, name := range []string{"a", "b", "c"} { // All but the first wait in a batch.
+		wg.Go(func() {
+			if _, err := c.Mutex(name, options).TryLock(t.Context()); err == nil || !strings.Contains(err.Error(), "a pool of its own") {
+				t.Errorf("TryLock returned %v", err)
+			}
+		})
 	}
 }
 
