@@ -34,7 +34,7 @@ const (
 type borrower struct {
 	pool     *pgxpool.Pool
 	home     *home
-	hooked   bool         // see hasHooks
+	hooks    hookState
 	borrowed atomic.Int32 // connections of pool that this client has
 
 	mu      sync.Mutex // guards the fields below
@@ -48,7 +48,7 @@ type borrower struct {
 }
 
 func newBorrower(pool *pgxpool.Pool) *borrower {
-	b := &borrower{pool: pool, home: joinHome(pool), hooked: hasHooks(pool, pool.Config())}
+	b := &borrower{pool: pool, home: joinHome(pool), hooks: compareHooks(pool, pool.Config())}
 	if b.lacksTarget() { // By the first request, the pool may be full.
 		b.home.learn(pool)
 	}
@@ -56,7 +56,7 @@ func newBorrower(pool *pgxpool.Pool) *borrower {
 }
 
 // lacksTarget reports whether no spare connection can be used yet.
-func (b *borrower) lacksTarget() bool { return b.hooked && b.home.latest.Load() == nil }
+func (b *borrower) lacksTarget() bool { return b.hooks == changedHooks && b.home.latest.Load() == nil }
 
 type searchPathKey struct{}
 
@@ -215,10 +215,11 @@ func (b *borrower) race(w *borrowing) {
 
 // findsTable reports false if w needs the application's search path, and c has another.
 func (b *borrower) findsTable(w *borrowing, c loan) bool {
-	if !c.spare.hooked || w.ctx.Value(searchPathKey{}) == nil {
+	own := b.home.latest.Load()
+	if own == nil || c.spare.hooks == noHooks || w.ctx.Value(searchPathKey{}) == nil {
 		return true
 	}
-	return b.home.latest.Load().schemas == knownInfo(c.Conn()).target.schemas
+	return own.schemas == knownInfo(c.Conn()).target.schemas
 }
 
 // spareFor returns nil if w needs no spare pool, or cannot use one yet.

@@ -69,13 +69,6 @@ func (a *appPool) spare() int32 { return a.opened.Load() - a.closed.Load() - a.S
 
 func (p place) borrow(a *appPool) store { return p.adopt(NewStore(a.Pool, p.options())) }
 
-// borrowExhausted is like borrow, and exhausts the pool once its target is known.
-func (p place) borrowExhausted(a *appPool) (s store, release func()) {
-	s = p.borrow(a)
-	a.awaitTarget()
-	return s, a.exhaust()
-}
-
 // soon returns a context that ends if a request hangs. The request opens a spare pool early.
 func soon(tb testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(tb.Context(), testutil.Timeout)
@@ -113,11 +106,10 @@ func TestBatchLocksWhileItsTransactionsFillThePool(t *testing.T) {
 	t.Parallel()
 	p, hook := withSchema(t)
 	pool := p.appPool(0, hook)
+	release := pool.exhaust()
 	locks, err := New(pool.Pool, &Options{Client: holdfast.Options{Timeout: testutil.Timeout}})
 	check(t, err)
 	defer locks.Close(t.Context())
-	pool.awaitTarget()
-	release := pool.exhaust()
 
 	ctx, errs := soon(t), make([]error, 20)
 	var renewed, done sync.WaitGroup
@@ -168,13 +160,12 @@ func TestSparePoolHasTheHooksButNoMinimum(t *testing.T) {
 		}
 	})
 	testutil.Eventually(t, "the minimum", func() bool { return pool.Stat().IdleConns() == 3 })
+	pool.exhaust()
 	d := borrowPool(pool.Pool)
 	defer d.Close()
-	pool.awaitTarget()
-	pool.exhaust()
 	_, err := d.query(context.WithValue(soon(t), tenant{}, true), load("status"))
 	check(t, err)
-	testutil.Eventually(t, "AfterRelease", func() bool { return released.Load() == 2 }) // The first was for the target.
+	testutil.Eventually(t, "AfterRelease", func() bool { return released.Load() == 1 })
 	if _, traced := tracer.pools.Load(d.borrower.spare.pool); !traced || prepared.Load() != 1 || pool.attempts.Load() != 4 {
 		t.Errorf("traced: %v; PrepareConn saw the context %d times, want 1; %d connections, want 4", traced, prepared.Load(), pool.attempts.Load())
 	}
@@ -259,7 +250,7 @@ func TestSparePoolEndsWithTheApplicationsPool(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(1)
-	s, release := p.borrowExhausted(pool)
+	s, release := p.borrow(pool), pool.exhaust()
 	check(t, s.trySoon("a"))
 	release()
 	pool.Close()
@@ -271,7 +262,7 @@ func TestSparePoolGivesWayWhenTheApplicationNeedsAConnection(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(2)
-	s, release := p.borrowExhausted(pool)
+	s, release := p.borrow(pool), pool.exhaust()
 	check(t, s.trySoon("a"))
 	release()
 	c, err := pool.Acquire(t.Context())
@@ -298,10 +289,9 @@ func TestSparePoolEndsWhenIdleAndReturns(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(1)
+	pool.exhaust()
 	d := borrowPool(pool.Pool)
 	defer d.Close()
-	pool.awaitTarget()
-	pool.exhaust()
 	_, err := d.query(soon(t), load("status"))
 	check(t, err)
 	spare := spareOf(pool)
@@ -321,7 +311,6 @@ func TestOwnStatementsOpenNoSparePool(t *testing.T) {
 	pool := shared(t).appPool(1)
 	d := borrowPool(pool.Pool)
 	defer d.Close()
-	pool.awaitTarget()
 	own, err := d.acquire(t.Context())
 	check(t, err)
 	defer own.Release()

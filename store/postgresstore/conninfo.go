@@ -53,7 +53,7 @@ func connInfoOf(ctx context.Context, c *pgx.Conn, owned bool) (*connInfo, error)
 	info.direct = rows[0].int(0) == int64(conn.PID()) // A pooler announces a process ID of its own.
 	info.target = &target{
 		server: rows[0][2], database: rows[0][3], schemas: rows[0][4],
-		route: routeOf(info.config), dialer: dialerOf(info.config), direct: info.direct, closed: conn.CleanupDone(),
+		direct: info.direct, socket: conn.Conn(), closed: conn.CleanupDone(),
 	}
 	prepare := info.direct && info.config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	if owned && prepare {

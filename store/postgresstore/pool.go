@@ -245,8 +245,13 @@ func (d *poolDatabase) listenConfig(ctx context.Context) (*pgx.ConnConfig, error
 	if err == nil && config.BeforeConnect != nil {
 		err = config.BeforeConnect(ctx, config.ConnConfig)
 	}
-	if err == nil && !d.OwnsPool() && !sameAddress(latest, config.ConnConfig) { // The hook is another pool's; see target.go.
+	foreignHook := compareHooks(d.pool, config) == changedHooks
+	if err == nil && foreignHook && !sameAddress(latest, config.ConnConfig) {
 		return latest, nil
 	}
 	return config.ConnConfig, err
+}
+
+func sameAddress(a, b *pgx.ConnConfig) bool {
+	return a.Host == b.Host && a.Port == b.Port && a.Database == b.Database
 }

@@ -36,9 +36,8 @@ var spares = struct {
 // Config, and lends only connections that reach the same database.
 type sparePool struct {
 	original, pool *pgxpool.Pool
-	hooked         bool   // see hasHooks
-	dialer         string // see dialerOf
-	home           *home  // of original
+	hooks          hookState
+	home           *home // of original
 	// turns has an element for each connection that is neither in use nor pausing. That is the
 	// length of its last pause, or 0 after a success.
 	turns  chan time.Duration
@@ -67,8 +66,7 @@ func joinSpare(original *pgxpool.Pool, h *home, joined *sparePool, mayOpen bool)
 		if err != nil { // Only a size below 1 causes that.
 			return nil
 		}
-		s = &sparePool{original: original, pool: pool, home: h}
-		s.hooked, s.dialer = hasHooks(original, config), dialerOf(config.ConnConfig)
+		s = &sparePool{original: original, pool: pool, home: h, hooks: compareHooks(original, config)}
 		s.turns, s.closed = make(chan time.Duration, spareSize), make(chan struct{})
 		s.open, s.stop = context.WithCancel(context.Background())
 		for range spareSize {
@@ -140,7 +138,7 @@ func (s *sparePool) acquire(ctx context.Context) loan {
 	c, err := s.pool.Acquire(ctx)
 	if err == nil {
 		if reached, err := reach(ctx, c.Conn()); err == nil {
-			if !s.hooked || sameDatabase(s.home.latest.Load(), reached, s.dialer) {
+			if sameDatabase(s.home.latest.Load(), reached, s.hooks) {
 				return loan{conn: c, spare: s}
 			}
 			s.home.learn(s.original) // The application's pool may have moved too.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"runtime"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -155,14 +154,14 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		defer c.Release()
 		link.Redirect(promoted.Addr())
 		s.wantNoGrant(name)
-		c.Conn().Close(p.Context()) // The pool lends nothing from here on.
+		link.HangUp() // The application keeps its connection, and does not notice.
 		check(p, s.trySoon(name))
 	})
 	run("failover by a hook", func(p place, name string) {
 		var url atomic.Value
 		url.Store(oldURL)
 		pool := p.appPool(1, connectTo(func() string { return url.Load().(string) }))
-		s, release := p.borrowExhausted(pool)
+		s, release := p.borrow(pool), pool.exhaust()
 		check(p, s.trySoon("before"))
 		url.Store(newURL)
 		pool.Reset()
@@ -171,7 +170,8 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		defer d.Close()
 		testutil.Eventually(p, "a request on the new server", func() bool {
 			_, err := d.query(p.Context(), load("status"))
-			return err == nil && strings.Contains(d.borrower.home.latest.Load().route, servertest.Port(promoted.Addr()))
+			own := d.borrower.home.latest.Load()
+			return err == nil && own != nil && own.socket.RemoteAddr().String() == promoted.Addr()
 		})
 		pool.exhaust()
 		check(p, s.trySoon(name))
@@ -179,18 +179,24 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 	})
 }
 
-func TestFullPoolWithoutHooksServesItsFirstClient(t *testing.T) {
+func TestFullPoolWithItsOwnConfigServesItsFirstClient(t *testing.T) {
 	t.Parallel()
-	p := shared(t)
-	pool := p.appPool(1, withoutHooks)
-	pool.exhaust()
-	check(t, p.borrow(pool).trySoon("a"))
+	beforeAcquire := func(c *pgxpool.Config) {
+		//lint:ignore SA1019 Applications still set it.
+		c.BeforeAcquire = func(context.Context, *pgx.Conn) bool { return true }
+	}
+	for _, hooks := range []func(*pgxpool.Config){withoutHooks, inSchema("a"), beforeAcquire} {
+		p := shared(t)
+		pool := p.appPool(1, hooks)
+		pool.exhaust()
+		check(t, p.borrow(pool).trySoon("a"))
+	}
 }
 
 func TestTargetIsLearnedWithoutARequestAndOutlastsItsClient(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
-	pool := p.appPool(1)
+	pool := p.reconfigured(inSchema("a"), inSchema("a"))
 	release, first := pool.exhaust(), p.borrow(pool)
 	release()
 	pool.awaitTarget()
@@ -203,7 +209,9 @@ func TestKnownTableIsServedOnAnySearchPath(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.reconfigured(inSchema("a"), inSchema("b"))
-	s, _ := p.borrowExhausted(pool)
+	s := p.borrow(pool)
+	pool.awaitTarget()
+	pool.exhaust()
 	check(t, s.trySoon("a"))
 }
 

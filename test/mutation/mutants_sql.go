@@ -51,10 +51,10 @@ var sqlMutants = []mutant{
 		{postgres + "target.go", "own.server == spare.server", "true"},
 	}},
 	{"a spare connection may reach any database", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
-		{postgres + "target.go", ", own.database != spare.database", ""},
+		{postgres + "target.go", "own.database != spare.database", "false"},
 	}},
 	{"a spare connection may have any search path", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
-		{postgres + "borrow.go", "!c.spare.hooked", "true"},
+		{postgres + "borrow.go", "c.spare.hooks == noHooks", "true"},
 	}},
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
