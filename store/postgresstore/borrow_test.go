@@ -346,3 +346,18 @@ func TestRequestOpensASparePoolAfterHalfOfItsTime(t *testing.T) {
 		})
 	}
 }
+
+func TestClientForEachCallReopensTheSparePoolEarly(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	pool := p.appPool(1)
+	pool.exhaust()
+	h := joinHome(pool.Pool)
+	defer h.leave()
+	joinSpare(pool.Pool, h, nil, true).leave()
+	next := joinSpare(pool.Pool, h, nil, false)
+	if next == nil {
+		t.Fatal("the next client has to wait again")
+	}
+	next.leave()
+}

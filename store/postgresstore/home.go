@@ -25,6 +25,9 @@ var homes sync.Map
 type home struct {
 	latest atomic.Pointer[target] // of the connection that a client has used last; nil before the first
 
+	// spareUntil is how long the spare pool would have lasted, had its clients stayed. It is guarded by spares.
+	spareUntil time.Time
+
 	mu      sync.Mutex // guards the fields below
 	clients int
 	stop    context.CancelFunc // nil unless learn is at work

@@ -57,7 +57,7 @@ func joinSpare(original *pgxpool.Pool, h *home, joined *sparePool, mayOpen bool)
 	defer spares.Unlock()
 	s := spares.of[original]
 	if s == nil {
-		if !mayOpen {
+		if !mayOpen && time.Now().After(h.spareUntil) {
 			return nil
 		}
 		config := original.Config()
@@ -84,7 +84,12 @@ func joinSpare(original *pgxpool.Pool, h *home, joined *sparePool, mayOpen bool)
 
 // leave closes the pool if the caller was its last client.
 func (s *sparePool) leave() {
-	if s.stopIf(func() bool { s.clients--; return s.clients == 0 }) {
+	stopped := s.stopIf(func() bool {
+		s.clients--
+		s.home.spareUntil = s.needed.Add(spareLinger)
+		return s.clients == 0
+	})
+	if stopped {
 		task.AwaitBriefly(context.Background(), s.closed, spareCloseWait)
 	}
 }
