@@ -59,7 +59,10 @@ func OptionsOf(c Client) *redis.Options {
 
 // PoolLimit returns how many connections of a pool can be in use, and the option that says so.
 func PoolLimit(o *redis.Options) (conns int, option string) {
-	if o.MaxActiveConns > 0 && o.MaxActiveConns <= o.PoolSize {
+	if o.MaxActiveConns == o.PoolSize {
+		return o.PoolSize, "PoolSize and MaxActiveConns"
+	}
+	if o.MaxActiveConns > 0 && o.MaxActiveConns < o.PoolSize {
 		return o.MaxActiveConns, "MaxActiveConns"
 	}
 	return o.PoolSize, "PoolSize"
