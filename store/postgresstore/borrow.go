@@ -43,7 +43,8 @@ type borrower struct {
 	timer      *time.Timer
 	timerAt    time.Time // zero unless timer is running
 	hurryUntil time.Time
-	spare      *sparePool // the latest one that this client has joined
+	request    struct{ due, openAt time.Time } // the latest one
+	spare      *sparePool                      // the latest one that this client has joined
 	closed     bool
 }
 
@@ -124,14 +125,11 @@ func (b *borrower) begin(ctx context.Context) *borrowing {
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(max(deadline.Sub(now)/4, minWait), maxWait)
 	}
-	openWait := maxOpenWait
-	if due := lockerr.Due(ctx); !due.IsZero() {
-		openWait = min(due.Sub(now)/2, maxOpenWait)
-	}
-	w := &borrowing{due: now.Add(wait), openAt: now.Add(openWait)}
+	w := &borrowing{due: now.Add(wait)}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	w.openAt = b.openTime(now, lockerr.Due(ctx))
 	b.pending = append(b.pending, w)
 	if now.Before(b.hurryUntil) && b.exhausted(0) {
 		w.racing = true
@@ -140,6 +138,19 @@ func (b *borrower) begin(ctx context.Context) *borrowing {
 		b.wakeAt(w.due)
 	}
 	return w
+}
+
+// openTime returns when a request that is due at the given time opens a spare pool. Its statements
+// share one wait, because a client's first request has several. The caller holds b.mu.
+func (b *borrower) openTime(now, due time.Time) time.Time {
+	if due.IsZero() {
+		return now.Add(maxOpenWait)
+	}
+	if !due.Equal(b.request.due) {
+		b.request.due = due
+		b.request.openAt = now.Add(min(due.Sub(now)/2, maxOpenWait))
+	}
+	return b.request.openAt
 }
 
 // end returns the spare connection that w has got, if any.

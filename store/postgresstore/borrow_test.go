@@ -361,3 +361,18 @@ func TestClientForEachCallReopensTheSparePoolEarly(t *testing.T) {
 	}
 	next.leave()
 }
+
+func TestStatementsOfOneRequestShareItsWaitForASparePool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		var b borrower
+		b.end(b.begin(ctx))
+		time.Sleep(time.Second)
+		second := b.begin(ctx)
+		defer b.end(second)
+		if got := time.Until(second.openAt); got != 500*time.Millisecond {
+			t.Errorf("the second statement opens a spare pool after %v", got)
+		}
+	})
+}
