@@ -318,7 +318,7 @@ func TestOnlyAttemptsTakeSlots(t *testing.T) {
 		start := time.Now()
 		own := e.lock(c, "free", nil)
 		c.net.Next(drivertest.Try, drivertest.Fault{After: time.Second})
-		go func() { e.noErr(c.cycle(ctx, nil)("slow")) }()
+		slow := burst(1, func(string) error { return c.cycle(ctx, nil)("slow") })
 		synctest.Wait()
 		e.noErr(own.Extend(ctx, time.Minute))
 		if e.unlock(own); time.Since(start) > 0 {
@@ -328,6 +328,7 @@ func TestOnlyAttemptsTakeSlots(t *testing.T) {
 			e.unlock(l)
 		}
 		e.allSucceed(waiters(), time.Second)
+		e.allSucceed(slow(), time.Second)
 	})
 }
 
