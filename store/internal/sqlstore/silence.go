@@ -24,7 +24,9 @@ func (s *Store) renewal(renew func(context.Context, []*Op) error) statement {
 		err := renew(ctx, ops)
 		// The clock decides, because a socket can notice the deadline before the context does.
 		deadline, limited := ctx.Deadline()
-		timedOut := err != nil && limited && !time.Now().Before(deadline) && !errors.Is(err, ErrConflict)
+		expired := limited && !time.Now().Before(deadline)
+		unanswered := err != nil && !errors.Is(err, ErrConflict)
+		timedOut := expired && unanswered
 		switch {
 		case !timedOut:
 		case !s.backend.OwnsPool():
@@ -46,7 +48,9 @@ const maxSilence = 2500 * time.Millisecond
 // slotsFor returns the semaphore for a statement. Calls on dead connections can keep all slots until
 // a lease has ended, so one renewal at a time may pass them while nothing gets a reply.
 func (s *Store) slotsFor(ctx context.Context, st statement) chan struct{} {
-	if !st.renews || lockerr.IsPatient(ctx) || !s.backend.OwnsPool() || len(s.slots) < cap(s.slots) {
+	urgent := st.renews && !lockerr.IsPatient(ctx)
+	full := len(s.slots) == cap(s.slots)
+	if !urgent || !full || !s.backend.OwnsPool() {
 		return s.slots
 	}
 	if since := s.silentSince.Load(); since != nil && time.Since(*since) > maxSilence {
