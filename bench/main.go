@@ -1,11 +1,12 @@
 // Bench compares Holdfast with other lock libraries and with its targets. With -stores, it
 // compares Holdfast's stores instead, with -turns the libraries on one busy name, and with
-// -sentinel two versions. It starts its own servers on free loopback ports. README.md describes
-// the workloads.
+// -sentinel two versions. The subcommand fleet measures many clients of one name. Bench starts its
+// own servers on free loopback ports. README.md describes the workloads.
 //
 //	go run . -quick
 //	go run . -quick -run redis-1ms/serial -without Redisson -profile p
 //	go run . -stores -run postgres
+//	go run . fleet -store postgres -kind fair -clients 80
 package main
 
 import (
@@ -88,6 +89,9 @@ func parseOptions(args []string) (o options, err error) {
 }
 
 func bench(ctx context.Context, args []string) error {
+	if len(args) > 0 && args[0] == "fleet" {
+		return benchFleets(ctx, args[1:])
+	}
 	o, err := parseOptions(args)
 	if err != nil {
 		return err

@@ -54,6 +54,7 @@ var Adapters = map[string]func(context.Context, Settings) (Locker, error){
 	"bare PostgreSQL":   openBarePostgres,
 	"pg_advisory_lock":  openAdvisory,
 	"bare MySQL":        openBareMySQL,
+	"GET_LOCK":          openGetLock,
 	"bare MongoDB":      openBareMongo,
 	"zk.Lock":           openZKLock,
 	"concurrency.Mutex": openEtcdMutex,

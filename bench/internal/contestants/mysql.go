@@ -65,6 +65,35 @@ func (m *bareMySQL) Lock(ctx context.Context, name string) (func() error, error)
 	return func() error { return changeRow(context.Background(), m.release, name, owner) }, err
 }
 
+// getLock uses MySQL's named locks, each of which occupies a connection.
+type getLock struct{ *sql.DB }
+
+func openGetLock(_ context.Context, s Settings) (Locker, error) {
+	db, err := OpenMySQLPool(s.URL)
+	return getLock{db}, err
+}
+
+func (g getLock) Lock(ctx context.Context, name string) (func() error, error) {
+	conn, err := g.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// The name is in the text, because a parameter would cost a round trip to prepare it.
+	call := func(ctx context.Context, format string) error {
+		var done int64
+		err := conn.QueryRowContext(ctx, fmt.Sprintf(format, name)).Scan(&done)
+		return changedRow(done, err)
+	}
+	if err := call(ctx, "SELECT GET_LOCK('%s', 3600)"); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return func() error {
+		defer conn.Close()
+		return call(context.Background(), "SELECT RELEASE_LOCK('%s')")
+	}, nil
+}
+
 func changeRow(ctx context.Context, statement *sql.Stmt, args ...any) error {
 	result, err := statement.ExecContext(ctx, args...)
 	if err != nil {

@@ -19,8 +19,10 @@ const (
 	OpUnlockAll = "unlockAll" // unlock all names from N goroutines
 	OpUse       = "use"       // lock and unlock each of N names once
 	OpMemory    = "memory"    // collect garbage and reply with the memory in use
+	OpJoin      = "join"      // open the clients of Fleet
+	OpFleet     = "fleet"     // let them take turns, and measure from At and for Duration
 
-	// Only the Java worker has these. A Go worker has one client from start to exit.
+	// Only the Java worker has these. A Go worker keeps its client from start to exit.
 	OpOpen  = "open"  // create a client with Settings
 	OpClose = "close" // shut it down
 )
@@ -40,7 +42,8 @@ type Request struct {
 	// OneName makes OpCycle and OpLock use one name, for kinds that many can hold.
 	OneName bool
 	// Turn gives each call of OpCycle with Shared a deadline, and work to do under the lock.
-	Turn *Turn `json:",omitempty"`
+	Turn  *Turn  `json:",omitempty"`
+	Fleet *Fleet `json:",omitempty"`
 }
 
 // A Turn is what a caller does while it holds the lock.
@@ -63,6 +66,7 @@ type Reply struct {
 	Stuck    int             // calls that still waited 2 s after Duration; Java waits for them
 	Worked   time.Duration   // the sum of all Turns
 	Sold     int
+	Failures []string // the errors of a Fleet's calls
 
 	Heap, Stacks, Goroutines float64
 }

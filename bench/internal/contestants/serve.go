@@ -23,6 +23,7 @@ type session struct {
 	Locker
 	ctx     context.Context
 	data    *redis.Client  // for a Turn's stock; no library shares it
+	fleet   []Locker       // the clients of OpJoin, which last until the process is killed
 	unlocks []func() error // by the number of the name
 	start   chan struct{}  // closed by OpAwait
 	grants  chan grant
@@ -66,6 +67,10 @@ func (s *session) handle(r Request) (result Reply) {
 	switch r.Op {
 	case OpCycle:
 		result, err = s.cycle(r)
+	case OpJoin:
+		err = s.join(*r.Fleet)
+	case OpFleet:
+		result, err = s.runFleet(r)
 	case OpLock:
 		err = s.lock(r)
 	case OpUnlock:

@@ -12,6 +12,11 @@ func Proxy(string, time.Duration) (addr string, stop func() error, err error) {
 	return "", nil, errors.New("the proxy needs Linux; select other benchmarks with -run")
 }
 
+// Proxy fails on this system.
+func (*Traffic) Proxy(target string, d time.Duration) (addr string, stop func() error, err error) {
+	return Proxy(target, d)
+}
+
 // A Sleeper pauses a goroutine with Go's timers.
 type Sleeper struct{}
 

@@ -17,11 +17,19 @@ import (
 // One goroutine serves all connections, so a receiver that lets its socket fill up stalls the
 // others. stop closes the connections, and returns the error that ended the proxy early, if any.
 func Proxy(target string, d time.Duration) (addr string, stop func() error, err error) {
+	return new(Traffic).Proxy(target, d)
+}
+
+// Proxy is like the function [Proxy], and counts in t what it forwards.
+func (t *Traffic) Proxy(target string, d time.Duration) (addr string, stop func() error, err error) {
 	to, err := netip.ParseAddrPort(target)
 	if err != nil || !to.Addr().Is4() {
 		return "", nil, fmt.Errorf("target %q is not an IPv4 address with a port", target)
 	}
-	p := &proxy{delay: d, target: unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())}, peers: map[int]int{}}
+	p := &proxy{
+		delay: d, target: unix.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())},
+		traffic: t, peers: map[int]int{}, isClient: map[int]bool{},
+	}
 	if addr, err = p.listen(); err != nil {
 		return "", nil, errors.Join(err, p.close())
 	}
@@ -34,10 +42,12 @@ type proxy struct {
 	delay                  time.Duration
 	target                 unix.SockaddrInet4
 	epoll, timer, listener int
+	traffic                *Traffic
 
-	peers    map[int]int // for each socket that can still deliver data, the socket that gets it
-	inFlight []packet    // in the order in which they are due
-	alarm    time.Time   // for which the timer was last set
+	peers    map[int]int  // for each socket that can still deliver data, the socket that gets it
+	isClient map[int]bool // by socket
+	inFlight []packet     // in the order in which they are due
+	alarm    time.Time    // for which the timer was last set
 	buffer   [64 << 10]byte
 }
 
@@ -110,6 +120,8 @@ func (p *proxy) accept() error {
 		return errors.Join(err, unix.Close(client))
 	}
 	p.peers[client], p.peers[server] = server, client
+	p.isClient[client], p.isClient[server] = true, false
+	p.traffic.Connections.Add(1)
 	unix.Connect(server, &p.target) // after a failure, the first read ends the client's stream
 	for _, s := range []int{client, server} {
 		err = errors.Join(err, unix.SetNonblock(s, true), unix.SetsockoptInt(s, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1), p.watch(s, 0))
@@ -126,6 +138,10 @@ func (p *proxy) receive(socket int) error {
 	p.inFlight = append(p.inFlight, packet{due, socket, bytes.Clone(p.buffer[:n])})
 	if n == 0 {
 		return unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, socket, nil)
+	}
+	p.traffic.Bytes.Add(int64(n))
+	if p.isClient[socket] {
+		p.traffic.Requests.Add(1)
 	}
 	return nil
 }

@@ -54,6 +54,17 @@ func copyPages(t *testing.T) string {
 	return dir
 }
 
+func TestFleetTableShowsCutWaitsAndFailedCalls(t *testing.T) {
+	dir, r := copyPages(t), Report{new(workloads.Results)}
+	r.Rows = workloads.Rows{{Benchmark: "mysql/mutex-80-5ms", Contestant: "Holdfast", Values: workloads.Values{"rate": 12, "p99": 9000, "failed": 3}}}
+	servertest.Check(t, FleetSuite().Publish(dir, r))
+	table, err := page.Section(filepath.Join(dir, storesPage), "fleets")
+	servertest.Check(t, err)
+	if want := "| MySQL | – | – | 12 (failed calls: 3) | 9,000+ | – |"; !strings.Contains(table, want) {
+		t.Errorf("no %q in:%s", want, table)
+	}
+}
+
 func TestPublishMergedResults(t *testing.T) {
 	dir := copyPages(t)
 	var loaded workloads.Results

@@ -30,6 +30,19 @@ func (t *trial) build(dir string) string {
 	return path
 }
 
+// buildPresentWorker compiles the working tree's worker with the contestant's release, whose own
+// worker may lack an operation. The program stays in build, so that the next run need not link it.
+func (t *trial) buildPresentWorker() string {
+	module := filepath.Join(t.source(), "bench")
+	sources := filepath.Join(module, "internal/contestants")
+	t.check(os.RemoveAll(sources))
+	t.check(os.CopyFS(sources, os.DirFS("internal/contestants")))
+	path, err := filepath.Abs("../build/bench-worker-" + t.contestant.Name)
+	t.check(err)
+	t.runTool(nil, "go", "-C", module, "build", "-trimpath", "-buildvcs=false", "-o", path, "./internal/contestants/worker")
+	return path
+}
+
 func (t *trial) runTool(env []string, argv ...string) *os.ProcessState {
 	cmd := exec.CommandContext(t.ctx, argv[0], argv[1:]...)
 	cmd.Env = append(os.Environ(), env...)

@@ -11,8 +11,10 @@ import (
 
 var mysqlStore = Store{Name: "mysql", Title: "MySQL", start: startMySQL}
 
-func startMySQL(tb testing.TB) deployment {
-	s := mysqltest.Start(tb, mysqltest.Options{Durable: true})
+func startMySQL(tb testing.TB) deployment { return startMySQLWith(tb) }
+
+func startMySQLWith(tb testing.TB, settings ...string) deployment {
+	s := mysqltest.Start(tb, mysqltest.Options{Durable: true, Settings: settings})
 	product := "MySQL "
 	if s.MariaDB() {
 		product = "MariaDB "

@@ -29,12 +29,19 @@ func startPostgresNear(tb testing.TB) deployment {
 }
 
 func startPostgres(tb testing.TB) deployment {
+	d := startPostgresWith(tb)
+	address := d.url(tb)
+	d.url = func(testing.TB) string { return address }
+	return d
+}
+
+// startPostgresWith gives each trial its own database.
+func startPostgresWith(tb testing.TB, settings ...string) deployment {
 	s := pgtest.Start(tb, pgtest.Options{
-		Durable: true, Settings: []string{"shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"},
+		Durable: true, Settings: append(settings, "shared_preload_libraries=pg_stat_statements", "pg_stat_statements.track=none"),
 	})
 	s.Exec(tb, "CREATE EXTENSION pg_stat_statements")
-	address := s.URL(tb)
-	return deployment{url: func(testing.TB) string { return address }, admin: s.AdminURL(), version: "PostgreSQL " + contestants.VersionIn(s.Exec(tb, "SHOW server_version"))}
+	return deployment{url: s.DatabaseURL, admin: s.AdminURL(), version: "PostgreSQL " + contestants.VersionIn(s.Exec(tb, "SHOW server_version"))}
 }
 
 // openPostgresMeter turns on the counting of statements for this trial only, because it
@@ -46,6 +53,8 @@ func openPostgresMeter(t *trial) sqlMeter {
 	t.check(err)
 	t.Cleanup(func() { db.Close() })
 	_, err = db.ExecContext(t.ctx, "ALTER ROLE "+pgx.Identifier{config.User}.Sanitize()+" SET pg_stat_statements.track = 'top'")
+	t.check(err)
+	_, err = db.ExecContext(t.ctx, "SELECT pg_stat_statements_reset()") // a full table would drop counts
 	t.check(err)
 	return func() (u sqlUsage) {
 		t.check(db.QueryRowContext(t.ctx, contestants.PostgresUsage).Scan(&u.statements, &u.connections))

@@ -49,7 +49,11 @@ func delayedRedis(d time.Duration) Store {
 }
 
 func startProxy(tb testing.TB, target string, d time.Duration) string {
-	addr, stop, err := delay.Proxy(target, d)
+	return startCountingProxy(tb, target, d, new(delay.Traffic))
+}
+
+func startCountingProxy(tb testing.TB, target string, d time.Duration, traffic *delay.Traffic) string {
+	addr, stop, err := traffic.Proxy(target, d)
 	servertest.Check(tb, err)
 	tb.Cleanup(func() {
 		if err := stop(); err != nil {

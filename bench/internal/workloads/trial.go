@@ -22,6 +22,7 @@ type trial struct {
 	servers    deployment
 	url        string
 	command    string // the path of holdfast, for the workloads that build it
+	program    string // the path of the Go worker, for the workloads that build their own
 	workers    []*worker
 	jvms       *jvmPool
 	cleanups   []func()

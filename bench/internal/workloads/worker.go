@@ -57,6 +57,9 @@ func (t *trial) spawn(config string, argv ...string) *worker {
 
 // executable returns the Go worker. A release has its own, which knows the same operations.
 func (t *trial) executable() string {
+	if t.program != "" {
+		return t.program
+	}
 	if t.contestant.Commit != "" {
 		return t.build("bench")
 	}
