@@ -20,6 +20,7 @@ func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
 		line = resumedLine
 	}
 	now := time.Now()
+	q.status.admitted = nil
 	a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), w.due, line)
 	if inLine {
 		q.status.beginRequest()
@@ -37,7 +38,17 @@ func (a *acquisition) awaitSlot(ctx context.Context) {
 	queues.mu.Lock()
 	defer queues.mu.Unlock()
 	a.queue.status.discountLineLocked()
-	a.queue.status.slot = nil
+	a.queue.status.slot, a.queue.status.admitted = nil, a.slot
+}
+
+// behindOthersLocked returns for how long the store has answered other attempts since this one left
+// the line. The line goes on in the server, so that time counts against Patience only after a failure.
+func (status *storeStatus) behindOthersLocked() time.Duration {
+	s := status.admitted
+	if s == nil {
+		return 0
+	}
+	return max(s.pacer.lastReply().Sub(s.discounted), 0)
 }
 
 // discountLineLocked keeps the time in a line that moves from counting against Patience.

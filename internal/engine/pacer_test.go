@@ -374,3 +374,14 @@ func TestOneFailedAttemptFailsNoOthers(t *testing.T) {
 		}
 	})
 }
+
+// An earlier outage may have used up most of a call's Patience.
+func TestPatienceOmitsAnAttemptsWaitBehindOthersInTheServer(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.paced(8)
+		c.throttle(200 * time.Millisecond)
+		first := burst(40, c.cycle(context.Background(), nil))
+		e.noErr(c.cycle(context.Background(), &holdfast.MutexOptions{Patience: 500 * time.Millisecond})("impatient"))
+		e.allSucceed(first(), time.Minute)
+	})
+}

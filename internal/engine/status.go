@@ -19,6 +19,7 @@ type storeStatus struct {
 	err          error     // the last error since then
 	fullSince    time.Time // when the store became full; zero unless err is ErrFull
 	slot         *slot     // nil unless the next request waits in line
+	admitted     *slot     // nil unless the request in flight has waited in line
 	current      bool      // the acquisition waits because of busy or err, and knows of no change
 }
 
@@ -54,6 +55,7 @@ func (s *queueSet) recordFailure(q *queue, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.status.err, q.status.current = err, true
+	q.status.admitted = nil
 	switch {
 	case !errors.Is(err, driver.ErrFull):
 		q.status.fullSince = time.Time{}
@@ -124,7 +126,8 @@ func (s *queueSet) patienceLeft(w *waiter, patience time.Duration) (time.Duratio
 	if status.pendingSince.IsZero() {
 		return patience, nil
 	}
-	if left := patience - time.Since(clock.Later(status.pendingSince, w.since)); left > 0 {
+	since := status.pendingSince.Add(status.behindOthersLocked())
+	if left := patience - time.Since(clock.Later(since, w.since)); left > 0 {
 		return left, nil
 	}
 	limit := lockerr.Limit{Duration: patience, Setting: lockerr.PatienceSetting}
