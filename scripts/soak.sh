@@ -27,6 +27,7 @@ areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 dril
 ! selected kubernetes s3 mongodb || areas+=(kvstore:200)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
+! selected postgres mysql || areas+=(fleet:480)
 [ -n "$STORE" ] || areas+=(core:50 docs:65 deadlock:40 records:100 ticks:410)
 computing='kvstore quorum deadlock records ticks'
 
@@ -67,6 +68,7 @@ run_area() {
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
     promises | chaos | shards | drill) try_install_stores && soak gotest "./test/$1/..." ;;
+    fleet) try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 && gotest "${flags[@]}" ./test/fleet ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
         gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
 // fairness limits this client to its share of a lock that clients without tickets wait for.
@@ -24,6 +25,7 @@ type fairness struct {
 	detached    bool      // the client's latest hold was detached; see recordDetach
 	uncontended int       // consecutive signs that no other client wants the lock
 	notBefore   time.Time // the earliest time for the next request
+	turnStart   time.Time // of the holds that have followed each other without a wait; see limitTurn
 }
 
 const (
@@ -44,6 +46,12 @@ const (
 	// a release without waiters, or a grant while yielding. One is not enough, because
 	// the lock is briefly free between any two holders.
 	uncontendedLimit = 4
+
+	// From minCrowd waiters on, the clients' turns together should take about maxRound.
+	minCrowd = 8
+	maxRound = 500 * time.Millisecond
+	// crowdDelay outlasts the hand-off to one of them.
+	crowdDelay = 25 * time.Millisecond
 
 	// pollerDelay is a single pause that replaces yielding if the store cannot count
 	// waiters. It gives clients that poll a chance to acquire the lock.
@@ -91,6 +99,18 @@ func (f *fairness) recordHold(start, now time.Time, r driver.Released, maxPoll t
 	return startsYield
 }
 
+// limitTurn pauses a client that has had its share of a crowd's round. With a lead of maxLead for
+// each client, the last one would wait for many seconds.
+func (f *fairness) limitTurn(start, now time.Time, waiters int) {
+	if f.turnStart.IsZero() {
+		f.turnStart = start
+	}
+	if waiters >= minCrowd && now.Sub(f.turnStart) >= maxRound/time.Duration(waiters) {
+		f.turnStart = time.Time{}
+		f.notBefore = clock.Later(f.notBefore, now.Add(crowdDelay))
+	}
+}
+
 // recordFree records that the lock may have become free.
 func (f *fairness) recordFree(now time.Time) {
 	f.freedAt = now
@@ -116,7 +136,7 @@ func (f *fairness) recordGrant() {
 
 func (f *fairness) recordBusy() {
 	if f != nil {
-		f.uncontended = 0
+		f.uncontended, f.turnStart = 0, time.Time{}
 	}
 }
 
@@ -155,7 +175,12 @@ func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
 		q.fairness = new(fairness)
 	}
 	requested := h.engine.clock.ToSystem(h.granted).Add(-h.latency)
-	return q.fairness.recordHold(requested, time.Now(), r, h.engine.profile.MaxPoll)
+	now := time.Now()
+	startsYield := q.fairness.recordHold(requested, now, r, h.engine.profile.MaxPoll)
+	if !h.engine.queuesAll() {
+		q.fairness.limitTurn(requested, now, r.Waiters)
+	}
+	return startsYield
 }
 
 // lastUpdate returns when the lead was computed, or zero if the lock is uncontended.

@@ -48,6 +48,7 @@ func TestAnyDSN(t *testing.T) {
 			backendtest.ValueStatements(t, f.Store, f.backend)
 			f.wantFinding("clock", driver.Fine)
 			sweepAll(t, url, f)
+			backendtest.Places(t, f.backend)
 			var autocommit bool
 			check(t, f.backend.db.QueryRow("SELECT @@autocommit").Scan(&autocommit))
 			if autocommit == (dsn == "autocommit=0") {

@@ -3,6 +3,7 @@ package mysqlstore
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"fmt"
 	"slices"
 	"strconv"
@@ -69,6 +70,42 @@ func (b *backend) front(ctx context.Context, file string, names []string, args .
 		tickets = append(tickets, t)
 	}, &t.Name, &t.ID, &t.Owner, &t.Left, &kind, &t.Arrival, &t.Permits, &t.Capacity, &t.Age)
 	return byArrival(tickets), err
+}
+
+func (b *backend) Places(ctx context.Context, places []*sqlstore.Place) error {
+	args := func(i int) []any {
+		p := places[i]
+		name, margin := toHex(p.Name), p.Margin.Microseconds()
+		return []any{int64(i), margin, toHex(p.Line), margin, p.ID, name, p.ID, name}
+	}
+	c := single("queue_place", args(0)...)
+	if len(places) > 1 {
+		parts := make([]string, len(places))
+		for i := range places {
+			parts[i] = "(" + interpolate(b.statements["queue_place"], args(i)) + ")"
+		}
+		c = plain("queue_fronts", macros{"fronts": strings.Join(parts, " UNION ALL ")})
+	}
+	var i int
+	var found sqlstore.Place
+	var state, holder, first sql.NullString
+	row := &found.Row
+	return b.query(ctx, c, func() {
+		p := places[i]
+		found.Name, found.Line, found.ID, found.Margin = p.Name, p.Line, p.ID, p.Margin
+		row.State, row.Owner, found.First = sqlstore.State(state.String), holder.String, first.String
+		row.Left *= time.Microsecond
+		found.Seniority *= time.Microsecond
+		*p = found
+	}, &i, &state, &holder, &row.Token, &row.Left, &row.Write, &row.Permits,
+		&found.Arrival, &found.Counts, &found.Ahead, &found.Turns, &found.Seniority, &first)
+}
+
+func (b *backend) Earlier(ctx context.Context, p *sqlstore.Place) (ids []int64, err error) {
+	var id int64
+	c := plain("queue_earlier", nil, toHex(p.Line), p.Arrival, p.Margin.Microseconds())
+	err = b.query(ctx, c, func() { ids = append(ids, id) }, &id)
+	return ids, err
 }
 
 func byArrival(tickets []sqlstore.Ticket) []sqlstore.Ticket {

@@ -51,6 +51,7 @@ var commonMacros = macros{
 	"covered":      "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND " + isCover + ")",
 	"limit_prefix": sqlstore.LimitPrefix,
 	"unlimited":    unlimited,
+	"max_ahead":    strconv.Itoa(sqlstore.MaxAhead),
 	"front_size":   strconv.Itoa(sqlstore.FrontSize),
 }
 

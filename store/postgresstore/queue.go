@@ -69,6 +69,46 @@ func (b *backend) front(ctx context.Context, st statement, names []string, args 
 	return tickets, err
 }
 
+func (b *backend) Places(ctx context.Context, places []*sqlstore.Place) error {
+	lines := make([]string, len(places))
+	for i, p := range places {
+		lines[i] = p.Line
+	}
+	starts, err := b.queueStarts(ctx, lines)
+	if err != nil {
+		return err
+	}
+	records, err := b.query(ctx, b.statements.Load().places,
+		array(places, func(b []byte, p *sqlstore.Place) []byte { return appendBytes(b, p.Name) }),
+		array(lines, appendBytes),
+		array(places, func(b []byte, p *sqlstore.Place) []byte { return appendInt(b, p.ID) }),
+		array(places, func(b []byte, p *sqlstore.Place) []byte { return append(b, interval(p.Margin)...) }),
+		array(starts, appendInt))
+	var latest int64
+	for _, r := range records {
+		p := places[r.index()]
+		p.Row = r.row()
+		p.Row.Owner, p.Row.Write, p.Row.Permits, p.Row.Table = r[4], r.bool(5), int(r.int(6)), r.int(7)
+		p.Arrival, p.Counts = r.int(8), r.bool(9)
+		p.Ahead, p.Turns, p.Seniority, p.First = int(r.int(10)), int(r.int(11)), r.duration(12), r[14]
+		latest = max(latest, r.int(13))
+	}
+	if latest > 0 {
+		b.queues.update(lines, func(_ int, m *bookmark, _ time.Time) { m.seen = latest })
+	}
+	return err
+}
+
+func (b *backend) Earlier(ctx context.Context, p *sqlstore.Place) ([]int64, error) {
+	st := b.statements.Load().load("queue_earlier", "{size}", strconv.Itoa(sqlstore.MaxAhead))
+	records, err := b.query(ctx, st, toHex(p.Line), strconv.FormatInt(p.Arrival, 10), interval(p.Margin))
+	ids := make([]int64, len(records))
+	for i, r := range records {
+		ids[i] = r.int(0)
+	}
+	return ids, err
+}
+
 // queueStarts returns the arrival from which to read each queue.
 func (b *backend) queueStarts(ctx context.Context, names []string) ([]int64, error) {
 	starts, due := make([]int64, len(names)), false

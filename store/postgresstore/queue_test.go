@@ -24,6 +24,8 @@ func TestTicketStatements(t *testing.T) {
 	}
 }
 
+func TestPlaceStatements(t *testing.T) { backendtest.Places(t, shared(t).backend()) }
+
 func TestTicketFormat(t *testing.T) {
 	p := shared(t)
 	s, r := p.open(), backendtest.FairRequest("a")

@@ -81,7 +81,7 @@ type statements struct {
 
 	share, renewShared, releaseShared, findShared, downgrade, covers, shorten statement
 	usage, waiting, grantPermits, releasePermits, reclaimPermits              statement
-	getValues, putValues, pollValues                                          statement
+	getValues, putValues, pollValues, places                                  statement
 }
 
 func newStatements(t table) *statements {
@@ -94,6 +94,7 @@ func newStatements(t table) *statements {
 		share: t.load("shared_acquire"), renewShared: t.load("shared_renew"), releaseShared: t.load("shared_release"),
 		findShared: t.load("shared_find"), downgrade: t.load("downgrade"), covers: t.load("cover_read"), shorten: t.load("cover_shorten"),
 		usage: t.load("permit_usage"), grantPermits: t.load("permit_grant"),
+		places:         t.load("queue_place", "{size}", strconv.Itoa(sqlstore.MaxAhead)),
 		waiting:        t.load("queue_front", "{filter}", `(SELECT expires_at > now() FROM `+t.shared()+` WHERE id = q.id) IS NOT TRUE`, "{size}", "$3::bigint"),
 		releasePermits: t.load("permit_release", "{find}", "id = ANY ($1::bigint[])", "{recheck}", "true"),
 		reclaimPermits: t.load("permit_release", "{find}", "name = ANY ($1::bytea[]) AND expires_at <= now()", "{recheck}", "expires_at - now() <= '0'"),

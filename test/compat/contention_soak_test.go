@@ -95,6 +95,24 @@ func TestMixedContentionOfKinds(t *testing.T) {
 	}
 }
 
+// On SQL servers, a crowd of current clients stands in a line, which a release's clients ignore.
+func TestMixedCrowd(t *testing.T) {
+	last := releases[len(releases)-1]
+	for _, kind := range storeKinds {
+		if kind.name != "postgres" && kind.name != "mysql" {
+			continue
+		}
+		for _, old := range []int{1, 16, 31} {
+			f := slices.Concat(slices.Repeat(fleet{current}, 32-old), slices.Repeat(fleet{last}, old))
+			for _, workload := range []string{"mutex", "fair"} {
+				t.Run(fmt.Sprintf("%s/%s/%d-old", kind.name, workload, old), func(t *testing.T) {
+					f.contend(t, kind.url(t), workload, "30s")
+				})
+			}
+		}
+	}
+}
+
 // The clock would hide a counter that lacks the end of a token block.
 func TestMixedContentionAheadOfClock(t *testing.T) {
 	for _, kind := range storeKinds {

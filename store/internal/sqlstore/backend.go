@@ -24,6 +24,8 @@ const (
 	MaxCalls = 3
 	// FrontSize is the number of tickets that Queue.Front returns for a name.
 	FrontSize = 32
+	// MaxAhead is the number of tickets up to which Queue.Places counts.
+	MaxAhead = 256
 	// Retention is how long a row is kept after its last hold has ended.
 	Retention = time.Minute
 	// SweepInterval is the time between two cleanups of a table.
@@ -156,6 +158,12 @@ type Queue interface {
 	// FirstExclusive is like Front, but returns only the first ticket that is not a reader's.
 	FirstExclusive(ctx context.Context, names []string) ([]Ticket, error)
 
+	// Places sets the results of each Place.
+	Places(ctx context.Context, places []*Place) error
+
+	// Earlier returns the IDs of the first MaxAhead tickets that count and precede Place.Arrival.
+	Earlier(ctx context.Context, place *Place) ([]int64, error)
+
 	// Arrivals returns the Arrival of each ticket that exists, even if it has expired.
 	Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error)
 
@@ -181,6 +189,23 @@ type Ticket struct {
 	// Enqueue ignores these.
 	Arrival int64  // positive, and greater than that of earlier tickets
 	Client  string // as passed to Enqueue
+}
+
+// A Place is where a ticket or a note stands in its line. One that does not exist stands at the end.
+type Place struct {
+	Name, Line string // of the lock, and of its tickets or notes
+	ID         int64
+	Margin     time.Duration // a ticket counts only if it has more time left
+
+	Row     Row   // as from Poll, without Name and Watched; zero if there is none
+	Arrival int64 // 0 if the ticket does not exist
+	Counts  bool
+
+	// These describe the first MaxAhead earlier tickets that count, without that of the row's owner.
+	Ahead     int
+	Turns     int           // the same without readers
+	Seniority time.Duration // how much longer the oldest has waited
+	First     string        // the owner of the first
 }
 
 // ParseKind returns the kind of a stored ticket. One of a later release counts as a mutex.
@@ -220,7 +245,8 @@ type Op struct {
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket    *Ticket       // to enqueue or dequeue, or from readNotes
+	ticket    *Ticket       // to enqueue or dequeue
+	note      *Place        // for readNotes
 	place     *place        // for readQueues
 	admission *admission    // for admitBatch
 	value     *driver.Value // for getBatch

@@ -50,6 +50,10 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 		i = len(front) // a lower bound, because counting a long queue for each arrival is quadratic
 	}
 	busy.Position = i + 1
+	if seen, ok := busy.Seen.(behindTicket); ok {
+		seen.far = isFar(front[:i], 0)
+		busy.Seen = seen
+	}
 	return driver.Grant{}, busy
 }
 
@@ -57,6 +61,7 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 type behindTicket struct {
 	arrival int64 // see place
 	token   int64 // of the lock's row, if that is live
+	far     bool  // see isFar
 }
 
 // A place is the position of a request in its lock's queue.

@@ -26,7 +26,12 @@ type oneLock struct {
 	arrivals int64
 	expiry   map[int64]time.Time
 	calls    map[string]int
+	since    map[int64]time.Time
 	failing  string // the statement whose replies are lost
+}
+
+func newOneLock(t *testing.T) *oneLock {
+	return &oneLock{t: t, expiry: make(map[int64]time.Time), since: make(map[int64]time.Time), calls: make(map[string]int)}
 }
 
 func (l *oneLock) do(statement string, f func()) error {
@@ -78,6 +83,7 @@ func (l *oneLock) Enqueue(_ context.Context, _ string, tickets []Ticket) error {
 			if l.expiry[t.ID].IsZero() {
 				l.arrivals++
 				t.Arrival = l.arrivals
+				l.since[t.ID] = time.Now().Add(-t.Age)
 				l.tickets = append(l.tickets, t)
 			}
 			l.expiry[t.ID] = time.Now().Add(t.Left)
@@ -106,10 +112,11 @@ func (l *oneLock) Dequeue(_ context.Context, ids []int64) error {
 	})
 }
 
-func (l *oneLock) Front(context.Context, []string) (front []Ticket, err error) {
+func (l *oneLock) Front(_ context.Context, names []string) (front []Ticket, err error) {
 	err = l.do("front", func() {
 		for _, t := range l.tickets {
-			if t.Left = time.Until(l.expiry[t.ID]); t.Left > 0 && len(front) < FrontSize {
+			if t.Left = time.Until(l.expiry[t.ID]); t.Left > 0 && (names == nil || t.Name == names[0]) && len(front) < FrontSize {
+				t.Age = time.Since(l.since[t.ID])
 				front = append(front, t)
 			}
 		}
@@ -120,7 +127,7 @@ func (l *oneLock) Front(context.Context, []string) (front []Ticket, err error) {
 // withHeldLock runs test while the owner "holder" has the lock.
 func withHeldLock(t *testing.T, test func(*testing.T, *oneLock, *Store)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &oneLock{t: t, expiry: make(map[int64]time.Time), calls: make(map[string]int)}
+		l := newOneLock(t)
 		s := l.open()
 		l.lock(s, "holder")
 		test(t, l, s)

@@ -2,7 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -29,8 +28,9 @@ type observation struct {
 	token   int64
 	state   State
 	at      time.Time
-	permits int  // the count of a semaphore's cover; otherwise 0
-	junior  bool // another owner has waited much longer; see giveWay
+	permits int // the count of a semaphore's cover; otherwise 0
+
+	contender *contender // for a mutex without Fair
 }
 
 type waiter struct {
@@ -68,6 +68,9 @@ type poller struct {
 	running   bool
 	listener  int // identifies the working listener; 0 if there is none
 	listeners int // the number of listeners so far
+
+	quickLines map[string]time.Time // when each was last seen
+	otherWait  time.Time            // when the client last waited for anything beside them
 }
 
 func (p *poller) watch(name string, b *driver.Busy, wake func()) (stop func()) {
@@ -123,7 +126,7 @@ func (p *poller) run() {
 	defer setListening(false)
 	if !p.store.scarcity.isScarce() {
 		p.store.scarcity.crowded.Store(false) // until the next count
-		setListening(true)
+		setListening(p.wantsListener())
 	}
 	var polledValues time.Time
 	for polledAll := time.Now(); ; {
@@ -137,7 +140,7 @@ func (p *poller) run() {
 		case <-ctx.Done():
 			return
 		}
-		setListening(!p.store.scarcity.crowded.Load())
+		setListening(p.wantsListener())
 		p.store.scarcity.pace(true)
 		start := time.Now()
 		all := start.Sub(polledAll) >= watchedPoll
@@ -222,8 +225,13 @@ func (p *poller) poll(all bool) int {
 
 // pollRows returns the result of Backend.Poll by name.
 func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, error) {
+	return s.readRows(ctx, names, s.backend.Poll)
+}
+
+// readRows returns the result of read by name, and compares it with the sightings.
+func (s *Store) readRows(ctx context.Context, names []string, read func(context.Context, []string) ([]Row, error)) (map[string]Row, error) {
 	compare := s.sightings.beforeRead(names)
-	found, err := s.backend.Poll(ctx, names)
+	found, err := read(ctx, names)
 	rows := make(map[string]Row, len(found))
 	for _, row := range found {
 		rows[row.Name] = row
@@ -236,47 +244,4 @@ func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, e
 		s.pinLongHolds(found)
 	}
 	return rows, err
-}
-
-// listenerSwitch returns a function that starts or stops the listener, if the backend has one.
-func (p *poller) listenerSwitch(ctx context.Context) func(on bool) {
-	var stop context.CancelFunc
-	return func(on bool) {
-		if l, ok := p.store.backend.(Listener); ok && on && stop == nil {
-			var listening context.Context
-			listening, stop = context.WithCancel(ctx)
-			p.store.tasks.Go(func() { p.listen(listening, l) })
-		} else if !on && stop != nil {
-			stop()
-			stop = nil
-		}
-	}
-}
-
-// listen keeps a listener connected until ctx is done.
-func (p *poller) listen(ctx context.Context, l Listener) {
-	for failures := 1; ctx.Err() == nil; failures++ {
-		// The application needs the last connections more than a waiter, which can poll.
-		if p.store.scarcity.count(); p.store.scarcity.crowded.Load() {
-			backoff.Sleep(ctx, countInterval) // The poller ends ctx, unless that passes first.
-			continue
-		}
-		id := 0
-		err := l.Listen(ctx, func() {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			p.listeners++
-			id, p.listener, failures = p.listeners, p.listeners, 1
-			signal(p.added)
-		}, p.wake, p.wakeValue)
-		p.mu.Lock()
-		if p.listener == id {
-			p.listener = 0
-		}
-		p.mu.Unlock()
-		if errors.Is(err, errors.ErrUnsupported) {
-			return
-		}
-		backoff.Sleep(ctx, 10*backoff.Delay(min(failures, 3))) // Polls cover the gap.
-	}
 }

@@ -1,21 +1,20 @@
 package sqlstore
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
-
-// pollPerTicket is the least time between two polls for each ticket that is ahead.
-const pollPerTicket = time.Millisecond
 
 // A queuePoller wakes a fair waiter when no earlier ticket conflicts with it. From then on,
 // the waiter uses the poller like any other, so a release wakes only the first waiter, or
 // the readers at the front. It also wakes a semaphore's waiters once their permits are free.
+// Further back, and for a mutex in a crowd, it reads only a place; see line.go.
 type queuePoller struct {
 	store   *Store
 	changed chan struct{} // a queue is due earlier
@@ -25,43 +24,68 @@ type queuePoller struct {
 	running bool
 }
 
-// A watchedQueue has this client's waiters for one name.
+// A watchedQueue has this client's waiters with tickets for one name, or one waiter without.
 type watchedQueue struct {
-	waiters map[string]queueWaiter // by owner
-	first   int64                  // the ID of the first ticket
-	moved   time.Time              // when first changed
-	due     time.Time              // zero for at once
+	name, key string
+	waiters   map[string]*queueWaiter // by owner
+	due       time.Time               // zero for at once
+	far       bool                    // polls read only the place of the first waiter
 
-	semaphore bool // a waiter has asked for permits
+	// These are for tickets.
+	first    int64     // the ID of the first ticket
+	moved    time.Time // when first changed
+	capacity int       // 0 unless a waiter has asked for permits
+	progress progress
+
+	// These are for a waiter without a ticket.
+	contender    *contender
+	stopWatching func() // set once it watches the lock's row instead
 }
 
 type queueWaiter struct {
 	wake    func()
+	id      int64 // of its ticket
 	arrival int64 // for a reader, at most that of its ticket; otherwise 0
+	order   int64 // the arrival of its ticket, or 0; used only by the poller's goroutine
 
 	permits, capacity int // as in driver.Request
 }
 
-func (p *queuePoller) watch(name, owner string, w queueWaiter) (stop func()) {
+func (p *queuePoller) watch(name, owner string, w *queueWaiter, far bool) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	q := p.queues[name]
 	if q == nil {
-		q = &watchedQueue{waiters: make(map[string]queueWaiter)}
-		p.queues[name] = q
+		q = &watchedQueue{name: name, key: name, far: far, waiters: make(map[string]*queueWaiter)}
+		p.addLocked(q)
+	} else if q.far && !far {
+		q.far, q.due = false, time.Time{}
 		signal(p.changed)
 	}
-	q.waiters[owner], q.semaphore = w, q.semaphore || w.permits > 0
+	q.waiters[owner] = w
+	q.capacity = cmp.Or(w.capacity, q.capacity)
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(q.waiters, owner)
+		if len(q.waiters) == 0 {
+			p.removeLocked(q)
+		}
+	}
+}
+
+func (p *queuePoller) addLocked(q *watchedQueue) {
+	p.queues[q.key] = q
+	signal(p.changed)
 	if !p.running {
 		p.running = true
 		p.store.tasks.Go(p.run)
 	}
-	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if delete(q.waiters, owner); len(q.waiters) == 0 && p.queues[name] == q {
-			delete(p.queues, name)
-		}
+}
+
+func (p *queuePoller) removeLocked(q *watchedQueue) {
+	if p.queues[q.key] == q {
+		delete(p.queues, q.key)
 	}
 }
 
@@ -78,11 +102,12 @@ func (p *queuePoller) pollNow(name string) {
 func (p *queuePoller) run() {
 	lookedAt := time.Now()
 	for ctx := p.store.tasks.Context(); ctx.Err() == nil; {
-		locks, semaphores, delay, ok := p.due()
+		due, delay, ok := p.due()
 		if !ok {
 			return
 		}
-		n := len(locks) + len(semaphores)
+		near := len(due.locks) + len(due.semaphores)
+		n := near + len(due.places)
 		if n == 0 {
 			select {
 			case <-p.changed:
@@ -92,50 +117,73 @@ func (p *queuePoller) run() {
 			continue
 		}
 		p.store.scarcity.pace(true)
-		if time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
+		if near > 0 && time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
 			lookedAt = time.Now()
-			_ = p.store.background(p.store.lookAt(p.names()))
+			_ = p.store.background(p.store.lookAt(p.nearNames()))
 		}
-		slices.Sort(locks)
-		for batch := range slices.Chunk(locks, MaxBatch) {
-			poll(p, batch, p.store.fronts, (*watchedQueue).update)
+		slices.Sort(due.locks)
+		for batch := range slices.Chunk(due.locks, MaxBatch) {
+			poll(p, batch, p.store.fronts, (*watchedQueue).updateLock)
 		}
-		slices.Sort(semaphores)
-		for batch := range slices.Chunk(semaphores, MaxBatch) {
+		slices.Sort(due.semaphores)
+		for batch := range slices.Chunk(due.semaphores, MaxBatch) {
 			poll(p, batch, p.store.readSemaphores, (*watchedQueue).updateSemaphore)
+		}
+		for batch := range slices.Chunk(due.places, MaxBatch) {
+			p.pollPlaces(batch)
+		}
+		if near == 0 && len(p.nearNames()) == 0 {
+			lookedAt = time.Now()
 		}
 		backoff.Sleep(ctx, time.Duration(n-1)*pausePerName)
 	}
 }
 
-func (p *queuePoller) names() []string {
+// nearNames returns the names whose polls do not read the lock's row.
+func (p *queuePoller) nearNames() (names []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Sorted(maps.Keys(p.queues))
+	for _, q := range p.queues {
+		if !q.far {
+			names = append(names, q.name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
-// due returns the names to poll, or else the time until there are some. It returns false
+// duePolls has the queues to poll, by their statements.
+type duePolls struct {
+	places            []*watchedQueue
+	locks, semaphores []string
+}
+
+// due returns the queues to poll, or else the time until there are some. It returns false
 // if the goroutine must end.
-func (p *queuePoller) due() (locks, semaphores []string, delay time.Duration, ok bool) {
+func (p *queuePoller) due() (due duePolls, delay time.Duration, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now, delay := time.Now(), maxPoll
+	now, delay := time.Now(), maxLinePause
 	for _, q := range p.queues {
 		delay = min(delay, q.due.Sub(now))
 	}
-	for name, q := range p.queues {
+	for _, q := range p.queues {
 		// Names that are due soon join in, so that idle queues share their statements.
 		if delay > 0 || q.due.Sub(now) > maxPoll/2 {
 			continue
 		}
-		if q.due = now.Add(maxPoll); q.semaphore {
-			semaphores = append(semaphores, name)
-		} else {
-			locks = append(locks, name)
+		q.due = now.Add(maxPoll)
+		switch {
+		case q.far:
+			due.places = append(due.places, q)
+		case q.capacity > 0:
+			due.semaphores = append(due.semaphores, q.name)
+		default:
+			due.locks = append(due.locks, q.name)
 		}
 	}
 	p.running = len(p.queues) > 0
-	return locks, semaphores, delay, p.running
+	return due, delay, p.running
 }
 
 // poll reads the state of names and updates their queues. After a failure, each state is zero.
@@ -171,29 +219,60 @@ func (q *watchedQueue) updateSemaphore(m *semaphore, now time.Time) {
 			w.wake()
 		}
 	}
-	q.update(m.front, now)
+	q.update(m.front, max(m.capacity-m.used, 0), now)
 }
+
+func (q *watchedQueue) updateLock(front []Ticket, now time.Time) { q.update(front, 0, now) }
 
 // update wakes the waiters whose turn has come, and schedules the next poll. Polls are
 // frequent only near the front of a queue that moves.
-func (q *watchedQueue) update(front []Ticket, now time.Time) {
+func (q *watchedQueue) update(front []Ticket, freePermits int, now time.Time) {
+	if len(front) == 0 {
+		q.wakeAll()
+		return
+	}
 	exclusive := firstExclusive(front)
 	for _, w := range q.waiters {
-		if len(front) == 0 || w.arrival > 0 && (exclusive == 0 || w.arrival < exclusive) {
+		if w.arrival > 0 && (exclusive == 0 || w.arrival < exclusive) {
 			w.wake()
 		}
-	}
-	if len(front) == 0 {
-		return
 	}
 	if q.first != front[0].ID {
 		q.first, q.moved = front[0].ID, now
 	}
-	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner].wake != nil })
+	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner] != nil })
+	if ahead < 0 {
+		q.far = isFar(front, freePermits)
+		return
+	}
 	if ahead == 0 {
 		q.waiters[front[0].Owner].wake()
 	}
-	if ahead >= 0 && !q.due.IsZero() {
-		q.due = now.Add(min(max(now.Sub(q.moved)/2, time.Duration(ahead)*pollPerTicket, minPoll), maxPoll))
+	q.far = isFar(front[:ahead], freePermits)
+	pause := max(now.Sub(q.moved)/2, time.Duration(ahead)*minPausePerTurn, minPoll)
+	q.pollAt(now.Add(min(pause, maxPoll)))
+}
+
+// isFar reports whether a waiter behind these tickets needs to read only its place.
+func isFar(ahead []Ticket, freePermits int) bool {
+	turns := 0
+	for _, t := range ahead {
+		if t.Kind != driver.Read {
+			turns++
+		}
+	}
+	return turns-freePermits > nearTurns+1 // A place omits the holder's ticket.
+}
+
+// pollAt schedules the next poll, unless one has been asked for meanwhile.
+func (q *watchedQueue) pollAt(t time.Time) {
+	if !q.due.IsZero() {
+		q.due = t
+	}
+}
+
+func (q *watchedQueue) wakeAll() {
+	for _, w := range q.waiters {
+		w.wake()
 	}
 }

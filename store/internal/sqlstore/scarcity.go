@@ -125,7 +125,7 @@ func (c *scarcity) wait() (stop func()) {
 func (c *scarcity) run() {
 	ctx := c.store.tasks.Context()
 	for backoff.Sleep(ctx, firstCount); ctx.Err() == nil && c.keepCounting(); backoff.Sleep(ctx, countInterval) {
-		if !c.isScarce() || !c.store.backend.OwnsPool() { // Otherwise disconnect counts.
+		if !c.disconnects() { // Otherwise disconnect counts.
 			c.count()
 		}
 	}
@@ -224,13 +224,16 @@ func (c *scarcity) isScarce() bool {
 	return time.Now().Before(c.until)
 }
 
+// disconnects reports whether the client gives up its connections while it only waits.
+func (c *scarcity) disconnects() bool { return c.isScarce() && c.store.backend.OwnsPool() }
+
 // recordRequest notes the result of a request, and closes its connection unless another follows.
 func (c *scarcity) recordRequest(err error) {
 	refused := err != nil && errors.Is(err, lockerr.ErrNoConnection)
 	if refused {
 		c.declare()
 	}
-	if !c.isScarce() || !c.store.backend.OwnsPool() {
+	if !c.disconnects() {
 		return
 	}
 	c.mu.Lock()
@@ -276,7 +279,7 @@ func (c *scarcity) recountDue() bool {
 // pace delays a periodic request until the next tick, if it would need a new connection. One
 // that is optional also skips ticks after a refusal.
 func (c *scarcity) pace(optional bool) {
-	if !c.isScarce() || !c.store.backend.OwnsPool() || c.store.holds.any() {
+	if !c.disconnects() || c.store.holds.any() {
 		return
 	}
 	c.mu.Lock()

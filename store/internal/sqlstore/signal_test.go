@@ -53,7 +53,7 @@ func (f fakeSession) Await(ctx context.Context, _ int64) (SignalState, error) {
 	}
 }
 
-func (*signaling) Front(context.Context, []string) ([]Ticket, error) { return nil, nil }
+func (*signaling) Places(context.Context, []*Place) error { return nil }
 
 func runSignaling(t *testing.T, test func(*testing.T, *Store, *signaling)) {
 	synctest.Test(t, func(t *testing.T) {

@@ -51,7 +51,7 @@ type Store struct {
 	frugal     atomic.Bool   // Connections has found few left
 	frugalTurn chan struct{} // held, after a slot, by the one call that may run then
 
-	// These serve mutexes without Fair; see giveWay.
+	// These serve mutexes without Fair; see line.go.
 	contended  contendedSet
 	noteReads  batcher
 	notesPause failurePause
@@ -393,6 +393,7 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 	}
 	if c.Applied {
 		c.Row.Token = max(c.Row.Token, h.Token)
+		c.Waiters = cmp.Or(s.contended.crowdAt(h.Name), c.Waiters) // The row knows only of those that race.
 		if c.Waiters != 0 && time.Since(sent) < slowNotes {
 			s.contended.add(h)
 		}

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -40,16 +39,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		woken.Store(true)
 		wakeCaller()
 	}
-	var stopPolls func()
-	switch seen := b.Seen.(type) {
-	case behindTicket:
-		stopPolls = s.queuePoller.watch(r.Name, r.Owner, queueWaiter{wake, seen.arrival, r.Permits, r.Capacity})
-	case givingWay:
-		timer := time.AfterFunc(giveWayPoll, wake)
-		stopPolls = func() { timer.Stop() }
-	default:
-		stopPolls = s.poller.watch(r.Name, b, wake)
-	}
+	stopPolls := s.startPolls(r, b, wake)
 	stopTicket := func() {}
 	if r.Queue {
 		stopTicket = s.tickets.watch(r, wake)
@@ -62,4 +52,18 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		stopCounting()
 		stopSighting(woken.Load())
 	}
+}
+
+// startPolls watches the waiter's line, or else the lock's row.
+func (s *Store) startPolls(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	switch seen := b.Seen.(type) {
+	case behindTicket:
+		w := &queueWaiter{wake: wake, id: ticketID(r.Name, r.Owner), arrival: seen.arrival, permits: r.Permits, capacity: r.Capacity}
+		return s.queuePoller.watch(r.Name, r.Owner, w, seen.far)
+	case observation:
+		if c := seen.contender; c != nil && (b.Reserved || seen.state == Held && c.standsInLine()) {
+			return s.queuePoller.watchNote(c, wake)
+		}
+	}
+	return s.poller.watch(r.Name, b, wake)
 }

@@ -18,7 +18,7 @@ func TestMutexGivesWayToMuchEarlierWaiter(t *testing.T) {
 		"much earlier":     {age: time.Minute, left: announce.TTL, want: maxGiveWay},
 		"a little earlier": {age: time.Minute, left: announce.TTL, ownAge: 58 * time.Second},
 		"dead":             {age: time.Minute, left: liveNote},
-		"unreadable":       {age: time.Minute, left: announce.TTL, failing: "front"},
+		"unreadable":       {age: time.Minute, left: announce.TTL, failing: "place"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
@@ -34,7 +34,7 @@ func TestMutexGivesWayToMuchEarlierWaiter(t *testing.T) {
 				time.Sleep(time.Second)
 				l.Enqueue(t.Context(), "", []Ticket{
 					{ID: 1, Name: notesName("a"), Owner: "far", Age: c.age, Left: c.left},
-					{ID: 2, Name: notesName("a"), Owner: "near", Age: c.ownAge, Left: announce.TTL},
+					{ID: ticketID(notesName("a"), "near"), Name: notesName("a"), Owner: "near", Age: c.ownAge, Left: announce.TTL},
 				})
 				l.fail(c.failing)
 				l.unlock(holder, "holder")
@@ -87,7 +87,7 @@ func TestWaiterBehindAMinimumHoldGivesWay(t *testing.T) {
 func TestMutexGivesWayAgainSoonAfterAFailedRead(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
 		r := driver.Request{Name: "a", Kind: driver.Mutex, Owner: "near", TTL: time.Hour, After: new(driver.Busy)}
-		l.fail("front")
+		l.fail("place")
 		refused(t, s, r)
 		l.fail("")
 		time.Sleep(3 * time.Second)

@@ -1,0 +1,69 @@
+package sqlstore
+
+import (
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+const (
+	maxContended = 4096
+	// crowdMemory is how long a client expects a crowd where it has seen one.
+	crowdMemory = time.Minute
+)
+
+// contendedSet is what a client remembers from one call for a mutex to the next.
+type contendedSet struct {
+	mu sync.Mutex
+	// notAfter has the names that others wanted when this client released them, each with the
+	// NotAfter of that hold, which dates its request.
+	notAfter map[string]time.Time
+	crowds   map[string]crowd
+}
+
+type crowd struct {
+	size int
+	seen time.Time
+}
+
+func (cs *contendedSet) add(h driver.Hold) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if cs.notAfter == nil || len(cs.notAfter) >= maxContended {
+		cs.notAfter = make(map[string]time.Time)
+	}
+	cs.notAfter[h.Name] = h.NotAfter
+}
+
+func (cs *contendedSet) take(name string) (notAfter time.Time, ok bool) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	notAfter, ok = cs.notAfter[name]
+	delete(cs.notAfter, name)
+	return notAfter, ok
+}
+
+// recordLine notes the length of the line in which the client waits.
+func (cs *contendedSet) recordLine(name string, length int) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if length < crowdSize {
+		delete(cs.crowds, name)
+		return
+	}
+	if cs.crowds == nil || len(cs.crowds) >= maxContended {
+		cs.crowds = make(map[string]crowd)
+	}
+	cs.crowds[name] = crowd{length, time.Now()}
+}
+
+// crowdAt returns the size of the crowd that has recently waited for name, or 0.
+func (cs *contendedSet) crowdAt(name string) int {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if c, ok := cs.crowds[name]; ok && time.Since(c.seen) < crowdMemory {
+		return c.size
+	}
+	return 0
+}

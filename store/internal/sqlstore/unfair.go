@@ -1,0 +1,137 @@
+package sqlstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+)
+
+const (
+	// liveNote is the least time that is left of a note whose client still refreshes it, which it
+	// does every four or five seconds.
+	liveNote = announce.TTL - 5500*time.Millisecond
+
+	// A mutex must work without the table of tickets, and on a link that is too slow for another
+	// statement. So a request's read of the notes that fails or is slow is the last for a while.
+	slowNotes = 500 * time.Millisecond
+)
+
+// tryUnfair is Try for a mutex without Fair. It heeds only a much earlier waiter. The rest of the
+// line decides when a wait ends, and so does not delay TryLock.
+func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
+	c, mustRead := s.contenderFor(r, sent)
+	if mustRead {
+		if busy := s.giveWay(ctx, r, c); busy != nil {
+			return driver.Grant{}, busy
+		}
+		sent = time.Now()
+	}
+	g, err := s.try(ctx, r, sent)
+	if busy, ok := errors.AsType[*driver.Busy](err); ok {
+		if c == nil {
+			c = s.newContender(r)
+		}
+		c.recordRefusal(sent)
+		seen, _ := busy.Seen.(observation)
+		seen.contender = c
+		busy.Seen = seen
+	} else if err == nil && c != nil {
+		s.leaveLine(c)
+	}
+	return g, err
+}
+
+// contenderFor returns the state of the owner's wait, which is nil before an ordinary first request.
+// The first request for a contended lock in each second must read its place.
+func (s *Store) contenderFor(r driver.Request, now time.Time) (c *contender, mustRead bool) {
+	if r.After == nil {
+		last, contended := s.contended.take(r.Name)
+		if !contended || last.Unix() == r.NotAfter.Unix() {
+			return nil, false
+		}
+	} else if seen, _ := r.After.Seen.(observation); seen.contender != nil {
+		return seen.contender, seen.contender.mustRead(now)
+	}
+	return s.newContender(r), true
+}
+
+// giveWay returns the reply to a request that should leave the lock to another waiter, or nil. An
+// owner's first request outlasts a reservation if it has the time, because it may be the only one,
+// as in TryLock, and the waiter may have failed.
+func (s *Store) giveWay(ctx context.Context, r driver.Request, c *contender) *driver.Busy {
+	for {
+		sent := time.Now()
+		place := s.readNote(ctx, r)
+		if place == nil {
+			return nil
+		}
+		v := c.record(place, time.Now())
+		v.crowd = false
+		step, pause := v.next()
+		resent := v.row.Owner == r.Owner
+		if !v.junior || resent || step == sendAcquire {
+			return nil
+		}
+		if step == watchRow {
+			return c.busy(v.row)
+		}
+		hasTime := time.Until(r.NotAfter) > v.graceLeft()+pause+3*time.Since(sent)
+		if r.After != nil || !hasTime || s.tasks.Sleep(ctx, pause) != nil {
+			return &driver.Busy{Owner: place.First, Kind: driver.Mutex, Left: v.graceLeft(), Reserved: true, Seen: observation{contender: c}}
+		}
+	}
+}
+
+// notePlace returns the query for an owner's place among the notes of a lock.
+func notePlace(name, owner string) *Place {
+	line := notesName(name)
+	return &Place{Name: name, Line: line, ID: ticketID(line, owner), Margin: liveNote}
+}
+
+// readNote returns nil if the notes cannot be read.
+func (s *Store) readNote(ctx context.Context, r driver.Request) *Place {
+	if s.notesPause.active() {
+		return nil
+	}
+	sent, place := time.Now(), notePlace(r.Name, r.Owner)
+	err := s.noteReads.do(ctx, &call{Op: Op{Name: r.Name, NotAfter: r.NotAfter, note: place}})
+	slow := time.Since(sent) > slowNotes
+	if slow || ctx.Err() == nil { // A caller that gives up shows nothing.
+		s.notesPause.record(slow || err != nil)
+	}
+	if err != nil {
+		return nil
+	}
+	return place
+}
+
+func (s *Store) readNotes(ctx context.Context, ops []*Op) error {
+	places := make([]*Place, len(ops))
+	for i, op := range ops {
+		places[i] = op.note
+	}
+	return s.readPlaces(ctx, places)
+}
+
+// leaveLine follows a grant. It shortens the notes that the owner has passed until they no longer
+// count, so that a failed waiter delays the line only once. A live one writes its note again.
+func (s *Store) leaveLine(c *contender) {
+	place := c.passed()
+	if place == nil {
+		return
+	}
+	s.tasks.Go(func() {
+		_ = s.background(func(ctx context.Context) error { // The next one to pass them tries again.
+			ids, err := s.backend.Earlier(ctx, place)
+			if err == nil && len(ids) > 0 {
+				slices.Sort(ids)
+				_, err = s.backend.Refresh(ctx, ids, liveNote)
+			}
+			return ignoreNoTable(err)
+		})
+	})
+}
