@@ -33,7 +33,8 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	if !isBusy {
 		if stored := s.tickets.retire(t.ID); stored && err == nil {
-			_ = s.dequeue(ctx, t.ID) // Release tries again.
+			s.scarcity.keeping.recordMove(r.Name, 0) // Its next wait may be short.
+			_ = s.dequeue(ctx, t.ID)                 // Release tries again.
 		}
 		if enqueueFirst {
 			err = s.afterWrite(err) // Only ErrUnknown makes the engine release the new ticket.

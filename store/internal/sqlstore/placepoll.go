@@ -74,7 +74,14 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 		case q.contender != nil:
 			p.stepLocked(q, q.contender.record(places[i], now), now)
 		default:
-			p.stepLocked(q, q.recordPlace(places[i], now), now)
+			before := q.progress
+			v := q.recordPlace(places[i], now)
+			if q.progress.nearsFront(before) {
+				p.store.scarcity.keeping.recordMove(q.name, v.distance)
+			} else {
+				p.store.scarcity.keeping.recordDistance(q.name, v.distance)
+			}
+			p.stepLocked(q, v, now)
 		}
 	}
 }

@@ -204,7 +204,11 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 			delete(states, name) // That wakes all its waiters.
 		}
 		if q := p.queues[name]; q != nil {
+			first := q.first
 			update(q, states[name], now)
+			if first != 0 && first != q.first && !q.far {
+				p.store.scarcity.keeping.recordMove(name, 0)
+			}
 		}
 	}
 }

@@ -92,6 +92,8 @@ type scarcity struct {
 	trying   atomic.Int32 // calls of Try, which may be about to record a hold
 
 	countPause failurePause // for hasRoom
+	keeping    keeping
+	turn       chan struct{} // see takeTurn
 
 	mu       sync.Mutex // guards the fields below
 	waits    int
@@ -139,13 +141,15 @@ func (c *scarcity) keepCounting() bool {
 }
 
 func (c *scarcity) count() {
+	var n Connections
 	defer func() {
+		c.keeping.recordCount(n)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.counted = time.Now()
 	}()
-	_ = c.store.background(func(ctx context.Context) error { // A failure leaves all as it is.
-		n, err := c.store.backend.Connections(ctx)
+	_ = c.store.background(func(ctx context.Context) (err error) { // A failure leaves all as it is.
+		n, err = c.store.backend.Connections(ctx)
 		if err != nil {
 			return err
 		}
@@ -232,6 +236,7 @@ func (c *scarcity) recordRequest(err error) {
 	refused := err != nil && errors.Is(err, lockerr.ErrNoConnection)
 	if refused {
 		c.declare()
+		c.keeping.recordRefusal()
 	}
 	if !c.disconnects() {
 		return
@@ -254,20 +259,27 @@ func (c *scarcity) disconnect() {
 		return
 	}
 	if c.trying.Load() > 0 {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.idle.Reset(idleDelay)
+		c.disconnectIn(idleDelay)
 		return
 	}
-	if c.recountDue() { // It uses the open connection, and starts the timer again.
+	if c.recountDue() || c.keeping.needsCount() { // It uses the open connection, and starts the timer again.
 		c.count()
 		return
 	}
 	keep := 0
 	if c.store.holds.any() {
 		keep = 1
+	} else if keeps, _ := c.keeping.active(); keeps {
+		keep = 1
+		c.disconnectIn(keepCountAge / 2) // No further request may come.
 	}
 	c.store.backend.CloseIdle(keep)
+}
+
+func (c *scarcity) disconnectIn(d time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.idle.Reset(d)
 }
 
 func (c *scarcity) recountDue() bool {
@@ -282,11 +294,35 @@ func (c *scarcity) pace(optional bool) {
 	if !c.disconnects() || c.store.holds.any() {
 		return
 	}
+	if c.keeping.needsCount() && c.store.backend.IdleConns() > 0 {
+		c.store.backend.CloseIdle(1)
+		c.count()
+	}
+	keeps, began := c.keeping.active()
+	if keeps || !c.isScarce() {
+		return
+	}
 	c.mu.Lock()
 	delay, skipped := scarcePoll-time.Since(c.origin)%scarcePoll, c.skipped
 	c.mu.Unlock()
-	backoff.Sleep(c.store.tasks.Context(), delay)
+	if slept, _ := c.store.tasks.SleepOrWake(context.Background(), delay, began); !slept {
+		return
+	}
 	for ; optional && skipped > 0 && c.isScarce(); skipped-- {
 		backoff.Sleep(c.store.tasks.Context(), scarcePoll)
 	}
+}
+
+// takeTurn makes the background requests of a client that disconnects follow each other, so that one
+// connection serves them all. One that hangs does not hold up the refresh of a ticket for long.
+func (c *scarcity) takeTurn(ctx context.Context) (end func()) {
+	if !c.disconnects() {
+		return func() {}
+	}
+	ctx, cancel := context.WithTimeout(ctx, scarcePoll/2)
+	defer cancel()
+	if take(ctx, c.turn) != nil {
+		return func() {}
+	}
+	return func() { <-c.turn }
 }

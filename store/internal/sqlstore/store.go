@@ -101,7 +101,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Batches = true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
 	s.tasks, s.frugalTurn = task.NewGroup(), make(chan struct{}, 1)
-	s.extraSlot = make(chan struct{}, 1)
+	s.extraSlot, s.scarcity.turn = make(chan struct{}, 1), make(chan struct{}, 1)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}

@@ -119,6 +119,7 @@ func (w *sweeper) finish(ctx context.Context) {
 
 // background sends a request that has no caller.
 func (s *Store) background(f func(context.Context) error) error {
+	defer s.scarcity.takeTurn(s.tasks.Context())()
 	ctx, cancel := context.WithTimeout(s.tasks.Context(), backgroundTimeout+s.stall)
 	defer cancel()
 	return s.requestPatiently(ctx, 0, s.ifTablesExist(f))
