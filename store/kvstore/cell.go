@@ -40,6 +40,7 @@ type cell struct {
 	failingSince time.Time // of the first of those
 	longestQueue int       // the most tickets seen since the last successful write
 	ticketsFrom  time.Time // see postponeTickets
+	load         load
 
 	pending []*attempt
 

@@ -156,6 +156,9 @@ func (c *cell) write(ctx context.Context, old *snapshot, tx *state.Tx, cached bo
 	before := c.reading
 	c.mu.Unlock()
 	tx.Finish(s.self)
+	if tx.Token != old.record.Token && tx.Crowded() {
+		c.stopIdleWatch() // The wait is over, and the client's next ticket will be far back.
+	}
 
 	sent := s.clock.Now()
 	item, err := s.backend.Put(ctx, Write{

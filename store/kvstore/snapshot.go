@@ -100,6 +100,7 @@ func (c *cell) publish(item Item, r state.Record, sent time.Time) *snapshot {
 			c.usual = min(c.usual, c.latency)
 		}
 		c.latency, c.polled = now.Sub(sent), time.Now()
+		c.load.recordReply(&r, c.latency)
 	}
 	if !sent.IsZero() && !item.Now.IsZero() {
 		c.reading = reading{state.TimeOf(item.Now), c.store.lag(item), sent, now}

@@ -47,6 +47,9 @@ type outlook struct {
 	ready   bool
 	recheck time.Duration // the time after which the same record may mean something else
 	ahead   int           // the number of waiters that will be served first
+
+	unwatched bool          // the waiter needs no watch
+	pollDelay time.Duration // added to the time between its polls
 }
 
 // Wait implements driver.Store.
@@ -64,8 +67,21 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // updates last.Seen, so that the next Try knows the latest holders.
 func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
 	r.After = last
+	var o outlook
+	var postponed time.Duration // see crowdBackoff
+	if place := tx.Place(r.Owner); place >= 0 && c.store.profile.Signals {
+		o.ahead = place
+		postponed = min(c.untilTickets(), tx.Slack(r.Owner))
+		if tx.FarBack(place) {
+			o.unwatched, o.pollDelay = true, tx.PollDelay(place, c.sincePoll())
+		}
+	}
 	_, err := tx.Try(state.Request{Request: r, Starving: c.starving()})
-	o := outlook{recheck: tx.NextExpiry()}
+	o.recheck = tx.NextExpiry()
+	if err == nil && postponed > 0 && last.Reserved {
+		o.unwatched, o.recheck = true, min(o.recheck, postponed)
+		return o
+	}
 	if _, paused := errors.AsType[*state.Deferred](err); paused {
 		return o
 	}
@@ -104,6 +120,7 @@ func (c *cell) peek() (*state.Tx, <-chan struct{}) {
 func (c *cell) follow(ctx context.Context, owner string, look func(*state.Tx) outlook) error {
 	defer c.addWaiter(owner)()
 	jitter := 1 - rand.Float64()/4
+	watching := false
 	for ctx.Err() == nil {
 		tx, changed := c.peek()
 		o := outlook{recheck: maxPoll}
@@ -113,7 +130,12 @@ func (c *cell) follow(ctx context.Context, owner string, look func(*state.Tx) ou
 		if o.ready {
 			return nil
 		}
-		if wait := c.claimPoll(o.ahead, jitter); wait > 0 {
+		if !watching && !o.unwatched {
+			watching = true
+			c.joinWatch()
+			defer c.leaveWatch()
+		}
+		if wait := c.claimPoll(o, jitter); wait > 0 {
 			_, _ = c.store.tasks.SleepOrWake(ctx, min(wait, o.recheck), changed)
 		} else if err := c.poll(ctx); err != nil {
 			return c.store.tasks.Sleep(ctx, max(10*minPoll, lockerr.RetryAfter(err))) // the caller's next request reports the cause
@@ -122,20 +144,42 @@ func (c *cell) follow(ctx context.Context, owner string, look func(*state.Tx) ou
 	return ctx.Err()
 }
 
+// addWaiter keeps the owner's ticket fresh until remove is called.
+func (c *cell) addWaiter(owner string) (remove func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waiting[owner]++
+	return func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if c.waiting[owner]--; c.waiting[owner] == 0 {
+			delete(c.waiting, owner)
+		}
+	}
+}
+
 // claimPoll returns the time until a waiter should poll. If that is now, no other waiter will.
 // Polls are rarer far back in the queue, and the longer the lock has not changed hands.
-func (c *cell) claimPoll(ahead int, jitter float64) time.Duration {
+func (c *cell) claimPoll(o outlook, jitter float64) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	interval := watchPoll
 	if !c.watch.live {
-		interval = min(max(minPoll, c.latency)*time.Duration(1+ahead)+max(0, c.polled.Sub(c.moved))/4, maxPoll)
+		forPlace := max(minPoll, c.latency)*time.Duration(1+o.ahead) + o.pollDelay
+		forStandstill := max(0, c.polled.Sub(c.moved)) / 4
+		interval = min(forPlace+forStandstill, maxPoll)
 	}
 	wait := time.Until(c.polled.Add(time.Duration(float64(interval) * jitter)))
 	if wait <= 0 {
 		c.polled = time.Now()
 	}
 	return wait
+}
+
+func (c *cell) sincePoll() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Since(c.polled)
 }
 
 func (c *cell) poll(ctx context.Context) error {

@@ -16,8 +16,9 @@ const (
 
 // watch is the state of a cell's watch.
 type watch struct {
+	users  int                // the waiters that need it
 	stop   context.CancelFunc // nil unless it runs
-	linger *time.Timer        // set while it runs without waiters
+	linger *time.Timer        // set while it runs without users
 	live   bool               // it has delivered an item, and has not failed since
 }
 
@@ -30,11 +31,11 @@ func (s *Store) watcher() Watcher {
 	return w
 }
 
-// addWaiter keeps the record watched, and the owner's ticket fresh, until remove is called.
-func (c *cell) addWaiter(owner string) (remove func()) {
+// joinWatch keeps the record watched until leaveWatch is called.
+func (c *cell) joinWatch() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.waiting[owner]++
+	c.watch.users++
 	if c.watch.linger != nil {
 		c.watch.linger.Stop()
 	}
@@ -43,24 +44,25 @@ func (c *cell) addWaiter(owner string) (remove func()) {
 		c.watch.stop = cancel
 		c.store.tasks.Go(func() { c.runWatch(ctx) })
 	}
-	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.waiting[owner]--; c.waiting[owner] == 0 {
-			delete(c.waiting, owner)
-		}
-		if len(c.waiting) == 0 && c.watch.stop != nil {
-			c.watch.linger = time.AfterFunc(watchLinger, c.stopIdleWatch)
-		}
+}
+
+func (c *cell) leaveWatch() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.watch.users--
+	if c.watch.users == 0 && c.watch.stop != nil {
+		c.watch.linger = time.AfterFunc(watchLinger, c.stopIdleWatch)
 	}
 }
 
 func (c *cell) stopIdleWatch() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.waiting) == 0 && c.watch.stop != nil {
+	if c.watch.users == 0 && c.watch.stop != nil {
+		c.watch.linger.Stop()
 		c.watch.stop()
 		c.watch = watch{}
+		c.notifyLocked() // Waiters far back must now poll.
 	}
 }
 

@@ -44,6 +44,12 @@ var kvstoreMutants = []mutant{
 	{"a loose ticket keeps a free lock", test{kv, "TestDeadWaitersDelayOthersWithinBounds"}, []edit{
 		{kv + "internal/state/tx.go", " || turnMissed && t.Loose > 0", ""},
 	}},
+	{"a loose ticket far back polls", test{kv, "TestLooseTicketBehindFairCrowdWatches"}, []edit{
+		{kv + "internal/state/crowd.go", "r.Tickets[place].Loose > 0", "false"},
+	}},
+	{"readers behind a writer poll", test{kv, "TestOnlyWaitersThatNeedItWatch"}, []edit{
+		{kv + "internal/state/crowd.go", " && !r.admittedByOneRelease(place)", ""},
+	}},
 	{"a foreign holder's time is trusted", test{kv, "TestForeignHoldEndsOnlyAfterItWasSeenUnchanged"}, []edit{
 		{kv + "snapshot.go", "Stamp: stamp,", "Stamp: stamp, End: state.TimeOf(f.Renewed.Add(f.TTL)),"},
 	}},

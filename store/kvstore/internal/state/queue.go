@@ -38,13 +38,16 @@ func (tx *Tx) HasRoom(r driver.Request) bool {
 // HasTicket reports whether an owner is in the queue.
 func (tx *Tx) HasTicket(owner string) bool { return index(tx.Tickets, owner) >= 0 }
 
+// Place returns the index of an owner's ticket, or -1.
+func (tx *Tx) Place(owner string) int { return index(tx.Tickets, owner) }
+
 // NextOwner returns the owner of the first ticket, or "" unless it may take the lock.
 func (r *Record) NextOwner() string {
 	if len(r.Tickets) == 0 || r.Foreign.exists() {
 		return ""
 	}
 	t := r.Tickets[0]
-	if !fits(Request{Request: driver.Request{Kind: t.Kind, Permits: t.Permits, Capacity: t.Capacity}}, r.Holds) {
+	if !fits(t.request(), r.Holds) {
 		return ""
 	}
 	return t.Owner
