@@ -24,7 +24,7 @@ selected() {
 }
 
 areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:900 cli:660 cron:600 clients:1050 console:290 schedulers:60 examples:30)
-! selected kubernetes s3 mongodb || areas+=(kvstore:200)
+! selected kubernetes s3 mongodb || areas+=(kvstore:260)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
 ! selected postgres mysql || areas+=(fleet:480)
@@ -64,7 +64,7 @@ run_area() {
       ;;
     deadlock) gotest "${flags[@]}" -run "$many_seeds_tests" ./internal/deadlock ;;
     records) soak gotest ./internal/record ;;
-    kvstore) soak gotest ./store/kvstore/... ;;
+    kvstore) soak gotest ./store/kvstore/... && gotest "${flags[@]}" -run '^TestCrowdInVirtualTime$' ./test/crowd ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
     promises | chaos | shards | drill) try_install_stores && soak gotest "./test/$1/..." ;;
@@ -78,6 +78,11 @@ run_area() {
     cli | cron | clients | console | schedulers | examples) test_feature "$1" ;;
     *) STORE=$1 try_install_stores && test_store "$1" ;;
   esac
+}
+
+# test_crowd STORE runs eighty clients, which the race detector would make too slow.
+test_crowd() {
+  gotest "${flags[@]}" -run "^TestCrowdOnServers\$/$1" ./test/crowd
 }
 
 # test_store STORE runs the tests in the store's own packages.
@@ -98,9 +103,9 @@ test_store() {
     mysql) try_install galera-4 && "${own[@]}" ./test/testutil/mysqltest ./store/mysqlstore/... ;;
     zookeeper) "${own[@]}" ./test/testutil/zktest ./store/zkstore/... ;;
     etcd) try_install etcdctl && "${own[@]}" ./test/testutil/etcdtest ./store/etcdstore/... ;;
-    kubernetes) "${own[@]}" ./test/testutil/k8stest ./store/k8sstore/... ;;
+    kubernetes) "${own[@]}" ./test/testutil/k8stest ./store/k8sstore/... && test_crowd "$1" ;;
     s3) try_install radosgw && "${own[@]}" ./test/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
-    mongodb) "${own[@]}" ./test/testutil/mongotest ./store/mongostore/... ;;
+    mongodb) "${own[@]}" ./test/testutil/mongotest ./store/mongostore/... && test_crowd "$1" ;;
     *) "${own[@]}" "./store/$1store/..." ;;
   esac
 }

@@ -33,6 +33,10 @@ type Server struct {
 	// Amazon makes the server round its times up, and give an old time for an absent key.
 	Amazon bool
 
+	// Bandwidth, if set, limits the bytes a second of all links together, so a crowd slows the server down.
+	Bandwidth int
+	Bytes     atomic.Int64 // of the records that were sent either way
+
 	mu        sync.Mutex
 	items     map[string]kvstore.Item
 	holder    *kvstore.Holder // of the latest write
@@ -40,6 +44,7 @@ type Server struct {
 	throttled time.Time // until then
 	stalled   time.Time // until then
 	down      time.Time // until then
+	busy      time.Time // until then, with the records on their way
 	changed   chan struct{}
 }
 
@@ -241,6 +246,19 @@ func (l *Link) travel(ctx context.Context) error {
 	return ctx.Err()
 }
 
+// carry waits until the server has had the time for a record, and for all before it.
+func (s *Server) carry(ctx context.Context, record []byte) {
+	s.Bytes.Add(int64(len(record)))
+	if s.Bandwidth == 0 {
+		return
+	}
+	s.mu.Lock()
+	wait := max(time.Until(s.busy), 0) + time.Duration(len(record))*time.Second/time.Duration(s.Bandwidth)
+	s.busy = time.Now().Add(wait)
+	s.mu.Unlock()
+	backoff.Sleep(ctx, wait)
+}
+
 // Info implements kvstore.Backend.
 func (l *Link) Info() kvstore.Info {
 	info := kvstore.Info{Name: "test", Resolution: l.Resolution}
@@ -263,6 +281,7 @@ func (l *Link) Get(ctx context.Context, key string) (kvstore.Item, error) {
 	if item.Now = l.now(); l.Amazon && item.Version == "" {
 		item.Now = l.dated(-900 * time.Millisecond)
 	}
+	l.carry(ctx, item.Data)
 	return item, l.travel(ctx)
 }
 
@@ -274,6 +293,7 @@ func (l *Link) Put(ctx context.Context, w kvstore.Write) (kvstore.Item, error) {
 		}
 	}
 	l.Puts.Add(1)
+	l.carry(ctx, w.Data)
 	if err := l.arrive(ctx); err != nil {
 		return kvstore.Item{}, err
 	}
@@ -341,6 +361,7 @@ func (l watchingLink) Watch(ctx context.Context, key string, changed func(kvstor
 		}
 		if item := l.Item(key); item.Version != version && l.travel(ctx) == nil {
 			version = item.Version
+			l.carry(ctx, item.Data)
 			changed(item)
 		}
 		select {

@@ -46,6 +46,7 @@ type Link struct {
 	conns        map[*linkConn]bool
 	history      []*request // requests received since ClearHistory
 	dropped      []string   // replies dropped since ClearHistory
+	bytes        int64      // received from either side
 	wg           sync.WaitGroup
 }
 

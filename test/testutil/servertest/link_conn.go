@@ -105,6 +105,7 @@ func (lc *linkConn) readLoop(from net.Conn, fromClient bool) {
 }
 
 func (lc *linkConn) enqueue(text []byte, fromClient bool) {
+	lc.link.bytes += int64(len(text))
 	s, c := &lc.replies, chunk{bytes: text, arrived: time.Now()}
 	if fromClient {
 		s = &lc.requests

@@ -19,6 +19,13 @@ type request struct {
 // records from the time it is created.
 func (l *Link) ClearHistory() { l.update(func() { l.history, l.dropped = nil, nil }) }
 
+// Bytes returns the number of bytes that the link has received from both sides.
+func (l *Link) Bytes() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.bytes
+}
+
 // Requests returns the recorded requests that contain match, in wire format.
 func (l *Link) Requests(match string) []string {
 	l.mu.Lock()
