@@ -51,7 +51,11 @@ var (
 			t.Cleanup(pool.Close)
 			return postgresstore.New(pool, nil)
 		}},
-		{"mysql/galera", func(t *testing.T) string { return mysqltest.StartGalera(t, room).URL(t) }, openURL},
+		{"mysql/galera", func(t *testing.T) string {
+			first, _ := mysqltest.StartGaleraPair(t) // A lone node often stalls all current reads for a second.
+			first.Exec(t, "SET GLOBAL max_connections = 500")
+			return first.URL(t)
+		}, openURL},
 		{"mysql/pool", startMySQL, func(t *testing.T, url string) (*holdfast.Client, error) {
 			return mysqlstore.New(mysqltest.Open(t, url), nil)
 		}},
