@@ -11,6 +11,8 @@ const (
 	maxContended = 4096
 	// crowdMemory is how long a client expects a crowd where it has seen one.
 	crowdMemory = time.Minute
+	// recentTurn outlasts the pauses of the engine after a release.
+	recentTurn = 200 * time.Millisecond
 )
 
 // contendedSet is what a client remembers from one call for a mutex to the next.
@@ -23,8 +25,9 @@ type contendedSet struct {
 }
 
 type crowd struct {
-	size int
-	seen time.Time
+	size     int
+	seen     time.Time
+	released time.Time // by this client; zero if it has waited since
 }
 
 func (cs *contendedSet) add(h driver.Hold) {
@@ -55,7 +58,25 @@ func (cs *contendedSet) recordLine(name string, length int) {
 	if cs.crowds == nil || len(cs.crowds) >= maxContended {
 		cs.crowds = make(map[string]crowd)
 	}
-	cs.crowds[name] = crowd{length, time.Now()}
+	cs.crowds[name] = crowd{size: length, seen: time.Now()}
+}
+
+// recordRelease notes the end of the client's turn, and returns the result of crowdAt.
+func (cs *contendedSet) recordRelease(name string) int {
+	cs.mu.Lock()
+	if c, ok := cs.crowds[name]; ok {
+		c.released = time.Now()
+		cs.crowds[name] = c
+	}
+	cs.mu.Unlock()
+	return cs.crowdAt(name)
+}
+
+// hadTurn reports whether the client has just had its turn in a crowd.
+func (cs *contendedSet) hadTurn(name string) bool {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return time.Since(cs.crowds[name].released) < recentTurn
 }
 
 // crowdAt returns the size of the crowd that has recently waited for name, or 0.

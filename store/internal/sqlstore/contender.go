@@ -15,6 +15,7 @@ const noteDelay = time.Second
 type contender struct {
 	store       *Store
 	name, owner string
+	newcomer    bool // its client has not just had a turn
 
 	mu       sync.Mutex // guards the fields below
 	place    *Place     // the latest; nil before the first read
@@ -22,18 +23,20 @@ type contender struct {
 	length   int           // the most notes that it has found ahead
 	checked  time.Time     // the latest read, or the start of the latest refused request
 	latency  time.Duration // of the latest refusal
-	noted    time.Time     // when it last asked for its note to be written
-	unlisted bool          // that has had no effect, so it would never get to the front
+	refusals int
+	noted    time.Time // when it last asked for its note to be written
+	unlisted bool      // that has had no effect, so it would never get to the front
 }
 
 func (s *Store) newContender(r driver.Request) *contender {
-	return &contender{store: s, name: r.Name, owner: r.Owner}
+	return &contender{store: s, name: r.Name, owner: r.Owner, newcomer: !s.contended.hadTurn(r.Name)}
 }
 
 func (c *contender) recordRefusal(sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.checked, c.latency = sent, time.Since(sent)
+	c.refusals++
 }
 
 // record adds a read of the place. It has the note written if a crowd lacks it, or has shortened it.
@@ -83,6 +86,10 @@ func (c *contender) mustRead(now time.Time) bool {
 func (c *contender) standsInLine() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	hasNote := c.place != nil && c.place.Arrival > 0
+	if c.newcomer && !hasNote && c.refusals <= newcomerRaces {
+		return false
+	}
 	if c.place == nil {
 		return c.store.contended.crowdAt(c.name) > 0 && !c.store.scarcity.disconnects()
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 func forBothLines(t *testing.T, test func(*testing.T, holdfast.MutexOptions)) {
@@ -94,5 +95,27 @@ func TestDistantClientGetsItsTurnInACrowd(t *testing.T) {
 			}
 		}
 		t.Log(time.Duration(f.longestWait.Load()))
+	})
+}
+
+func TestOccasionalCallWithAShortWaitGetsTheLockOfACrowd(t *testing.T) {
+	withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
+		f.gather(20)
+		client, err := holdfast.New(New(&link{oneLock: f.oneLock, fleet: f, trip: time.Millisecond}, driver.Profile{Name: "fake"}), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close(t.Context())
+		granted := 0
+		for range 30 {
+			time.Sleep(250 * time.Millisecond)
+			if l, err := client.Mutex("a", &holdfast.MutexOptions{Wait: 200 * time.Millisecond}).Lock(t.Context()); err == nil && l.Unlock() == nil {
+				granted++
+			}
+		}
+		t.Logf("%d of 30 calls got the lock", granted)
+		if granted < 15 {
+			t.Fail()
+		}
 	})
 }

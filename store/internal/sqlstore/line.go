@@ -10,6 +10,7 @@ import "time"
 //
 //   - A few waiters race, which is faster than keeping a line.
 //   - In a crowd, only the first ones race. Any other passes them if they do not take the lock.
+//   - A newcomer races a few times first, because its Wait may be shorter than the line.
 //   - Behind a long hold, all race again, so that a take-over waits for nobody.
 //   - All give way to a much earlier waiter, because a distant client loses every race.
 
@@ -20,6 +21,8 @@ const (
 	racers = 2
 	// crowdSize is the number of notes behind which a mutex stands in line.
 	crowdSize = 8
+	// newcomerRaces is how often a client that has not just had a turn races before that.
+	newcomerRaces = 6
 	// longHold is the time after which a race costs a waiter no more than its polls.
 	longHold = time.Second
 

@@ -393,7 +393,7 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 	}
 	if c.Applied {
 		c.Row.Token = max(c.Row.Token, h.Token)
-		c.Waiters = cmp.Or(s.contended.crowdAt(h.Name), c.Waiters) // The row knows only of those that race.
+		c.Waiters = cmp.Or(s.contended.recordRelease(h.Name), c.Waiters) // The row knows only of those that race.
 		if c.Waiters != 0 && time.Since(sent) < slowNotes {
 			s.contended.add(h)
 		}
