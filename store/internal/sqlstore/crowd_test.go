@@ -119,3 +119,16 @@ func TestOccasionalCallWithAShortWaitGetsTheLockOfACrowd(t *testing.T) {
 		}
 	})
 }
+
+func TestNobodyOversleepsInAVeryQuickQueue(t *testing.T) {
+	for clients, callers := range map[int]int{4: 16, 20: 1} {
+		withFleet(t, holdfast.MutexOptions{Fair: true}, func(t *testing.T, f *fleet) {
+			f.callers, f.turn = callers, func(int64) time.Duration { return time.Millisecond }
+			f.add(clients, 100*time.Microsecond)
+			time.Sleep(500 * time.Millisecond)
+			if grants, _ := f.measure(500 * time.Millisecond); grants < 270 {
+				t.Errorf("%d clients make %.0f grants a second", clients, grants)
+			}
+		})
+	}
+}

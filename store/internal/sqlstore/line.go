@@ -45,8 +45,8 @@ const (
 	quickLength = 16
 	quickTurn   = 50 * time.Millisecond
 
-	// firstPace limits the first estimate of a turn, which may come from one long hold.
-	firstPace = 12 * time.Millisecond
+	// firstPace limits the first estimate of a turn, which may come from one long hold or a stall.
+	firstPace = 2 * time.Millisecond
 )
 
 // A view is what a waiter has seen of its lock and its line.

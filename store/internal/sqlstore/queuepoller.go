@@ -231,6 +231,7 @@ func (q *watchedQueue) updateLock(front []Ticket, now time.Time) { q.update(fron
 // update wakes the waiters whose turn has come, and schedules the next poll. Polls are
 // frequent only near the front of a queue that moves.
 func (q *watchedQueue) update(front []Ticket, freePermits int, now time.Time) {
+	q.progress = progress{} // The time near the front is not part of the next waiter's pace.
 	if len(front) == 0 {
 		q.wakeAll()
 		return
@@ -247,6 +248,9 @@ func (q *watchedQueue) update(front []Ticket, freePermits int, now time.Time) {
 	ahead := slices.IndexFunc(front, func(t Ticket) bool { return q.waiters[t.Owner] != nil })
 	if ahead < 0 {
 		q.far = isFar(front, freePermits)
+		if q.far {
+			q.pollAt(now.Add(FrontSize * minPausePerTurn))
+		}
 		return
 	}
 	if ahead == 0 {
