@@ -16,6 +16,10 @@ const (
 	crowdMemory   = 10 * time.Second // clients that back off have no entry, so the record hides them
 	fastestMemory = time.Minute      // a failover can move the server further away
 
+	// Jitter alone rarely causes such a lag, or so many conflicts in a row.
+	overloadLag       = 40 * time.Millisecond
+	overloadConflicts = 3
+
 	// A delay is the lag, doubled for each failure within these bounds.
 	maxUrgentDoublings = 4
 	minWaiterDoublings = 6
@@ -53,22 +57,25 @@ func (l *load) lag(roundTrip time.Duration) time.Duration {
 	return max(roundTrip-l.fastest, 0)
 }
 
-// crowdBackoff returns the least delay after a conflict of an owner's write, and whether the owner
-// can afford to leave the retry to a later call.
-func (c *cell) crowdBackoff(owner string, failures int, forTicket bool) (_ time.Duration, canWait bool) {
+// crowdBackoff returns the least delay after a conflict of an owner's write.
+func (c *cell) crowdBackoff(owner string, failures int, forTicket bool) time.Duration {
 	tx, _ := c.peek()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	lag := c.load.lag(c.usual)
 	// The round trips of object stores, which have no watches, vary too much to show a load.
 	if lag == 0 || !c.store.profile.Signals {
-		return 0, false
+		return 0
+	}
+	overloaded := lag >= overloadLag || c.failedWrites >= overloadConflicts
+	if !forTicket && !overloaded {
+		return 0
 	}
 	slack := tx.Slack(owner)
 	if slack == 0 || forTicket && tx.ShortQueue() { // such as a writer's ticket, which stops the readers
-		return rand.N(min(lag<<min(failures, maxUrgentDoublings), state.Gap)), false
+		return rand.N(min(lag<<min(failures, maxUrgentDoublings), state.Gap))
 	}
 	lasted := time.Since(c.load.crowdSince) // A waiter should not sleep long past the end of a short burst.
 	longest := min(lag<<min(minWaiterDoublings+c.failedWrites, maxWaiterDoublings), slack, lasted, maxTryBackoff)
-	return longest - rand.N(1+longest/2), true
+	return longest - rand.N(1+longest/2)
 }

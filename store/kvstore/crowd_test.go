@@ -152,7 +152,8 @@ func TestNewReaderMakesWayOnlyForCrowdOnLaggingServer(t *testing.T) {
 		idleLatency time.Duration
 		least, most time.Duration
 	}{
-		"crowd":          {kvmem.Exact, crowdSize, ms, 2500 * ms, 5500 * ms},
+		"crowd":          {kvmem.Exact, crowdSize, ms, 700 * ms, 1000 * ms},
+		"jitter":         {kvmem.Exact, crowdSize, 30 * ms, 0, 500 * ms},
 		"few clients":    {kvmem.Exact, 8, ms, 0, 500 * ms},
 		"distant client": {kvmem.Exact, crowdSize, 50 * ms, 0, 500 * ms},
 		"object store":   {kvmem.Polled, crowdSize, ms, 0, 500 * ms},
@@ -161,7 +162,7 @@ func TestNewReaderMakesWayOnlyForCrowdOnLaggingServer(t *testing.T) {
 			on(t, c.start, func(t *testing.T, s *kvmem.Server) {
 				addClients(t, s, c.readers, reader)
 				l := s.Link(c.idleLatency)
-				rw := l.Client(t).RWMutex("x", nil)
+				rw := l.Client(t).RWMutex("x", &holdfast.RWMutexOptions{Wait: 200 * ms}) // The lock is free, so that is enough.
 				must(t, rw.RDo(t.Context(), nothing))
 				time.Sleep(5 * time.Second)
 				l.Latency.Store(int64(50 * ms))

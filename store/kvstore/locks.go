@@ -16,12 +16,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
-// A tryResult is the grant of one attempt, and the reply in case the grant is postponed.
-type tryResult struct {
-	state.Grant
-	outpaced *driver.Busy
-}
-
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
@@ -30,12 +24,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	}
 	// A call that is kept from writing stops early enough to end with a definite result.
 	patience, giveUp := sent.Add(timeLeft(ctx)*2/5), sent.Add(timeLeft(ctx)*2/3)
-	op := operation[tryResult]{
-		apply: func(tx *state.Tx, h history) (tryResult, error) {
-			var outpaced *driver.Busy
-			if r.Queue {
-				outpaced = tx.Outpaced(r) // before Try adds a hold that may never be written
-			}
+	op := operation[state.Grant]{
+		apply: func(tx *state.Tx, h history) (state.Grant, error) {
 			late := len(h.writes) > 1 && tx.Now.Local.After(giveUp)
 			g, err := tx.Try(state.Request{
 				Request: r, Turn: s.turn(), Age: s.waitedFor(r.Owner), ReadOnly: late, Waited: !tx.Now.Local.Before(patience),
@@ -44,11 +34,10 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			if d, ok := errors.AsType[*state.Deferred](err); ok && late && r.Queue && d.Busy == nil && tx.Serial > h.since {
 				d.Busy = &driver.Busy{Kind: r.Kind, Reserved: true} // Faster clients are using the lock, which is no failure to a waiter.
 			}
-			return tryResult{g, outpaced}, err
+			return g, err
 		},
-		yields:   func(g tryResult) bool { return !g.Queued },
-		outpaced: func(g tryResult) *driver.Busy { return g.outpaced },
-		waits:    r.Queue,
+		yields: func(g state.Grant) bool { return !g.Queued },
+		waits:  r.Queue,
 	}
 	if r.Queue {
 		op.owner = r.Owner
@@ -58,7 +47,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		deferred, ok := errors.AsType[*state.Deferred](err)
 		switch {
 		case err == nil:
-			return grant(driver.Hold{Name: r.Name, TTL: r.TTL, NotAfter: r.NotAfter}, g.Grant, sent), nil
+			return grant(driver.Hold{Name: r.Name, TTL: r.TTL, NotAfter: r.NotAfter}, g, sent), nil
 		case !ok:
 			return driver.Grant{}, err
 		case deferred.Pause > 0:

@@ -22,9 +22,6 @@ type operation[T any] struct {
 	// after a conflict. It is nil for an operation on a hold, which never does.
 	yields func(T) bool
 
-	// outpaced returns the reply that replaces a result whose write must wait. It is set with waits.
-	outpaced func(T) *driver.Busy
-
 	owner   string        // set if the operation backs off in a crowd
 	waits   bool          // the caller will try again after *driver.Busy
 	renewal time.Duration // the TTL, if the operation is a renewal
@@ -118,13 +115,7 @@ func (op operation[T]) run(ctx context.Context, c *cell) (zero T, _ error) {
 		delay = c.untilGap(delay)
 		limit := timeLeft(ctx) / 4
 		if op.owner != "" && errors.Is(a.err, ErrConflict) {
-			least, canWait := c.crowdBackoff(op.owner, failures, h.busy != nil)
-			delay = max(delay, least)
-			grantCanWait := canWait && op.waits && refusal == nil && !h.lostGrant
-			if grantCanWait && least > limit {
-				c.postponeTickets(delay)
-				return zero, op.outpaced(result)
-			}
+			delay = max(delay, c.crowdBackoff(op.owner, failures, h.busy != nil))
 		}
 		// If only a ticket is missing, the lock is busy all the same. Callers then neither
 		// crowd a slow server nor give up on it.
@@ -240,8 +231,7 @@ func (c *cell) untilGap(delay time.Duration) time.Duration {
 	return delay
 }
 
-// postponeTickets keeps Wait from returning for d, if the next Try would only write a ticket,
-// or a grant that has slack.
+// postponeTickets keeps Wait from returning for d, if the next Try would only write a ticket.
 func (c *cell) postponeTickets(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

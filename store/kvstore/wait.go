@@ -68,20 +68,14 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outlook {
 	r.After = last
 	var o outlook
-	var postponed time.Duration // see crowdBackoff
 	if place := tx.Place(r.Owner); place >= 0 && c.store.profile.Signals {
 		o.ahead = place
-		postponed = min(c.untilTickets(), tx.Slack(r.Owner))
 		if tx.FarBack(place) {
 			o.unwatched, o.pollDelay = true, tx.PollDelay(place, c.sincePoll())
 		}
 	}
 	_, err := tx.Try(state.Request{Request: r, Starving: c.starving()})
 	o.recheck = tx.NextExpiry()
-	if err == nil && postponed > 0 && last.Reserved {
-		o.unwatched, o.recheck = true, min(o.recheck, postponed)
-		return o
-	}
 	if _, paused := errors.AsType[*state.Deferred](err); paused {
 		return o
 	}

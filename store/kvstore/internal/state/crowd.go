@@ -67,11 +67,6 @@ func (tx *Tx) Slack(owner string) time.Duration {
 	return max(slack, 0)
 }
 
-// Outpaced returns the reply to a waiter that could have the lock, but leaves the record to others.
-func (tx *Tx) Outpaced(r driver.Request) *driver.Busy {
-	return &driver.Busy{Kind: r.Kind, Reserved: true, Seen: tx.see(Request{Request: r})}
-}
-
 // admittedByOneRelease reports whether a ticket fits once the largest hold has ended, as all the
 // readers behind a writer do.
 func (r *Record) admittedByOneRelease(place int) bool {
