@@ -181,20 +181,3 @@ func (f *fleet) measure(d time.Duration) (grants, statements float64) {
 	}
 	return float64(f.grants.Load()-before) / d.Seconds(), statements / d.Seconds()
 }
-
-// kill cuts off n waiters. It does so in the middle of a hold, when no request can be granted.
-func (f *fleet) kill(n int) {
-	counts := make(map[*link]int64)
-	for _, c := range f.links {
-		counts[c] = c.grants.Load()
-	}
-	for before := f.grants.Load(); f.grants.Load() == before; {
-		time.Sleep(100 * time.Microsecond)
-	}
-	for _, i := range f.random.Perm(len(f.links)) {
-		if c := f.links[i]; n > 0 && c.grants.Load() == counts[c] {
-			c.cut.Store(true)
-			n--
-		}
-	}
-}
