@@ -51,8 +51,10 @@ func (c *contender) record(place *Place, now time.Time) view {
 	overdue := now.Sub(c.noted) >= noteDelay
 	c.unlisted = place.Arrival == 0 && !c.noted.IsZero() && overdue
 	v := c.viewLocked(now)
-	needsNote := v.crowd || place.Arrival > 0 && !c.store.scarcity.disconnects()
-	if needsNote && !place.Counts && overdue && c.store.waits.Hurry(c.owner) {
+	mayRestore := place.Arrival > 0 && !c.store.scarcity.disconnects()
+	needsNote := v.crowd || mayRestore
+	writeDue := needsNote && !place.Counts && overdue
+	if writeDue && c.store.waits.Hurry(c.owner) {
 		c.noted = now
 	}
 	return v

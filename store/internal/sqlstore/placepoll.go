@@ -140,7 +140,8 @@ func (p *queuePoller) firstPlaces(queues []*watchedQueue) []*Place {
 		}
 		var first queueWaiter
 		for _, w := range q.waiters {
-			if first.order == 0 || w.order != 0 && w.order < first.order {
+			earlier := w.order != 0 && w.order < first.order
+			if first.order == 0 || earlier {
 				first = *w
 			}
 		}

@@ -61,7 +61,10 @@ func (s *Store) startPolls(r driver.Request, b *driver.Busy, wake func()) (stop 
 		w := &queueWaiter{wake: wake, id: ticketID(r.Name, r.Owner), arrival: seen.arrival, permits: r.Permits, capacity: r.Capacity}
 		return s.queuePoller.watch(r.Name, r.Owner, w, seen.far)
 	case observation:
-		if c := seen.contender; c != nil && (b.Reserved || seen.state == Held && c.standsInLine()) {
+		c := seen.contender
+		givesWay := c != nil && b.Reserved
+		inLine := c != nil && seen.state == Held && c.standsInLine()
+		if givesWay || inLine {
 			return s.queuePoller.watchNote(c, wake)
 		}
 	}
