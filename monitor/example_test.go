@@ -38,8 +38,9 @@ func Example() {
 
 func Example_groups() {
 	metrics := prommonitor.New(&prommonitor.Options{Group: func(name string) string {
+		name = strings.TrimPrefix(name, "lock:")
 		if prefix, _, _ := strings.Cut(name, ":"); prefix == "order" || prefix == "invoice" {
-			return prefix // "order:1042" is in the group "order"
+			return prefix // "lock:order:1042" is in the group "order"
 		}
 		return "other"
 	}})
@@ -49,7 +50,7 @@ func Example_groups() {
 	}
 	defer locks.Close(context.Background())
 
-	names := []string{"order:1042", "order:1043", "invoice:7", "report"}
+	names := []string{"lock:order:1042", "lock:order:1043", "lock:invoice:7", "lock:report"}
 	err = locks.Multi(names, nil).Do(context.Background(), func(context.Context, *holdfast.MultiLease) error {
 		return printHeld()
 	})
