@@ -147,6 +147,14 @@ var require_node_util = __commonJS({
   }
 });
 
+// builtin:node:stream
+var require_node_stream = __commonJS({
+  "builtin:node:stream"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    module2.exports = process.getBuiltinModule?.("node:stream") ?? require("node:stream");
+  }
+});
+
 // src/index.ts
 var index_exports = {};
 __export(index_exports, {
@@ -2486,6 +2494,47 @@ async function freshGrant(agent, operation, limits) {
   throw new LostError("the agent's replies take too long for this ttl", "unavailable");
 }
 
+// src/escape.ts
+init_define_FENCE_STATEMENTS();
+var import_node_stream = __toESM(require_node_stream());
+function warnOfStream(result) {
+  if (typeof result !== "object" || result === null || !runsLater(result)) return;
+  warnOnce(
+    "a locked function returned a stream that will run without the lock; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer"
+  );
+}
+function runsLater(result) {
+  try {
+    const prototype = Object.getPrototypeOf(result);
+    if (prototype === import_node_stream.Readable.prototype) return isUnread(result);
+    const tag = prototype?.[Symbol.toStringTag];
+    if (tag !== "Response" && tag !== "ReadableStream") return false;
+    if (!finishedBodiesAreByteStreams()) return false;
+    const stream = tag === "Response" ? ownBody(result) : result;
+    return stream instanceof ReadableStream && !stream.locked && !import_node_stream.Readable.isDisturbed(stream) && !isByteStream(stream);
+  } catch {
+    return false;
+  }
+}
+function isUnread(stream) {
+  return stream.readable && !stream.readableDidRead;
+}
+function ownBody(response) {
+  return response.url ? null : response.body;
+}
+var bodiesAreByteStreams;
+function finishedBodiesAreByteStreams() {
+  return bodiesAreByteStreams ??= isByteStream(new Response("text").body);
+}
+function isByteStream(stream) {
+  try {
+    stream.getReader({ mode: "byob" }).releaseLock();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 // src/multi.ts
 init_define_FENCE_STATEMENTS();
 async function acquireAll(names, spec, call) {
@@ -2739,6 +2788,7 @@ async function run(target, work, ...options2) {
     if (import_node_util.types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
+    warnOfStream(result);
   } catch (error) {
     return abandon(lease, error);
   }

@@ -6,6 +6,7 @@ import { types } from "node:util";
 import { acquire } from "./acquire";
 import { withoutCallback } from "./arguments";
 import { LostError, StaleError } from "./errors";
+import { warnOfStream } from "./escape";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
 import { watchExplicit } from "./stuck";
@@ -55,6 +56,7 @@ export async function run<T>(target: Target | Adoption, work: (lease: never) => 
     if (types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
+    warnOfStream(result);
   } catch (error) {
     return abandon(lease, error);
   }

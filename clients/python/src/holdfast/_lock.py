@@ -27,6 +27,7 @@ from ._arguments import (
 from ._block import Block, enclosing, refuse_nested, within
 from ._clock import now
 from ._errors import Error, HeldError
+from ._escape import warn_of_stream
 from ._lease import Lease
 from ._own import LONG_WAIT, own_holds, remember
 from ._report import warn_once
@@ -147,12 +148,12 @@ class Lock:
         async def locked_coroutine(*args: _P.args, **kwargs: _P.kwargs) -> Any:
             async with lock(args, kwargs):
                 result = await cast(Any, function(*args, **kwargs))
-                return _finished(result, inspect.iscoroutine(result))
+                return _finished(function, result, inspect.iscoroutine(result))
 
         def locked(*args: _P.args, **kwargs: _P.kwargs) -> _T:
             with lock(args, kwargs):
                 result = function(*args, **kwargs)
-                return _finished(result, inspect.isawaitable(result))
+                return _finished(function, result, inspect.isawaitable(result))
 
         wrapper = locked_coroutine if inspect.iscoroutinefunction(function) else locked
         return cast(Callable[_P, _T], functools.wraps(function)(wrapper))
@@ -244,7 +245,8 @@ class Lock:
         await block.exit(error, loop)
 
 
-def _finished(result: _T, awaitable: bool) -> _T:
+def _finished(function: object, result: _T, awaitable: bool) -> _T:
     if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(_RUNS_LATER)
+    warn_of_stream(function, result)
     return result
