@@ -1,7 +1,7 @@
 class Error(Exception):
     """The base of all errors of this package. ``code`` names the cause, as in the agent's API."""
 
-    def __init__(self, message: str, code: str = "") -> None:
+    def __init__(self, message: str = "", code: str = "") -> None:
         super().__init__(message)
         self.code = code
 
