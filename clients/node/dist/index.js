@@ -1417,6 +1417,7 @@ function collectLosses() {
 var byURL = /* @__PURE__ */ new Map();
 var PrivateStore = class _PrivateStore {
   leases = /* @__PURE__ */ new Set();
+  maxWait;
   #url;
   #quiet;
   #cwd;
@@ -2433,7 +2434,7 @@ async function acquire(spec, call) {
       const type = spec.wait === 0 ? HeldError : HoldfastError;
       throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
     }
-    return await waitForGrant(spec, call, start);
+    return await waitForGrant(limitWait(spec, call.source.maxWait), call, start);
   } catch (error) {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
@@ -2441,6 +2442,9 @@ async function acquire(spec, call) {
     stopWatching();
     void call.source.leave();
   }
+}
+function limitWait(spec, limit) {
+  return limit === void 0 ? spec : { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
 }
 async function waitForGrant(spec, call, start) {
   const { source, signal, keepAlive } = call;
@@ -2930,9 +2934,11 @@ function sourceInEnvironment() {
 
 // src/testing.ts
 init_define_FENCE_STATEMENTS();
-function testStore(...extra) {
+function testStore(options2, ...extra) {
   warnOfExtra("testStore", extra);
   const store = new PrivateStore("memory:", true);
+  const { maxWaitMs } = lenientOptions(options2, ["maxWaitMs"]);
+  if (maxWaitMs !== void 0) store.maxWait = milliseconds(0, 1e12)("maxWaitMs", maxWaitMs);
   standIns.push(store);
   let closing;
   const shutDown = async () => {
@@ -2942,7 +2948,7 @@ function testStore(...extra) {
   };
   const close = () => closing ??= shutDown();
   const controls = countingArguments({
-    busy: (name, options2) => busy(store, name, options2),
+    busy: (name, options3) => busy(store, name, options3),
     lose: (name) => lose(store, name)
   });
   return { ...locksOn(() => store), ...controls, close: withoutCallback("close", close), [Symbol.asyncDispose]: close };

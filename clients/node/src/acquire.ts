@@ -40,7 +40,7 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
       const type = spec.wait === 0 ? HeldError : HoldfastError;
       throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
     }
-    return await waitForGrant(spec, call, start);
+    return await waitForGrant(limitWait(spec, call.source.maxWait), call, start);
   } catch (error) {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
@@ -48,6 +48,10 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
     stopWatching();
     void call.source.leave();
   }
+}
+
+function limitWait(spec: Spec, limit: number | undefined): Spec {
+  return limit === undefined ? spec : { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
 }
 
 async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<RenewedLease> {

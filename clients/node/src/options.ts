@@ -93,7 +93,8 @@ function valueOf(option: string, value: unknown): unknown {
   return undefined;
 }
 
-function milliseconds(min: number, max: number): Option["read"] {
+/** Returns a function that checks an option in milliseconds, and converts it to seconds. */
+export function milliseconds(min: number, max: number): (option: string, ms: unknown) => number {
   return (option, ms) => {
     if (typeof ms === "number" && ms >= min && ms <= max) return ms / 1000;
     throw invalid(`${option} must be a number from ${min} to ${max}; leave it out for the default`);

@@ -15,6 +15,7 @@ const byURL = new Map<string, PrivateStore>();
 
 export class PrivateStore implements Source {
   readonly leases = new Set<RenewedLease>();
+  maxWait?: number;
   readonly #url: string;
   readonly #quiet: boolean;
   #cwd?: string;

@@ -10,6 +10,8 @@ import type { Limits } from "./protocol";
 export interface Source {
   /** The leases that have not ended. */
   readonly leases: Set<RenewedLease>;
+  /** The limit on all waits for a lock, in seconds. Only the store of a test has one. */
+  readonly maxWait?: number;
   /** Returns an agent that is ready for requests. */
   agent(limits: Limits): Promise<Agent>;
   /** These count the clients, calls and leases. A private agent stops when the last has left. */

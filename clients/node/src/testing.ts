@@ -3,15 +3,20 @@
 import { countingArguments, lenientOptions, nameFrom, warnIgnored, warnOfExtra, withoutCallback } from "./arguments";
 import { HoldfastError } from "./errors";
 import { locksOn, standIns } from "./locks";
+import { milliseconds } from "./options";
 import { PrivateStore } from "./private";
 import { holdAsOther } from "./run";
-import type { Releasable, TestStore } from "./types";
+import type { Releasable, TestStore, TestStoreOptions } from "./types";
 
 /** Returns an empty store in memory. Until it is closed, it also serves the module's functions and all clients. */
 export function testStore(): TestStore;
-export function testStore(...extra: unknown[]): TestStore {
+/** The same with options. */
+export function testStore(options?: TestStoreOptions): TestStore;
+export function testStore(options?: TestStoreOptions, ...extra: unknown[]): TestStore {
   warnOfExtra("testStore", extra);
   const store = new PrivateStore("memory:", true); // A test needs no warning about other processes.
+  const { maxWaitMs } = lenientOptions(options, ["maxWaitMs"]);
+  if (maxWaitMs !== undefined) store.maxWait = milliseconds(0, 1e12)("maxWaitMs", maxWaitMs);
   standIns.push(store);
   let closing: Promise<void> | undefined;
   const shutDown = async (): Promise<void> => {

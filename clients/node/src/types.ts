@@ -204,6 +204,11 @@ export interface Client extends Locks, Scoped {
   close(): Promise<void>;
 }
 
+export interface TestStoreOptions {
+  /** No call waits longer than this for a lock, whatever its own waitMs is. By default, there is no such limit. */
+  maxWaitMs?: number;
+}
+
 /** The store of a test, which can also play the part of other programs. */
 export interface TestStore extends Locks, Scoped {
   /** Holds a name as another program would. Give a semaphore's limit, or the kind of a name that is no mutex. */

@@ -68,7 +68,8 @@ test("a call that works without one of its arguments warns", async (t) => {
     [() => holders("k", { waitMs: 5 }), /"waitMs" is ignored/],
     [() => leader("k", 5n), /bigint as the options is ignored/],
     [() => holdfast.connect("sqlite:unused", { password: "secret" }).close(), /^(?!.*secret).*"password" is ignored/],
-    [() => holdfast.testStore("redis://localhost").close(), /testStore ignores/],
+    [() => holdfast.testStore({}, "redis://localhost").close(), /testStore ignores/],
+    [() => holdfast.testStore("redis://localhost").close(), /ignore/],
     [() => holdfast.onEvent(nothing, "lost")(), /onEvent ignores/],
     [async () => (await store.busy("b", { permits: 2 })).release(), /"permits" is ignored/],
     [async () => (await store.busy("b2", { limit: 2, kind: "read" })).release(), /"kind" is ignored/],
@@ -90,4 +91,16 @@ test("arguments that mean what they say get no warning", async (t) => {
   assert.equal(await lock("k", { ttl: 600 }).run(seconds, { ttl: null }), 100);
   await sleep(5);
   assert.equal(warnings(), "");
+});
+
+test("a test store's limit ends longer waits, and lengthens none", { timeout: 60_000 }, async () => {
+  for (const [maxWaitMs, waitMs] of [[0, undefined], [10, 3_600_000], [3_600_000, 0]]) {
+    const limited = holdfast.testStore({ maxWaitMs });
+    await limited.busy("k");
+    for (const name of ["k", ["a", "k"]]) await assert.rejects(holdfast.withLock(name, assert.fail, { waitMs }), holdfast.HeldError);
+    const handle = await (await holdfast.acquire("a")).detach();
+    assert.equal(await holdfast.withAdopted(handle, (lease) => lease.name), "a");
+    await limited.close();
+  }
+  assert.throws(() => holdfast.testStore({ maxWaitMs: -1 }), /maxWaitMs must be/);
 });

@@ -27,6 +27,7 @@ async def acquire(
     After an interrupt or a cancellation, the caller must abandon the lease.
     """
     start = now()
+    spec = _limit_wait(spec, lease._store.max_wait)
     while True:
         try:
             return await _acquire_each(lease, names, spec, start, within, loop)
@@ -40,6 +41,13 @@ async def acquire(
                 "max_hold has passed for one name during the wait for the next, so the call starts again"
             )
         await lease._start_again(loop)
+
+
+def _limit_wait(spec: dict[str, Any], limit: float | None) -> dict[str, Any]:
+    if limit is None or "handle" in spec:  # An adoption does not wait.
+        return spec
+    wait = spec.get("wait")
+    return spec | {"wait": limit if wait is None else min(wait, limit)}
 
 
 def _may_start_again(lease: Lease, loss: LostError, spec: dict[str, Any]) -> bool:

@@ -30,6 +30,7 @@ _TYPES: dict[str, tuple[type | tuple[type, ...], str]] = {
     "ttl": ((int, float), "a number of seconds"),
     "wait": ((int, float), "a number of seconds"),
     "max_hold": ((int, float), "a number of seconds"),
+    "max_wait": ((int, float), "a number of seconds"),
     "every": ((int, float), "a number of seconds"),
     "fair": (bool, "True or False"),
     "limit": (int, "a finite whole number"),

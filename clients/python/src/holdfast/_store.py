@@ -27,6 +27,7 @@ class Store:
     def __init__(self, url: str, token: str | None = None, quiet: bool = False) -> None:
         self._url, self._token, self._quiet = url, token, quiet
         self._folder: str | None = None
+        self.max_wait: float | None = None  # set only for the store of a test
         self._users = 0
         self._reset()
 

@@ -10,6 +10,7 @@ import contextlib
 import contextvars
 from collections.abc import Iterator
 
+from ._arguments import check_options, check_spec
 from ._call import Call
 from ._client import Client
 from ._errors import Error
@@ -51,9 +52,15 @@ class Locks(Client):
 
 
 @contextlib.contextmanager
-def store() -> Iterator[Locks]:
-    """Put an empty store in memory in the place of all others, for the module's functions and all clients."""
+def store(*, max_wait: float | None = None) -> Iterator[Locks]:
+    """Put an empty store in memory in the place of all others, for the module's functions and all clients.
+
+    With max_wait, no call waits longer than that many seconds for a lock, whatever its own wait is.
+    """
+    check_options({"max_wait": max_wait}, ("max_wait",))
+    check_spec({"max_wait": max_wait})
     memory = Store("memory:", quiet=True)  # A test needs no warning about other processes.
+    memory.max_wait = max_wait
     stand_ins.append(memory)
     try:
         with Locks(memory) as locks:
