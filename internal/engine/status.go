@@ -56,6 +56,9 @@ func (s *queueSet) recordFailure(q *queue, err error) {
 	defer s.mu.Unlock()
 	q.status.err, q.status.current = err, true
 	q.status.admitted = nil
+	if errors.Is(err, lockerr.ErrContended) { // Patience is for outages.
+		q.status.pendingSince = time.Now()
+	}
 	switch {
 	case !errors.Is(err, driver.ErrFull):
 		q.status.fullSince = time.Time{}

@@ -23,6 +23,9 @@ var (
 // ErrOutpaced marks a failure after other clients' writes have come first.
 var ErrOutpaced = errors.New("other clients wrote first")
 
+// ErrContended is an ErrOutpaced whose call has seen those writes, so the store works.
+var ErrContended = fmt.Errorf("%w", ErrOutpaced)
+
 // ErrConnectionLimit marks a refusal by a server, or an account, that has no connection left.
 var ErrConnectionLimit = errors.New("no connection is left")
 
@@ -62,8 +65,10 @@ func FromStore(err error) error {
 		}
 	}
 	converted := fmt.Errorf("%w: %v", driver.ErrUnavailable, err)
-	if errors.Is(err, ErrOutpaced) {
-		converted = Matching(converted, ErrOutpaced)
+	for _, mark := range []error{ErrOutpaced, ErrContended} {
+		if errors.Is(err, mark) {
+			converted = Matching(converted, mark)
+		}
 	}
 	if AsksForRetry(err) {
 		return WithRetryAfter(Matching(converted, driver.ErrTemporary), RetryAfter(err))

@@ -109,6 +109,37 @@ func TestLostRacesForAFreeLockAreNoFailure(t *testing.T) {
 	})
 }
 
+func TestRacesThatOutlastRequestsDoNotUseUpPatience(t *testing.T) {
+	on(t, kvmem.Polled, func(t *testing.T, s *kvmem.Server) {
+		l, rival := s.Link(20*ms), s.Link(0).Store(t)
+		m := l.Client(t).Mutex("x", &holdfast.MutexOptions{TTL: 6 * time.Second})
+		do := func() error { return m.Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil }) }
+		must(t, do())
+		for _, contended := range []bool{true, false} {
+			end := time.Now().Add(20 * time.Second)
+			slowConflict := kvmem.Fault(func(ctx context.Context, put func() error) error {
+				if time.Now().After(end) {
+					return put()
+				}
+				if contended {
+					_, err := rival.Release(t.Context(), acquire(t, rival, time.Minute))
+					must(t, err)
+				}
+				select {
+				case <-time.After(1100 * ms):
+					return kvstore.ErrConflict
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})
+			l.Fault.Store(&slowConflict)
+			if err := do(); contended && err != nil || !contended && !errors.Is(err, holdfast.ErrUnavailable) {
+				t.Errorf("with a rival: %v; Do returned %v", contended, err)
+			}
+		}
+	})
+}
+
 func TestEveryContenderGetsItsShare(t *testing.T) {
 	onServers(t, func(t *testing.T, s *kvmem.Server) {
 		grants := make([]int, testutil.Rounds(t, 4, 32))

@@ -31,12 +31,13 @@ type operation[T any] struct {
 type history struct {
 	// writes has their IDs. Even one that met a conflict may have been applied, because a proxy
 	// or a client library may have sent it twice.
-	writes   []string
-	since    int64 // the serial number of the record that the first one was to replace
-	lost     int   // the number of rounds whose write got no reply
-	pauses   int   // the number of retries that the server has asked for
-	conflict bool
-	starving bool // see cell.starving
+	writes    []string
+	since     int64 // the serial number of the record that the first one was to replace
+	lost      int   // the number of rounds whose write got no reply
+	pauses    int   // the number of retries that the server has asked for
+	conflict  bool
+	overtaken bool // the record changed between two of them
+	starving  bool // see cell.starving
 
 	busy      *driver.Busy // the result of the latest write, if that was only for the queue
 	lostGrant bool         // a write with a grant got no reply
@@ -164,6 +165,7 @@ func (h *history) add(a *attempt, refusal error) (retry bool) {
 		if len(h.writes) == 0 {
 			h.since = a.base
 		}
+		h.overtaken = h.overtaken || a.base > h.since
 		h.writes = append(h.writes, a.write)
 		h.busy, _ = errors.AsType[*driver.Busy](refusal)
 		h.lostGrant = h.lostGrant || refusal == nil && !conflict
@@ -182,6 +184,9 @@ func (h history) explain(err error) error {
 		return unsent(err)
 	case h.conflict:
 		err = fmt.Errorf("%w, after a conflict with another client's write", unknown(err))
+		if h.overtaken {
+			err = lockerr.Matching(err, lockerr.ErrContended)
+		}
 		return lockerr.Matching(err, lockerr.Join(driver.ErrTemporary, lockerr.ErrOutpaced))
 	}
 	return unknown(err)
