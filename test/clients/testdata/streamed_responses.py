@@ -8,8 +8,9 @@ from unittest import mock
 import django.conf
 import django.http
 import flask
-import holdfast.testing
 import starlette.responses
+
+import holdfast.testing
 
 django.conf.settings.configure()
 
