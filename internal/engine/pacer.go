@@ -80,8 +80,13 @@ func newPacer(e *Engine) *pacer {
 func (p *pacer) set(attempts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.initial = max(attempts, 1)
-	p.limit.slots = p.initial
+	attempts = max(attempts, 1)
+	if attempts < p.initial { // Timeouts may have cut the limit further.
+		p.limit.slots = min(p.limit.slots, attempts)
+	} else {
+		p.limit.slots = attempts
+	}
+	p.initial = attempts
 	p.admitLocked()
 }
 

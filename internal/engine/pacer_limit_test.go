@@ -3,10 +3,12 @@ package engine_test
 import (
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/test/testutil/faulty"
 	"github.com/holdfast-go/holdfast/test/testutil/traffic"
 )
 
@@ -96,5 +98,37 @@ func TestLimitGrowsAfterTheLatencyJumpsCloseToTheTimeout(t *testing.T) {
 			traffic.Phase{Name: "slow", Begin: c.attemptsTake(2800 * time.Millisecond), Seconds: 30},
 			traffic.Phase{Name: "still slow", Seconds: 5, Percent: 95},
 		)
+	})
+}
+
+// An estimator is a driver.Pacer whose limit the test sets.
+type estimator struct{ set func(int) }
+
+func (e *estimator) Pace(set func(int)) { e.set = set }
+
+func TestStoresLowerEstimateDoesNotUndoACut(t *testing.T) {
+	inBubble(t, func(e *env) {
+		var store estimator
+		e.interfaces = faulty.Interfaces{Pacer: &store}
+		c := e.open(nil)
+		store.set(80)
+		e.unlock(e.lock(c, "warm-up", nil))
+		var attempts atomic.Int64
+		c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+			if call.Method == drivertest.Try {
+				attempts.Add(1)
+			}
+			return drivertest.Fault{LoseRequest: call.Method == drivertest.Try}
+		})
+		wait := burst(80, c.cycle(e.Context(), nil))
+		time.Sleep(5 * time.Second)
+		before := attempts.Load()
+		store.set(70)
+		synctest.Wait()
+		if n := attempts.Load() - before; n != 0 {
+			e.Errorf("the estimate has admitted %d more attempts", n)
+		}
+		c.attemptsTake(0)()
+		wait()
 	})
 }
