@@ -35,10 +35,12 @@ type gauge struct {
 
 	mu        sync.Mutex
 	roundTrip time.Duration // of a write
-	spacing   time.Duration // how much each of several concurrent reads adds
-	probes    int
+	probes    []probeTimes
 	reported  int
 }
+
+// probeTimes says when the first and the last read of a probe were answered.
+type probeTimes struct{ first, last time.Duration }
 
 // observeWrite records how long a write took.
 func (g *gauge) observeWrite(d time.Duration) {
@@ -50,15 +52,10 @@ func (g *gauge) observeWrite(d time.Duration) {
 	}
 }
 
-// observeProbe records when the first and the last read of a probe were answered. The gaps between
-// the replies would mislead, because a starved process gets them in clumps.
 func (g *gauge) observeProbe(first, last time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if spacing := (last - min(first, g.roundTrip)) / probeReads; g.probes == 0 || spacing < g.spacing {
-		g.spacing = spacing
-	}
-	g.probes++
+	g.probes = append(g.probes, probeTimes{first, last})
 	g.reportLocked()
 }
 
@@ -66,16 +63,26 @@ func (g *gauge) observeProbe(first, last time.Duration) {
 func (g *gauge) needsProbe() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.probes < maxProbes && g.reported < g.neededLocked()
+	return len(g.probes) < maxProbes && g.reported < g.neededLocked()
 }
 
 func (g *gauge) neededLocked() int {
 	return int(min(max(g.roundTrip/attemptTime, nearAttempts), maxAttempts))
 }
 
+// spacingLocked returns how much each of several concurrent reads adds. A starved process gets their
+// replies in a clump, so they count from the best round trip, which may be known only later.
+func (g *gauge) spacingLocked() time.Duration {
+	spacing := g.timeout
+	for _, p := range g.probes {
+		spacing = min(spacing, (p.last-min(p.first, g.roundTrip))/probeReads)
+	}
+	return spacing
+}
+
 func (g *gauge) reportLocked() {
-	served := min(g.timeout/3/max(requestsPerAttempt*g.spacing, 1), maxAttempts)
-	if n := min(g.neededLocked(), max(int(served), 4)); g.probes > 0 && n != g.reported {
+	served := min(g.timeout/3/max(requestsPerAttempt*g.spacingLocked(), 1), maxAttempts)
+	if n := min(g.neededLocked(), max(int(served), 4)); len(g.probes) > 0 && n != g.reported {
 		g.reported = n
 		g.report(n)
 	}

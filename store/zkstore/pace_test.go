@@ -32,3 +32,14 @@ func TestBurstStartsFromDistanceAndSpeed(t *testing.T) {
 		}
 	}
 }
+
+func TestQuickerWriteExposesAProbeFromAStarvedStart(t *testing.T) {
+	const ms = time.Millisecond
+	var got int
+	g := &gauge{timeout: 3 * time.Second, roundTrip: 200 * ms, report: func(n int) { got = n }}
+	g.observeProbe(120*ms, 120*ms)
+	g.observeWrite(40 * ms)
+	if got != 33 || !g.needsProbe() {
+		t.Errorf("the limit is %d and needsProbe %v, want 33 and true", got, g.needsProbe())
+	}
+}
