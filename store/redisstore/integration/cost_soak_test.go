@@ -235,9 +235,11 @@ func (g *waiterGroup) checkStartupTraffic(names int) {
 	counts := countByName(g.sent)
 	g.Logf("sent %v; %d extra connections; attempts done after %v, idle after %v", counts, g.conns, g.attemptTime, g.settleTime)
 	attempts := 2 + int(g.attemptTime/(250*time.Millisecond))
+	// A client writes its record every 400 ms for as long as further names get their first waiter.
+	changes := min(names-1, 1+int(g.attemptTime/(400*time.Millisecond)))
 	limit := map[string]int{
 		"evalsha": attempts * names, "subscribe": names, "hello": g.conns,
-		"record": 2 * maxPeriodic(g.settleTime), "ping": maxPeriodic(g.settleTime),
+		"record": 2*maxPeriodic(g.settleTime) + changes, "ping": maxPeriodic(g.settleTime),
 	}
 	if slices.ContainsFunc(g.sent, func(command string) bool { return counts[command] > limit[command] }) {
 		g.Errorf("waiters for %d locks sent %v, want two attempts and one subscription per lock", names, counts)
