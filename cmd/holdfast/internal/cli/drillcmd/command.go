@@ -4,6 +4,16 @@
 // A [plan] has the names and the pace. The [workload] locks them through the public API, and
 // reports each request and lease to the [ledger], which judges them. Its part [health] tells the
 // store's interruptions from the stalls of this process.
+//
+// The package uses these terms:
+//
+//   - A lane is three names that one client locks: one throughout, one for seconds at a time,
+//     and one at each beat. In a Redis Cluster, each lane tests another slot.
+//   - A tenure is the ledger's record of one lease, from its grant until Unlock has returned.
+//   - The floor of a request is the highest token of its name when it was sent. If its grant
+//     does not exceed the floor, a token has gone back.
+//   - A drill is blurred if this process stalled during an interruption or just before it, so
+//     that the length of the pause is uncertain.
 package drillcmd
 
 import (

@@ -20,9 +20,9 @@ type ledger struct {
 	tally  tally
 	events []event // those that have not been printed
 
-	began         time.Time
-	interruptedAt *interruption // the one that was open at the end
-	unfinished    bool          // its requests still failed when the workload stopped
+	began      time.Time
+	openAtEnd  *interruption // the one that was open when the drill's time was up, or nil
+	unfinished bool          // its requests still failed when the workload stopped
 }
 
 // An account is the state of one name.
@@ -249,7 +249,7 @@ func (l *ledger) isSettled() bool {
 // finish, and so does not count as unfinished.
 func (l *ledger) noteEnd() {
 	defer l.enter()()
-	l.interruptedAt = l.health.open
+	l.openAtEnd = l.health.open
 }
 
 // noteStop records whether that interruption goes on. If so, some pulse fails in each beat.
@@ -257,7 +257,7 @@ func (l *ledger) noteStop() {
 	defer l.enter()()
 	h := &l.health
 	failing := h.now.Sub(h.troubleAt) <= h.plan.beat+tick
-	l.unfinished = h.open != nil && h.open == l.interruptedAt && failing
+	l.unfinished = h.open != nil && h.open == l.openAtEnd && failing
 }
 
 // result returns the findings.
