@@ -119,7 +119,7 @@ func (d *command) run() error {
 	}
 
 	view := newView(d.Out, w.ledger)
-	view.begin(w.plan, d.Store)
+	view.begin(w.plan, d.Store, d.length)
 	running, cancel := context.WithTimeout(interrupted, d.length)
 	defer cancel()
 	view.follow(running, func() bool { return false }, func(elapsed time.Duration) string {

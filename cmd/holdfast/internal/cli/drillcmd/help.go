@@ -2,7 +2,10 @@ package drillcmd
 
 const drillHelp = `Drill keeps taking locks of its own while you restart the store or fail it over,
 and then reports what that did to them. It causes no fault, touches no other
-lock, and releases its locks when it ends. Ctrl-C ends it early.`
+lock, and releases its locks when it ends.
+
+Go on until every stopped server has been back for a minute, because an old
+master can admit second holders when it returns. Then press Ctrl-C.`
 
 const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
   holdfast drill --ttl 75s          # try the TTL that an earlier drill advised

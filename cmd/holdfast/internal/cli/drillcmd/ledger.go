@@ -271,6 +271,9 @@ func (l *ledger) result() result {
 		unfinished: l.unfinished, stillQuarantined: h.now.Sub(h.quarantine) < recoveryLimit, prefix: h.plan.prefix,
 	}
 	r.starved = !h.stallAt.IsZero() || h.stalled > r.length/10
+	if h.interruptions > 0 && h.open == nil {
+		r.sinceRecovery = h.now.Sub(h.troubleAt)
+	}
 	for _, a := range l.names {
 		r.stillStranded = r.stillStranded || !a.strandsAt.IsZero()
 		l.endStrand(a)

@@ -8,6 +8,10 @@ import (
 	"github.com/holdfast-go/holdfast/internal/outage"
 )
 
+// allServersBack is when a drill may end. Only the operator can tell, because a client does not
+// see a server that has been replaced.
+const allServersBack = "every stopped server has been back for a minute"
+
 // A result is what a drill has found.
 type result struct {
 	tally
@@ -16,6 +20,7 @@ type result struct {
 	interruptions int
 	longestPause  time.Duration
 	stalled       time.Duration
+	sinceRecovery time.Duration // 0 if there was no interruption, or the last one had not ended
 
 	unfinished       bool // the store had not recovered at the end
 	unsettled        bool // the drill ended too soon after an interruption to see its consequences
@@ -97,6 +102,9 @@ func (r result) advice() (list []string) {
 	default:
 		list = append(list, "The drill therefore cannot tell what the interruption did. Repeat it on a machine that is not busy.")
 	}
+	add(r.sinceRecovery > 0, "The drill went on for %s after the last recovery.", seconds(r.sinceRecovery))
+	add(r.secondHolders == 0, "An old master can admit second holders when it returns. "+
+		"A drill sees that only if it goes on until %s.", allServersBack)
 	return list
 }
 

@@ -109,6 +109,13 @@ func (o outcome) want(severity holdfast.Severity, words ...string) {
 	}
 }
 
+func (o outcome) wantNo(words string) {
+	o.t.Helper()
+	if strings.Contains(strings.Join(o.advice(), " "), words) {
+		o.t.Errorf("the result says %q:\n%s", words, o.text())
+	}
+}
+
 func (o outcome) count(kind string) (n int) {
 	for _, e := range o.events {
 		if e.Event == kind {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
@@ -28,14 +29,16 @@ func newView(out *output.Printer, l *ledger) *view {
 	return &view{out: out, ledger: l, began: time.Now(), printed: map[string]time.Time{}}
 }
 
-func (v *view) begin(p plan, store *connect.Store) {
+func (v *view) begin(p plan, store *connect.Store, length time.Duration) {
 	text := fmt.Sprintf("Locking with %d clients and a TTL of %s%s.", p.holders+1, seconds(p.ttl), store.LocationSuffix())
+	steps := fmt.Sprintf("Restart the store or fail it over now. Go on until %s, and then press Ctrl-C. "+
+		"The drill ends by itself after %s (--for).", allServersBack, duration.Format(length))
 	switch {
 	case v.out.Quiet:
 	case v.out.JSON:
-		v.print(event{Time: time.Now(), Event: "started", Message: text})
+		v.print(event{Time: time.Now(), Event: "started", Message: text + " " + steps})
 	default:
-		v.write(v.out.Sanitize(text) + "\nRestart the store or fail it over now. Ctrl-C ends the drill.\n")
+		v.write(v.out.Sanitize(text) + "\n" + output.Paragraph(steps))
 	}
 }
 

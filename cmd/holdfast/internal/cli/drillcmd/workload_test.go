@@ -362,3 +362,20 @@ func TestHurriedEndJustAfterTheRecoveryIsNoFinding(t *testing.T) {
 		outcome{t: t, result: r}.want(holdfast.Unchecked, "ended too soon")
 	})
 }
+
+func TestResultSaysHowLongTheDrillWentOnAfterTheLastRecovery(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.drill(defaultTTL, func() {
+			for range 2 {
+				s.outage(driver.ErrUnavailable, time.Second)
+				time.Sleep(12 * time.Second)
+			}
+		}).want(holdfast.Fine, "went on for 12s after the last recovery", "back for a minute")
+
+		o := s.drill(defaultTTL, func() {})
+		o.want(holdfast.Unchecked, "back for a minute")
+		o.wantNo("last recovery")
+
+		s.drill(defaultTTL, func() { s.cut(driver.ErrUnavailable); time.Sleep(time.Second) }).wantNo("last recovery")
+	})
+}
