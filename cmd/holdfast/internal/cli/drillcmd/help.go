@@ -2,7 +2,8 @@ package drillcmd
 
 const drillHelp = `Drill keeps taking locks of its own while you restart the store or fail it over,
 and then reports what that did to them. It causes no fault, touches no other
-lock, and releases its locks when it ends.
+lock, and releases its locks when it ends. It tests only mutexes, through this
+release's clients from a URL.
 
 Go on until every stopped server has been back for a minute, because an old
 master can admit second holders when it returns. Then press Ctrl-C.`

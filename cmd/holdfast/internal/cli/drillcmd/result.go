@@ -89,7 +89,8 @@ func (r result) advice() (list []string) {
 
 	switch severity := r.severity(); {
 	case severity == holdfast.Fine:
-		list = append(list, "The locks came through. That speaks only of this run: another fault, or another moment, can end differently.")
+		list = append(list, "The locks came through. That speaks only of this run, and of mutexes in this release's clients from a URL. "+
+			"Another fault, moment or client can end differently.")
 	case severity != holdfast.Unchecked:
 	case r.stillQuarantined:
 		list = append(list, "The quarantine had not ended, so the drill cannot tell what is granted after it. Repeat the drill, and let it run longer.")
