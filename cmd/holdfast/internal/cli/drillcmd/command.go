@@ -122,7 +122,7 @@ func (d *command) run() error {
 	view.begin(w.plan, d.Store, d.length)
 	running, cancel := context.WithTimeout(interrupted, d.length)
 	defer cancel()
-	view.follow(running, func() bool { return false }, func(elapsed time.Duration) string {
+	view.follow(running, view.hasFailed, func(elapsed time.Duration) string {
 		return fmt.Sprintf("%s of %s", duration.Brief(elapsed), duration.Format(d.length))
 	})
 	stopCatching()
@@ -135,10 +135,12 @@ func (d *command) run() error {
 	view.follow(settling, w.ledger.isSettled, func(time.Duration) string { return "ending after the last checks; Ctrl-C skips them" })
 
 	r, events := w.finish()
-	if err := view.end(r, events); err != nil {
-		return &exit.Error{Code: exit.ForSeverity(holdfast.Unchecked), Err: err} // The usual code would mean a lost lease.
+	err = view.end(r, events)
+	severity := r.severity()
+	if err != nil && severity == holdfast.Fine {
+		severity = holdfast.Unchecked // The failure may have ended the drill early.
 	}
-	return exit.Silent(exit.ForSeverity(r.severity()))
+	return &exit.Error{Code: exit.ForSeverity(severity), Err: err}
 }
 
 // start opens the clients and takes the first locks. It fails if the store cannot grant them all.

@@ -10,7 +10,7 @@ master can admit second holders when it returns. Then press Ctrl-C.`
 
 const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
   holdfast drill --ttl 75s          # try the TTL that an earlier drill advised
-  holdfast drill --json | jq 'select(.event == "result")'`
+  holdfast drill --for 5m --json --quiet > result.json`
 
 const drillNotes = `The result:
   longest pause     the longest interruption: a time in which requests failed,

@@ -1,7 +1,6 @@
 package drillcmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -17,12 +16,13 @@ import (
 const repeatAfter = 30 * time.Second
 
 // A view prints a drill's events and its result to standard output, and its progress to a terminal.
+// Once standard output has failed, it uses standard error, because Ctrl-C also ends a pipe's reader.
 type view struct {
 	out     *output.Printer
 	ledger  *ledger
 	began   time.Time
 	printed map[string]time.Time // when each sort of finding was last printed
-	err     error                // the first failure to write
+	err     error                // the failure of standard output
 }
 
 func newView(out *output.Printer, l *ledger) *view {
@@ -42,9 +42,11 @@ func (v *view) begin(p plan, store *connect.Store, length time.Duration) {
 	}
 }
 
-// follow prints events until ctx ends, done reports true, or the output fails.
+func (v *view) hasFailed() bool { return v.err != nil }
+
+// follow prints events until ctx ends or done reports true.
 func (v *view) follow(ctx context.Context, done func() bool, status func(elapsed time.Duration) string) {
-	for v.err == nil && !done() && sleep(ctx, 2*tick) {
+	for !done() && sleep(ctx, 2*tick) {
 		v.printAll(v.ledger.takeEvents())
 		if v.out.ShowsProgress() && !v.out.JSON {
 			t := v.ledger.counts()
@@ -65,7 +67,7 @@ func (v *view) print(e event) {
 	case v.out.Quiet:
 	case v.out.JSON:
 		e.Time = e.Time.UTC()
-		v.err = cmp.Or(v.err, output.WriteRecords(e))
+		v.writeRecord(e)
 	case e.Name == "" || e.Time.Sub(v.printed[e.Event]) > repeatAfter:
 		v.printed[e.Event] = e.Time
 		v.write(e.text())
@@ -87,14 +89,29 @@ func (e event) text() string {
 func (v *view) write(text string) {
 	v.out.ClearStatus()
 	v.out.Flush()
-	v.err = cmp.Or(v.err, output.Write(text))
+	if v.err == nil {
+		v.err = output.Write(text)
+	}
+	if v.err != nil {
+		v.out.PrintTable(text)
+	}
 }
 
-// end prints the last events and the result.
+func (v *view) writeRecord(record any) {
+	if v.err == nil {
+		v.err = output.WriteRecords(record)
+	}
+	if v.err != nil {
+		v.out.PrintRecord(record)
+	}
+}
+
+// end prints the last events and the result. It returns the failure of standard output, if any.
 func (v *view) end(r result, events []event) error {
 	v.printAll(events)
 	if v.out.JSON {
-		return cmp.Or(v.err, output.WriteRecords(r.json()))
+		v.writeRecord(r.json())
+		return v.err
 	}
 	if !v.out.Quiet {
 		v.write("\n")
