@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 const (
@@ -34,6 +35,7 @@ type health struct {
 	longest       time.Duration
 	stalled       time.Duration // the sum of all stalls
 	blurred       bool          // stalls came too near to an interruption to measure it
+	noConnection  bool          // the store has refused a request at its limit of connections
 }
 
 type request struct {
@@ -128,6 +130,9 @@ func (h *health) noteTrouble(r *request, cause error) {
 	}
 	if cause != nil {
 		h.open.cause = cause
+	}
+	if errors.Is(cause, lockerr.ErrConnectionLimit) {
+		h.noConnection = true
 	}
 	h.troubleAt = h.now
 	h.open.pause = h.age(&h.open.first)

@@ -30,6 +30,7 @@ type result struct {
 	leftLocks        bool // some locks may not have been released
 	starved          bool // the stalls are worth a word
 	blurred          bool // see health.blurred
+	noConnection     bool // see health.noConnection
 	ttlRefused       bool // the store does not allow the TTL that the longest pause needs
 }
 
@@ -72,6 +73,8 @@ func (r result) advice() (list []string) {
 		"Any forgotten lock can get a second holder. A longer TTL does not help; fencing tokens protect your data.")
 	add(r.tokensBack > 0, "A fenced resource rejects a holder whose token went back. "+
 		"If the store has lost its data for good, raise the epoch, as docs/guides/change-store.md describes.")
+	add(r.noConnection, "The store ran out of connections, which counts as a pause. The drill itself may have taken the last ones. "+
+		"Leave it 20 free connections, and repeat it before you change a TTL.")
 	add(r.unfinished, "The store had not recovered when the drill ended, so the pause is longer than shown. "+
 		"If it works again, check that the URL reaches the new master. Otherwise, repeat the drill with a longer --for.")
 	if needed := r.neededTTL(); needed > 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 )
@@ -377,5 +378,13 @@ func TestResultSaysHowLongTheDrillWentOnAfterTheLastRecovery(t *testing.T) {
 		o.wantNo("last recovery")
 
 		s.drill(defaultTTL, func() { s.cut(driver.ErrUnavailable); time.Sleep(time.Second) }).wantNo("last recovery")
+	})
+}
+
+func TestAdviceNamesALackOfConnections(t *testing.T) {
+	inSite(t, func(s *site) {
+		full := lockerr.Matching(driver.ErrRefused, lockerr.ErrNoConnection)
+		s.drill(defaultTTL, func() { s.outage(full, time.Second) }).want(holdfast.Fine, "ran out of connections")
+		s.drill(defaultTTL, func() { s.outage(driver.ErrRefused, time.Second) }).wantNo("connections")
 	})
 }
