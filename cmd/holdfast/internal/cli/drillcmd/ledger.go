@@ -269,7 +269,7 @@ func (l *ledger) result() result {
 		ttl: h.plan.ttl, length: h.now.Sub(l.began), interruptions: h.interruptions, longestPause: h.longest,
 		stalled: h.stalled, blurred: h.blurred, quarantined: !h.quarantine.IsZero(), unsettled: !settled,
 		unfinished: l.unfinished, stillQuarantined: h.now.Sub(h.quarantine) < recoveryLimit, prefix: h.plan.prefix,
-		noConnection: h.noConnection,
+		noConnection: h.noConnection, store: h.plan.store,
 	}
 	r.starved = !h.stallAt.IsZero() || h.stalled > r.length/10
 	if h.interruptions > 0 && h.open == nil {

@@ -10,6 +10,7 @@ const recoveryLimit = 5 * time.Second
 
 // A plan has the names and the pace of a drill. The help states its load.
 type plan struct {
+	store    string // as Client.Store returns it
 	prefix   string
 	ttl      time.Duration
 	holders  int           // the clients that keep leases
@@ -44,6 +45,7 @@ func newPlan(store, prefix string, ttl time.Duration) plan {
 		p = plan{ttl: ttl, holders: 2, beat: 2 * time.Second, busyHold: 4 * time.Second, visit: 10 * time.Second, slow: 2 * time.Second}
 		tags = tags[:2]
 	}
+	p.store = store
 	p.prefix = prefix
 	count := 0
 	next := func(tag string) string {

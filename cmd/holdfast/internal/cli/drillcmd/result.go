@@ -15,7 +15,7 @@ const allServersBack = "every stopped server has been back for a minute"
 // A result is what a drill has found.
 type result struct {
 	tally
-	prefix        string
+	store, prefix string
 	ttl, length   time.Duration
 	interruptions int
 	longestPause  time.Duration
@@ -82,8 +82,7 @@ func (r result) advice() (list []string) {
 	} else {
 		add(r.expired > 0 && !r.unfinished, "Leases ran out because their renewals did not succeed in time. Run holdfast doctor, and try a longer --ttl.")
 	}
-	add(r.stranded > 0, "A stranded lock keeps its waiters out until its TTL ends, or until holdfast unlock --now frees it. "+
-		"The usual cause is a release that a restart or a lagging replica has lost. Run holdfast doctor.")
+	add(r.stranded > 0, "A stranded lock keeps its waiters out until its TTL ends, or until holdfast unlock --now frees it. %s", r.strandCause())
 	add(r.quarantined, "Too many servers were in quarantine to grant locks, which is no part of the pause. "+
 		"Restart one server at a time, and continue when holdfast doctor reports that it votes again.")
 	add(r.leftLocks, "Some of the drill's own locks, %s:*, may stay for their TTL.", r.prefix)
@@ -122,6 +121,13 @@ func (r result) ttlAdvice(needed time.Duration) string {
 		return text + " First raise max_ttl in the URL of every client."
 	}
 	return text
+}
+
+func (r result) strandCause() string {
+	if r.store == "etcd" && r.expired > 0 {
+		return "After an outage, etcd starts all TTLs again, also those of leases that have run out. A TTL that outlasts the pause prevents that."
+	}
+	return "The usual cause is a release that a restart or a lagging replica has lost. Run holdfast doctor."
 }
 
 func pauseText(d time.Duration) string {

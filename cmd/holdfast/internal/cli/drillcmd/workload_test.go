@@ -388,3 +388,15 @@ func TestAdviceNamesALackOfConnections(t *testing.T) {
 		s.drill(defaultTTL, func() { s.outage(driver.ErrRefused, time.Second) }).wantNo("connections")
 	})
 }
+
+func TestAdviceNamesWhyALongOutageOfEtcdStrandsLocks(t *testing.T) {
+	stranded := func(store string, expired int) outcome {
+		l := newLedger()
+		l.open(newPlan(store, "drill", defaultTTL))
+		l.tally = tally{stranded: 1, expired: expired}
+		return outcome{t: t, result: l.result()}
+	}
+	stranded("etcd", 1).want(holdfast.Warning, "starts all TTLs again")
+	stranded("etcd", 0).wantNo("starts all TTLs again")
+	stranded("redis", 1).want(holdfast.Warning, "lagging replica")
+}
