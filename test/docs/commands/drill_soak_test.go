@@ -13,7 +13,7 @@ func TestDrillGuide(t *testing.T) {
 	p := openPage(t, "guides/drill.md")
 	server := p.redis("redis.example", "--appendonly", "yes")
 	p.replacements = append(p.replacements, "--for 5m", "--for 47s")
-	p.varies(timeOfDay, `itself after \w+`, `went on for [\d.]+s`, `3\ds`, `\d+ of \d+`, `[78][05]s`)
+	p.varies(timeOfDay, `to fail \(.+\)`, `last error: .+`, `itself after \w+`, `went on for [\d.]+s`, `3\ds`, `\d+ of \d+`, `[78][05]s`)
 	var operator sync.WaitGroup
 	defer operator.Wait()
 	p.before("holdfast drill", func() {

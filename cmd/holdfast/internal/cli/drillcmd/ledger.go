@@ -173,16 +173,19 @@ func (l *ledger) noteLoss(t *tenure, err error) {
 		return
 	}
 	t.lost = true
+	var cause string
 	switch {
 	case time.Now().Before(t.lease.Deadline()):
 		l.tally.erased++
+		cause = "the store no longer had it"
 	case l.health.excuses(l.health.plan.ttl):
 		l.tally.excused++
 		return
 	default:
 		l.tally.expired++
+		cause = "it could not be renewed in time"
 	}
-	l.emit(event{Event: "lost", Name: t.lease.Name(), Message: "a lease was lost", Error: err.Error()})
+	l.emit(event{Event: "lost", Name: t.lease.Name(), Message: "a lease was lost", Error: err.Error(), cause: cause})
 }
 
 // end records that Unlock has returned.

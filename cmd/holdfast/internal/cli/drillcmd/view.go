@@ -62,28 +62,16 @@ func (v *view) printAll(events []event) {
 }
 
 func (v *view) print(e event) {
-	e.Message, e.Error = v.out.Sanitize(e.Message), v.out.Sanitize(e.Error)
 	switch {
 	case v.out.Quiet:
 	case v.out.JSON:
+		e.Message, e.Error = v.out.Sanitize(e.Message), v.out.Sanitize(e.Error)
 		e.Time = e.Time.UTC()
 		v.writeRecord(e)
 	case e.Name == "" || e.Time.Sub(v.printed[e.Event]) > repeatAfter:
 		v.printed[e.Event] = e.Time
-		v.write(e.text())
+		v.write(v.out.Sanitize(e.text()) + "\n")
 	}
-}
-
-func (e event) text() string {
-	text := e.Time.Format(time.TimeOnly) + "  " + e.Message + "\n"
-	label := ""
-	if e.Event == "recovered" {
-		label = "last error: "
-	}
-	if e.Error != "" {
-		text += "          " + label + e.Error + "\n"
-	}
-	return text
 }
 
 func (v *view) write(text string) {
