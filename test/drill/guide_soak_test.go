@@ -51,6 +51,7 @@ func urlWithTwoHosts(t *testing.T) maintenance {
 	}
 }
 
+// The operator has not applied the doctor's remedies for replication, so only the drill can warn.
 func TestGuideFindsTheSecondHoldersOfAReturningMaster(t *testing.T) {
 	const step = "until every stopped server has been back for a minute"
 	guide, err := os.ReadFile("../../docs/guides/drill.md")

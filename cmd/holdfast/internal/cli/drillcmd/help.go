@@ -24,7 +24,7 @@ const drillNotes = `The result:
 The load is fixed: five clients, one or two new ones each second, 26 names, and
 about 70 calls a second. On Kubernetes, S3 and MongoDB, it is three clients, new
 ones every 10s, the names NAME:1 to NAME:8, and about 5 calls a second.
-The clients use 5 to 15 connections to a server, and the new ones a few more.
+On PostgreSQL, that takes 5 to about 15 connections, and a few for new clients.
 
 Exit codes (0 to 3 are like those of doctor):
     0  the locks came through the interruptions of this run
