@@ -8,6 +8,17 @@ import "time"
 // A lease has over half of its TTL left when a renewal is due, and one request may time out
 // after the outage.
 func TTL(outage time.Duration) time.Duration {
-	const timeout, step = 3 * time.Second, 5 * time.Second
-	return (2*(outage+timeout) + step - 1).Truncate(step)
+	const timeout = 3 * time.Second
+	return roundUp(2 * (outage + timeout))
+}
+
+// SessionTTL is like TTL, for a store with sessions. A renewal confirms only a part of a session,
+// so a holder can count on a third of it.
+func SessionTTL(outage time.Duration) time.Duration {
+	return max(TTL(outage), roundUp(3*outage))
+}
+
+func roundUp(d time.Duration) time.Duration {
+	const step = 5 * time.Second
+	return (d + step - 1).Truncate(step)
 }

@@ -58,6 +58,9 @@ func (r result) neededTTL() time.Duration {
 	if r.interruptions == 0 || r.unfinished || needed <= has {
 		return 0
 	}
+	if r.session > 0 {
+		return outage.SessionTTL(r.longestPause)
+	}
 	return needed
 }
 

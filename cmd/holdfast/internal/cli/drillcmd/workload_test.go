@@ -258,7 +258,7 @@ func TestAdviceNamesTheSettingThatCapsTheTTL(t *testing.T) {
 		s.drill(defaultTTL, func() { s.outage(driver.ErrUnavailable, 33*time.Second) }).want(holdfast.Warning, "raise max_ttl")
 	})
 	r := result{ttl: 2 * time.Minute, interruptions: 1, longestPause: 33 * time.Second, tally: tally{session: 40 * time.Second, expired: 1}}
-	outcome{t: t, result: r}.want(holdfast.Warning, "session timeout was 40s", "session_timeout", "maxSessionTimeout")
+	outcome{t: t, result: r}.want(holdfast.Warning, "--ttl 100s", "session timeout was 40s", "session_timeout", "maxSessionTimeout")
 }
 
 // fakeSuspends returns the time for which the machine seems to have been suspended.
