@@ -23,7 +23,7 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:900 cli:660 cron:600 clients:1050 console:290 schedulers:60 examples:30)
+areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:1000 cli:660 cron:600 clients:1050 console:290 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:260)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
@@ -67,7 +67,8 @@ run_area() {
     kvstore) soak gotest ./store/kvstore/... && gotest "${flags[@]}" -run '^TestCrowdInVirtualTime$' ./test/crowd ;;
     quorum) soak gotest ./store/quorum/internal/protocol ;; # The simulation has its full size only without the race detector.
     ticks) GOGC=400 gotest "${flags[@]}" -timeout 2h -run '^TestDaemon' ./cmd/holdfast/internal/cron ;;
-    promises | chaos | shards | drill) try_install_stores && soak gotest "./test/$1/..." ;;
+    promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
+    drill) try_install_stores haproxy && soak gotest ./test/drill/... ;;
     fleet) try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 && gotest "${flags[@]}" ./test/fleet ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
