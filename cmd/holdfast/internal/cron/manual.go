@@ -23,7 +23,11 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	before := d.recordBefore(ctx, s)
 	s.Settles = !job.Overlap && d.needsRepair(ctx, before, s)
 	r, _ := d.track(ctx, s, func() {})
-	if r.Outcome == holdfast.RunSucceeded && before.Overdue && !s.Settles {
+	switch {
+	case r.Outcome != holdfast.RunSucceeded:
+	case s.Settles && hasEarlierDueTick(before, s):
+		d.Log(missedEvent(job.Name, before.Due, s.Tick.Previous, "a manual run counts only for the latest tick"))
+	case !s.Settles && before.Overdue:
 		d.Log(output.Event{Event: "warning", Name: job.Name, Tick: before.Due, Message: "this tick stays open and the job overdue, because " + whyOpen(before, s)})
 	}
 	return r
@@ -84,6 +88,11 @@ func hasRegisteredSchedule(job *crontab.Job, r holdfast.Record) bool {
 	}
 	due := holdfast.RunInfo{Schedule: r.State.Schedule, Tick: r.Due, Due: job.Schedule.Next(r.Due)}
 	return job.Schedule.Disagreement(due) == ""
+}
+
+// hasEarlierDueTick reports whether the job has missed the ticks from r.Due to the one before s.Tick.
+func hasEarlierDueTick(r holdfast.Record, s Start) bool {
+	return !r.Due.IsZero() && r.Due.Before(s.Tick.Time) && hasRegisteredSchedule(s.Job, r)
 }
 
 // whyOpen says why a manual run does not count for the tick of an overdue job.

@@ -51,3 +51,27 @@ func TestManualRunSaysThatItsTickHasSucceeded(t *testing.T) {
 		f.after(time.Minute, "12:01Z", "repeat 12:01 the latest tick has already succeeded, at 2027-06-02T12:01:01Z on host")
 	})
 }
+
+// hourlyJob has its first tick at 12:01.
+const hourlyJob = jobA + "1 * * * * ./ok 1s"
+
+// runHourlyJob makes a manual run of hourlyJob.
+func (f *fleet) runHourlyJob() { f.newReplica().RunNow(f.Context(), f.parse(hourlyJob)[0]) }
+
+// missThreeTicks registers hourlyJob, and leaves it without a replica until 14:30.
+func (f *fleet) missThreeTicks() {
+	f.start(hourlyJob).stop()
+	time.Sleep(150 * time.Minute)
+}
+
+func TestManualRunNamesTheMissedTicksBeforeItsOwn(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.missThreeTicks()
+		f.newReplica().RunNow(f.Context(), f.parse(jobA + "1 * * * * ./fail")[0])
+		f.after(time.Minute, "14:01Z")
+		f.runHourlyJob()
+		f.after(time.Hour, "14:01Z", "missed 12:01 missed, with all ticks up to 2027-06-02T13:01:00Z: a manual run")
+		f.runHourlyJob()
+		f.after(time.Minute, "15:01Z")
+	})
+}

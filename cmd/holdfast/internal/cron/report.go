@@ -150,12 +150,16 @@ func (f *follower) reportPassed(last holdfast.RunInfo) {
 }
 
 func (f *follower) reportGap(first, last time.Time, cause string) {
-	e := output.Event{Event: "missed", Name: f.name, Tick: first.In(last.Location()), Message: "missed: " + cause}
+	if !first.After(last) {
+		f.Log(missedEvent(f.name, first, last, cause))
+		f.alertMissed(first.In(last.Location()), last, cause)
+	}
+}
+
+func missedEvent(name string, first, last time.Time, cause string) output.Event {
+	e := output.Event{Event: "missed", Name: name, Tick: first.In(last.Location()), Message: "missed: " + cause}
 	if first.Before(last) {
 		e.LastTick, e.Message = last.UTC(), fmt.Sprintf("missed, with all ticks up to %s: %s", last.Format(time.RFC3339), cause)
 	}
-	if !first.After(last) {
-		f.Log(e)
-		f.alertMissed(e.Tick, last, cause)
-	}
+	return e
 }
