@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"time"
 
@@ -116,7 +115,7 @@ func (j *Job) Report(ctx context.Context, run RunInfo) error {
 // ClaimAlert reports whether this is the first call with the key, among the job's last 32 keys.
 // It lets one of several schedulers report a failure that all of them have seen.
 func (j *Job) ClaimAlert(ctx context.Context, key string) (first bool, err error) {
-	alert := record.Alert{Key: fmt.Sprintf("%.8x", sha256.Sum256([]byte(key))), Claim: rand.Text()[:12]}
+	alert := record.Alert{Key: record.HashAlertKey(key), Claim: rand.Text()[:12]}
 	err = j.update(ctx, "claim an alert of", func(s *record.JobState, _ time.Time) { first = s.Claim(alert) })
 	return first && err == nil, err
 }

@@ -2,6 +2,8 @@ package record
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -94,6 +96,9 @@ type Alert struct {
 	Claim string `json:"claim"`
 }
 
+// HashAlertKey returns a key as an Alert has it.
+func HashAlertKey(key string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(key))) }
+
 // A JobRun is a run, or a failure to start if its Attempt is 0.
 type JobRun struct {
 	Token       int64         `json:"token,omitempty"`
@@ -143,6 +148,12 @@ func (s *JobState) Claim(a Alert) bool {
 	}
 	s.Alerts = prepend(a, s.Alerts, maxAlerts)
 	return true
+}
+
+// IsClaimed reports whether the key, which is not hashed yet, is among the latest alerts.
+func (s *JobState) IsClaimed(key string) bool {
+	hash := HashAlertKey(key)
+	return slices.ContainsFunc(s.Alerts, func(a Alert) bool { return a.Key == hash })
 }
 
 // Add records the latest news of a run.

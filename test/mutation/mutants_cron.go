@@ -58,6 +58,12 @@ var cronMutants = []mutant{
 	{"a manual run with any schedule ends an overdue tick", test{cron, "TestManualRunSaysThatAnOverdueTickStaysOpen"}, []edit{
 		{cron + "manual.go", "case r.Overdue && ", "case r.Overdue || "},
 	}},
+	{"a manual run hides missed ticks", test{cron, "TestTicksBeforeAManualRunReachTheHookOnce"}, []edit{
+		{cron + "manualgap.go", "if known && ", "if !known && "},
+	}},
+	{"a manual run repeats a report", test{cron, "TestTicksBeforeAManualRunReachTheHookOnce"}, []edit{
+		{cron + "manualgap.go", "first = next", ""},
+	}},
 	{"the schedule of a lagging replica stays", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
 		{"job_status.go", "lagged := differs && ", "lagged := false && "},
 	}},

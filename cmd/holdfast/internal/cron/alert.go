@@ -73,10 +73,7 @@ func (f *follower) alertWaiting(outcome holdfast.Outcome, cause string) {
 // alertMissed is alert for the ticks from first to last. In an outage, it reports only the first that
 // a job misses.
 func (f *follower) alertMissed(first, last time.Time, cause string) {
-	run := holdfast.RunInfo{Tick: first, Outcome: Missed, Details: cause, Host: f.Host}
-	if first.Before(last) {
-		run.Details += "; the same holds for all ticks up to " + last.Format(time.RFC3339)
-	}
+	run := f.missedRun(first, last, cause)
 	if !f.job().Each {
 		switch down, repeated := f.store.NoteInOutage(f.name); {
 		case repeated:
@@ -85,8 +82,18 @@ func (f *follower) alertMissed(first, last time.Time, cause string) {
 			run.Details += "; further ticks that the job misses in this outage are only logged"
 		}
 	}
-	// An earlier report may have begun with the same tick.
-	f.alertOnce(alertKey(holdfast.RunInfo{Tick: last}), run, false)
+	f.alertOnce(missedKey(last), run, false)
+}
+
+// missedKey identifies a report by its last tick, because an earlier one may have had the same first tick.
+func missedKey(last time.Time) string { return alertKey(holdfast.RunInfo{Tick: last}) }
+
+func (f *follower) missedRun(first, last time.Time, cause string) holdfast.RunInfo {
+	run := holdfast.RunInfo{Tick: first.In(last.Location()), Outcome: Missed, Details: cause, Host: f.Host}
+	if first.Before(last) {
+		run.Details += "; the same holds for all ticks up to " + last.Format(time.RFC3339)
+	}
+	return run
 }
 
 func (f *follower) claim(key string, limit time.Duration) (first bool, err error) {

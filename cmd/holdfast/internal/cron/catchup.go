@@ -47,6 +47,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 	if errors.Is(err, holdfast.ErrUnavailable) {
 		return false
 	}
+	f.reportManualGaps(r)
 	state, _ := f.readState(f.daemonCtx)
 	hasSchedule := state != nil && state.Schedule != ""
 	registered := state != nil && state.Schedule == job.Schedule.String()
@@ -107,10 +108,15 @@ func (f *follower) takeOver(last holdfast.RunInfo) {
 		return
 	}
 	r, err := f.store.Ticks(f.daemonCtx, f.name)
-	movedOn := err == nil && r.LastRun.Token != last.Token && !r.LastRun.Tick.Before(f.tick.Time)
+	ranSince := err == nil && r.LastRun.Token != last.Token
+	movedOn := ranSince && !r.LastRun.Tick.Before(f.tick.Time)
 	if movedOn || f.waitsElsewhere(last) {
 		f.follow()
 		return
+	}
+	if ranSince && isSettledByHand(r.LastRun) { // It began before the follower's tick.
+		f.reportManualGaps(r)
+		last = r.LastRun
 	}
 	f.reportTooOld(last)
 }

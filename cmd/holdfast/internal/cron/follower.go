@@ -100,7 +100,7 @@ func (f *follower) look(ctx context.Context) verdict {
 		f.markBroken(err.Error())
 		return pending
 	}
-	f.reportPassed(r.LastRun)
+	f.reportPassed(r)
 	f.last = r.LastRun
 	switch last := r.LastRun; {
 	case last.Tick.After(f.tick.Time):

@@ -127,12 +127,17 @@ func (f *follower) reportOtherJob(run holdfast.RunInfo) {
 }
 
 // reportPassed reports, once, the ticks that this replica has passed over and that come after the
-// last run. That run has reported any before it.
-func (f *follower) reportPassed(last holdfast.RunInfo) {
-	passed := f.passed
+// last run. That run has reported any before it, unless it was manual.
+func (f *follower) reportPassed(r holdfast.Record) {
+	last, passed := r.LastRun, f.passed
 	f.passed = time.Time{}
 	if passed.IsZero() {
 		return
+	}
+	if passed.Before(f.tick.Time) {
+		f.reportManualGaps(r)
+	} else {
+		f.markGapReported(last)
 	}
 	if !last.Tick.IsZero() { // That run may have had another schedule.
 		last.Due = f.job().Schedule.Next(last.Tick)
@@ -152,7 +157,7 @@ func (f *follower) reportPassed(last holdfast.RunInfo) {
 func (f *follower) reportGap(first, last time.Time, cause string) {
 	if !first.After(last) {
 		f.Log(missedEvent(f.name, first, last, cause))
-		f.alertMissed(first.In(last.Location()), last, cause)
+		f.alertMissed(first, last, cause)
 	}
 }
 

@@ -183,6 +183,7 @@ func (s *simulation) checkHistory() {
 				s.checkAttempts(job, tick, attempts)
 				s.checkRepair(job, tick, attempts)
 				s.checkFinalFailure(job, tick, attempts)
+				s.checkManualGap(job, at, attempts)
 			}
 		}
 	}
@@ -255,5 +256,22 @@ func (s *simulation) checkFinalFailure(job *crontab.Job, tick holdfast.Tick, att
 	}
 	if reports > 1 && !s.hadSince("outage loss", tick.Time) {
 		s.Errorf("the failure of tick %v of %s was reported %d times", tick.Time, job.Name, reports)
+	}
+}
+
+// The report of the gap before a manual run has no tick that has run, was paused or has another report.
+func (s *simulation) checkManualGap(job *crontab.Job, tick time.Time, attempts []*pastRun) {
+	reports, inGap := 0, false
+	for _, a := range s.history.alerts {
+		covers := !a.Tick.After(tick) && !a.lastTick().Before(tick)
+		if a.name == job.Name && a.Outcome == Missed && covers {
+			reports++
+			inGap = inGap || strings.Contains(a.Details, "a manual run has counted")
+		}
+	}
+	_, paused := s.history.logged(job.Name, tick, "paused")
+	repeated := reports > 1 && !s.hadSince("outage", tick) // A report in an outage leaves no trace.
+	if inGap && (len(attempts) > 0 || paused || repeated) {
+		s.Errorf("tick %v of %s was wrongly reported after a manual run", tick, job.Name)
 	}
 }

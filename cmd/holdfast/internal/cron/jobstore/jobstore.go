@@ -64,13 +64,21 @@ func (s *Store) List(ctx context.Context) ([]holdfast.Record, error) {
 // IsWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
 // because the next one would take the tick over.
 func (s *Store) IsWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {
+	state, err := s.StoredState(ctx, name)
+	return err == nil && state.Wait.IsFor(tick, attempts)
+}
+
+// StoredState is like JobState, but has the fields that only the command needs.
+func (s *Store) StoredState(ctx context.Context, name string) (*record.JobState, error) {
 	records, err := s.records(record.JobPrefix + name)
-	if err != nil || !s.reads.Acquire(ctx) {
-		return false
+	if err != nil {
+		return nil, err
+	}
+	if !s.reads.Acquire(ctx) {
+		return nil, ctx.Err()
 	}
 	defer s.reads.Release()
-	state, err := records.GetJob(ctx, name, 0)
-	return err == nil && state.Wait.IsFor(tick, attempts)
+	return records.GetJob(ctx, name, 0)
 }
 
 func read[T any](ctx context.Context, s *Store, get func(*holdfast.Client) (T, error), showsOutage bool) (result T, _ error) {
