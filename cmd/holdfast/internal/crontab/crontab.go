@@ -26,6 +26,7 @@ const (
 type Job struct {
 	Options
 	Name     string // GROUP/NAME
+	Named    bool   // by --name
 	Line     int
 	Schedule *schedule.Schedule // nil for @reboot
 	Command  string
@@ -191,7 +192,8 @@ func (p *parser) parseJob(line string) (err error) {
 	if err := p.setCommand(job, command); err != nil {
 		return err
 	}
-	if name == "" {
+	job.Named = name != ""
+	if !job.Named {
 		name = defaultName(p.zone, times, job.Command)
 	}
 	job.Name = p.Group + "/" + name

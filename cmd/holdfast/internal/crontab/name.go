@@ -51,3 +51,20 @@ func defaultName(zone string, times []string, command string) string {
 	hash := sha256.Sum256([]byte(zone + "\n" + strings.Join(times, " ") + "\n" + command))
 	return fmt.Sprintf("%.40s-%x", program, hash[:5])
 }
+
+// Lookalikes counts the jobs whose default name differs from another only by its hash. It leaves out
+// those with --each, which are not listed.
+func (f *File) Lookalikes() (n int) {
+	byProgram := map[string]int{}
+	for _, job := range f.Jobs {
+		if !job.Named && !job.Each {
+			byProgram[job.Name[:strings.LastIndexByte(job.Name, '-')]]++
+		}
+	}
+	for _, jobs := range byProgram {
+		if jobs > 1 {
+			n += jobs
+		}
+	}
+	return n
+}
