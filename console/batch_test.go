@@ -18,10 +18,10 @@ func TestBatchChangesExactlyTheConfirmedJobs(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		e.get("/jobs").omits("forget-jobs", "resume-jobs")
 		link := e.get("/jobs?q=shop/*").shows("Pause 3 jobs…").link("pause-jobs?")
-		form := e.get(link).shows("Pause 3 jobs? shop/<img> new shop/a new shop/php-5c7923e0d5 new", "1 job has no name in the crontab").omits("<img").form()
+		form := e.get(link).shows("Pause 3 jobs? shop/a new shop/php-5c7923e0d5 new shop/<img> new", "1 job has no name in the crontab").omits("<img").form()
 		replica.Load("a", "php-5c7923e0d5", "<img>", "late")
 		e.follow(e.post("/pause-jobs", form)).shows("The confirmed jobs were paused", "Pause 1 job…", "Resume 3 jobs…")
-		e.get("/api/v1/jobs?state=paused").listsJobs("shop/<img> shop/a shop/php-5c7923e0d5")
+		e.get("/api/v1/jobs?state=paused").listsJobs("shop/a shop/php-5c7923e0d5 shop/<img>")
 		if log := e.log.String(); strings.Count(log, "job paused") != 3 || !strings.Contains(log, "lock=shop/a") {
 			e.Errorf("log = %q, want a line for each job", log)
 		}
@@ -35,7 +35,7 @@ func TestBatchChangesExactlyTheConfirmedJobs(t *testing.T) {
 		replica.Load("late", "a")
 		e.post("/forget-jobs", form).status(409).shows("2 jobs were forgotten", "failed for 1 job. shop/a It has changed").omits("Continue")
 		e.pass(refresh)
-		e.get("/api/v1/jobs").listsJobs("other shop/a shop/late")
+		e.get("/api/v1/jobs").listsJobs("other shop/late shop/a")
 		e.get("/forget-jobs?q=shop/*").shows("2 jobs may still be in use")
 	})
 }

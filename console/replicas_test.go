@@ -29,7 +29,7 @@ func TestGroupWithoutReplicasIsAProblemUntilOneStarts(t *testing.T) {
 		}
 		e.get("/").shows("Problems 2")
 		e.get("/api/v1/locks?state=problem").lists("shop/report shop/sync")
-		e.get("/api/v1/jobs?state=abandoned").listsJobs("shop/report shop/sync").
+		e.get("/api/v1/jobs?state=abandoned").listsJobs("shop/sync shop/report").
 			shows(`"groups":[{"name":"shop","live":0,"abandoned":true,"replicas":[{"state":"lost","host":"web-1"`)
 		e.get("/metrics").shows(`cron_replicas{name="shop",state="stopped"} 1`, `cron_abandoned{name="shop"} 1`)
 
@@ -65,6 +65,18 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 		e.get("/jobs?state=paused").shows("No job matches these filters")
 		e.get("/jobs?state=gone").status(400).shows("Unknown state")
 		e.get("/metrics").shows(`job_removed{name="g/old"} 1`, `job_paused{name="g/old"} 0`, `job_failed{name="g/old"} 0`, `job_waiting{name="g/slow"} 1`)
+	})
+}
+
+func TestJobsOfAGroupFollowTheirLinesAfterProblems(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.client("")
+		e.replica("shop", "web-1", "c", "a", "failing", "b")
+		e.replica("blog", "web-1", "z", "y")
+		e.endRun(e.startRun(c, "shop/failing", tickOf("@hourly")), errDiskFull)
+		e.endRun(e.startRun(c, "lone", tickOf("@hourly")), nil)
+		e.start(console.Options{})
+		e.get("/api/v1/jobs").listsJobs("shop/failing blog/z blog/y lone shop/c shop/a shop/b")
 	})
 }
 

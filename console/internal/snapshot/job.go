@@ -44,9 +44,28 @@ func (s *Snapshot) indexJobs(before *Snapshot) {
 			s.Totals.Attention++
 		}
 	}
-	slices.SortFunc(s.Jobs, func(a, b *Job) int {
-		return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.Name, b.Name))
-	})
+	slices.SortFunc(s.Jobs, compareJobs)
+}
+
+// compareJobs puts problems first. A group's jobs follow their lines, because default names often
+// differ only by a hash.
+func compareJobs(a, b *Job) int {
+	aGroup, aLine := a.origin()
+	bGroup, bLine := b.origin()
+	return cmp.Or(
+		cmp.Compare(a.place, b.place),
+		strings.Compare(aGroup, bGroup),
+		cmp.Compare(aLine, bLine),
+		strings.Compare(a.Name, b.Name),
+	)
+}
+
+// origin returns the job's group and line. A job without a known line is a group of its own.
+func (j *Job) origin() (group string, line int) {
+	if j.State == nil || j.State.Line == 0 {
+		return j.Name, 0
+	}
+	return j.State.Group, j.State.Line
 }
 
 func hasFailed(r *holdfast.Record, before *Snapshot) bool {
