@@ -23,7 +23,7 @@ import (
 )
 
 // fencePair is a test fixture for a number in a database, which Go and Java guard with one
-// fence. Java's is the code of docs/migrate/from-redisson.md.
+// fence. Java's is the code of docs/migrate/java-fence.md.
 type fencePair struct {
 	pair
 	url   string // the database's
@@ -31,10 +31,10 @@ type fencePair struct {
 	guard *fence.SQL
 }
 
-// redissonPageBlocks returns the page's code blocks of a language.
-func redissonPageBlocks(tb testing.TB, language string, want int) (blocks []string) {
+// fencePageBlocks returns the page's code blocks of a language.
+func fencePageBlocks(tb testing.TB, language string, want int) (blocks []string) {
 	tb.Helper()
-	page, err := os.ReadFile("../docs/migrate/from-redisson.md")
+	page, err := os.ReadFile("../docs/migrate/java-fence.md")
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -66,7 +66,7 @@ final class Page {
 func fenceDriver(module string, dialect fence.Dialect) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		blocks, dir := redissonPageBlocks(tb, "java", 3), tb.TempDir()
+		blocks, dir := fencePageBlocks(tb, "java", 3), tb.TempDir()
 		recordToken := map[fence.Dialect]string{fence.Postgres: blocks[1], fence.MySQL: blocks[2]}[dialect]
 		page := filepath.Join(dir, "Page.java")
 		if err := os.WriteFile(page, fmt.Appendf(nil, pageClass, blocks[0], recordToken), 0o644); err != nil {

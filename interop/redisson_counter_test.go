@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-// These tests follow the steps of docs/migrate/from-redisson.md that keep a shared fence on
+// These tests follow the steps of docs/migrate/java-fence.md that keep a shared fence on
 // one counter, and its repair.
 
 // skippedTokens is how far the repair raises a counter above the given token.
@@ -25,7 +25,7 @@ const skippedTokens = 1_000_000
 func repair(t *testing.T, addr, databaseURL, command string, args ...string) string {
 	t.Helper()
 	testutil.NeedCommand(t, "redis-cli")
-	cmd := exec.Command("sh", append([]string{"-c", redissonPageBlocks(t, "sh", 2)[0] + command, "sh"}, args...)...)
+	cmd := exec.Command("sh", append([]string{"-c", fencePageBlocks(t, "sh", 2)[0] + command, "sh"}, args...)...)
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "REDIS_URL=redis://" + addr, "DATABASE_URL=" + databaseURL}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -166,7 +166,7 @@ func TestRepairOfAllNamesInACluster(t *testing.T) {
 	for _, name := range names {
 		p.wantStale("Java", java(name))
 	}
-	repair(t, nodes[0], p.url, redissonPageBlocks(t, "sh", 2)[1])
+	repair(t, nodes[0], p.url, fencePageBlocks(t, "sh", 2)[1])
 	for _, name := range names {
 		p.must(java(name))
 		p.must(p.named(name).goPays(shared))

@@ -15,7 +15,7 @@ import serve.Server;
 
 /**
  * Adds the manual's fence to the driver for Redisson, whose arguments it takes. A third one is a JDBC URL. The tests
- * generate the class Page from docs/migrate/from-redisson.md.
+ * generate the class Page from docs/migrate/java-fence.md.
  */
 public final class Driver extends redisson.Driver {
     private final String url;
