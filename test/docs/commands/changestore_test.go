@@ -25,6 +25,7 @@ func runChangeStoreGuide(t *testing.T) (p *page, steps []string) {
 	p.replace("postgres://app@db.example/app?", pgtest.Shared(t).DatabaseURL(t)+"&")
 	p.program("./backup.sh", blockingJob)
 	p.run()
+	steps = []string{`holdfast run --store "$OLD" backup -- ./backup.sh`}
 	for _, line := range strings.Split(strings.Join(p.blocks("sh"), ""), "\n") {
 		if strings.HasSuffix(line, "./backup.sh") {
 			steps = append(steps, line)
@@ -81,6 +82,15 @@ func TestChangeStoreGuide(t *testing.T) {
 	p.sh(`holdfast release --store "$OLD" "$handle"`)
 
 	p.wantOutput(`holdfast run --store "$NEW" a -- sh -c '[ $((HOLDFAST_TOKEN >> 53)) = 1 ]'`, "")
+}
+
+func TestNewPrefixIsAChangeOfStore(t *testing.T) {
+	t.Parallel()
+	p, steps := runChangeStoreGuide(t)
+	p.sh(`NEW="$OLD?prefix=lock:&epoch=1"`)
+	defer p.hold(steps[1])()
+	p.wantHeld(`holdfast run --no-wait --store "$OLD" backup -- true`)
+	p.wantHeld(`holdfast run --no-wait --store "$NEW" backup -- true`)
 }
 
 func doOnBoth(ctx context.Context, from, to *holdfast.Client, name string, work func(context.Context, *holdfast.Lease) error) error {
