@@ -11,7 +11,8 @@ import (
 )
 
 // The errors quote nothing from the key, because the application's data may be secret.
-const keyRemedy = `a lock's name is its key in Redis, so choose one that your data does not use, as with the prefix "lock:"`
+const keyRemedy = `a lock's name is its key in Redis, so choose one that your data does not use, such as "lock:NAME", ` +
+	"and follow docs/guides/rename.md, because the old and the new name do not exclude each other"
 
 var (
 	errDataAdded   = errors.New("the application has added data to the lock's key, and that data is deleted or expires with the lock; " + keyRemedy)
