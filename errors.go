@@ -254,7 +254,7 @@ func (e *opError) Unwrap() error { return e.err }
 func (e *opError) Error() string {
 	msg := e.op
 	if e.name != "" {
-		msg += fmt.Sprintf(" %q", e.name)
+		msg += " " + lockerr.QuoteName(e.name, e.err)
 	}
 	msg += ": " + e.err.Error()
 	if r := remedy(e.err); r != "" {

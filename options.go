@@ -179,7 +179,8 @@ func (c *Client) checkName(name string) error {
 		return lockerr.Invalid("%w", err)
 	}
 	if limit := c.profile.MaxName; limit > 0 && len(name) > limit {
-		return lockerr.Invalid("name of %d bytes is too long for the %s store; use at most %d", len(name), c.profile.Name, limit)
+		err := lockerr.Invalid("name of %d bytes is too long for the %s store; use at most %d", len(name), c.profile.Name, limit)
+		return lockerr.Matching(err, lockerr.ErrLongName)
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // MaxShards is the largest number of shards. A search for a free shard can take a request for each.
@@ -115,7 +116,7 @@ func (g *Group) Run(ctx context.Context, fn Func) error {
 	if err == ctx.Err() {
 		return err
 	}
-	return fmt.Errorf("shard group %q: %w", g.name, err)
+	return fmt.Errorf("shard group %s: %w", lockerr.QuoteName(g.name, err), err)
 }
 
 func (g *Group) run(ctx context.Context, fn Func) error {

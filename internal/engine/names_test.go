@@ -1,12 +1,15 @@
 package engine_test
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/shard"
 )
 
 // Every method validates lock names by the same rule, and the error gives the
@@ -78,6 +81,30 @@ func TestNames(t *testing.T) {
 					t.Errorf("an invalid name caused requests: %v", calls)
 				}
 			})
+		})
+	}
+}
+
+// Such a name is made from input, which may contain a secret.
+func TestErrorShowsOnlyTheStartOfANameThatIsTooLong(t *testing.T) {
+	for _, limit := range []int{driver.MaxNameBytes, 100} {
+		inBubble(t, func(e *env) {
+			ctx, name := e.Context(), "refresh:"+strings.Repeat("鎖", limit/3)+"secret"
+			a := e.openOn(withProfile{e.srv.Store(), func(p *driver.Profile) { p.MaxName = limit }}, nil)
+			errorOf := func(_ any, err error) error { return err }
+			for call, err := range map[string]error{
+				"Do":     a.Do(ctx, name, noop),
+				"Holder": errorOf(a.Holder(ctx, name)),
+				"Multi":  errorOf(a.Multi([]string{"a", name}, nil).Lock(ctx)),
+				"RLock":  errorOf(a.RWMutex(name, nil).RLock(ctx)),
+				"Once":   errorOf(a.Once(name, time.Hour, nil).Start(ctx)),
+				"shards": shard.New(a.Client, name, 2, nil).Run(ctx, func(context.Context, int, *holdfast.Lease) error { return nil }),
+			} {
+				e.wantErr(err, holdfast.ErrInvalid)
+				if text := err.Error(); !strings.Contains(text, `"refresh:鎖`) || strings.Contains(text, "secret") {
+					t.Errorf("%s with a limit of %d: got %q, want only the start of the name", call, limit, text)
+				}
+			}
 		})
 	}
 }
