@@ -12,14 +12,18 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // This file holds the Go blocks of docs/migrate and the test that runs them.
 
-func newLocks(rdb *redis.Client) (*holdfast.Client, error) {
-	return redisstore.New(rdb, &redisstore.Options{Layout: redisstore.StringLayout})
+func openBefore(addr string) *redis.Client {
+	return redis.NewClient(&redis.Options{Addr: addr, DB: 2})
+}
+
+func openAfter(ctx context.Context, addr string) (*holdfast.Client, error) {
+	return holdfast.Open(ctx, "redis://"+addr+"/2?layout=string", nil)
 }
 
 func chargeBefore(ctx context.Context, rs *redsync.Redsync) error {
@@ -58,6 +62,10 @@ func importAfter(ctx context.Context, locks *holdfast.Client) error {
 	return err
 }
 
+func pollAfter(ctx context.Context, locks *holdfast.Client, poll func(context.Context, *holdfast.Lease) error) error {
+	return locks.Mutex("poll", &holdfast.MutexOptions{TTL: 2 * time.Second, AtLeast: 2 * time.Second}).TryDo(ctx, poll)
+}
+
 // work is the critical section of every example.
 var work func() error
 
@@ -67,7 +75,8 @@ func runImport(context.Context) error { return work() }
 
 // TestGuides checks that each guide's old and new code exclude each other.
 func TestGuides(t *testing.T) {
-	rdb := redis.NewClient(&redis.Options{Addr: redistest.Start(t, redistest.Spec{}).Addr()})
+	addr := redistest.Start(t, redistest.Spec{}).Addr()
+	rdb := openBefore(addr)
 	defer rdb.Close()
 	type example func(context.Context) error
 	checkExcludes := func(guide string, first, second example) {
@@ -96,11 +105,11 @@ func TestGuides(t *testing.T) {
 		checkExcludes(guide, after, before)
 	}
 	rs, locker := redsync.New(goredis.NewPool(rdb)), redislock.New(rdb)
-	locks, err := newLocks(rdb)
+	locks, err := openAfter(t.Context(), addr)
 	checkGuide("from-redsync.md", locks, err,
 		func(ctx context.Context) error { return chargeBefore(ctx, rs) },
 		func(ctx context.Context) error { return chargeAfter(ctx, locks) })
-	locks, err = newLocks(rdb)
+	locks, err = openAfter(t.Context(), addr)
 	checkGuide("from-redislock.md", locks, err,
 		func(ctx context.Context) error { return importBefore(ctx, locker) },
 		func(ctx context.Context) error { return importAfter(ctx, locks) })

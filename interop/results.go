@@ -151,7 +151,7 @@ func renderTable(rows []Result) string {
 	line("Client", "Version", "Holdfast URL", "Shared")
 	line("---", "---", "---", "---")
 	for _, r := range rows {
-		line(r.Name+" ("+r.Language+")", r.Version, "`redis://HOST"+r.URL+"`", strings.Join(r.shared(), ", "))
+		line(r.Name+" ("+r.Language+")", r.Version, "`redis://HOST/DB"+r.URL+"`", strings.Join(r.shared(), ", "))
 	}
 	return b.String()
 }

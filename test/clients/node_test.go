@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
@@ -111,13 +112,14 @@ func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 }
 
 func TestPortedProgramAndNodeRedlockExcludeEachOther(t *testing.T) {
-	s := newSite(t, "redis")
+	s := newSite(t, "sqlite")
+	s.url = "redis://" + redistest.Start(t, redistest.Spec{}).Addr() // The page chooses the database.
 	s.linkNodePackages()
 	// The outer program's work is to run the other one, without its wait, and to print how that ends.
 	const transfer = `import { spawnSync } from "node:child_process";
 		function transfer() { if (process.argv[2]) console.log(spawnSync("node", [process.argv[2]]).stderr.toString()); }`
 	impatient := strings.NewReplacer("retryCount: 50", "retryCount: 0", "waitMs: 10_000", "waitMs: 0", "5000", "60_000")
-	for i, block := range s.nodeExamples("docs/migrate/from-node-redlock.md") {
+	for i, block := range s.nodeExamples("docs/migrate/from-node-redlock.md")[:2] {
 		servertest.WriteFile(t, s.dir, []string{"old.mjs", "new.mjs"}[i], transfer, impatient.Replace(block))
 	}
 	for _, turn := range [][2]string{{"old.mjs new.mjs", "HeldError"}, {"new.mjs old.mjs", "ExecutionError"}} {

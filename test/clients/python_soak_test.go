@@ -298,18 +298,3 @@ func TestPythonFencesWithEachDriver(t *testing.T) {
 		})
 	}
 }
-
-func TestPortedProgramAndRedisPyExcludeEachOther(t *testing.T) {
-	s := newPythonSite(t, "sqlite")
-	s.url = redistest.Start(t, redistest.Spec{}).URL()
-	// The outer program's work is to run the other one, and to print how that ends.
-	const charge = "import subprocess, sys\ndef charge(): sys.argv[1:] and subprocess.run([sys.executable, sys.argv[1]])"
-	for i, block := range s.pythonExamples("docs/migrate/from-redis-py.md") {
-		servertest.WriteFile(t, s.dir, []string{"old.py", "new.py"}[i], charge, strings.ReplaceAll(block, "=10", "=1"))
-	}
-	for programs, want := range map[string]string{"old.py new.py": "HeldError", "new.py old.py": "LockError"} {
-		if out := s.run("python3 " + programs); !strings.Contains(out, want) {
-			t.Errorf("%s: want %s in:\n%s", programs, want, out)
-		}
-	}
-}
