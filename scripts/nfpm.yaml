@@ -22,7 +22,12 @@ contents:
   - {src: completions/holdfast.fish, dst: /usr/share/fish/vendor_completions.d/holdfast.fish}
   - {src: completions/_holdfast, dst: /usr/share/zsh/vendor-completions/_holdfast, packager: deb}
   - {src: completions/_holdfast, dst: /usr/share/zsh/site-functions/_holdfast, packager: rpm}
+  # Minimal systems leave out /usr/share/doc, so only the manual's link to the script is there.
+  - {dst: /usr/share/holdfast, type: dir}
+  - {src: scripts/sentinel-failover.sh, dst: /usr/share/holdfast/sentinel-failover.sh}
   - {dst: /usr/share/doc/holdfast, type: dir}
+  - {dst: /usr/share/doc/holdfast/scripts, type: dir}
+  - {src: ../../../holdfast/sentinel-failover.sh, dst: /usr/share/doc/holdfast/scripts/sentinel-failover.sh, type: symlink}
   - {src: ./*.md, dst: /usr/share/doc/holdfast/}
   - {src: docs, dst: /usr/share/doc/holdfast/docs, type: tree}
   - {src: monitor, dst: /usr/share/doc/holdfast/monitor, type: tree}

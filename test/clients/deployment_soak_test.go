@@ -128,7 +128,7 @@ func (d *deployment) launchProxy() string {
 		local = append(local, host+":26379", sentinel.Addr(), host+":6379", server,
 			host+`\r\n.*\n6379`, `127.0.0.1\r\n.*\n`+servertest.Port(server))
 	}
-	config := strings.NewReplacer(local...).Replace(documented(d, "redis-servers.md", "haproxy", "tcp-check"))
+	config := strings.NewReplacer(local...).Replace(documented(d, "sentinel.md", "haproxy", "tcp-check"))
 	for line := range strings.Lines(config) {
 		hasAddress := strings.HasPrefix(line, "  server ") || strings.HasPrefix(line, "  bind ")
 		if hasAddress && !strings.Contains(line, " 127.0.0.1:") {

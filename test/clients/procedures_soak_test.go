@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-// The exit codes of the Redis page's script.
+// The exit codes of the failover script.
 const (
 	masterReplaced = 0
 	masterKept     = 1
@@ -47,7 +47,7 @@ func TestDocumentedFailoversCostNoLock(t *testing.T) {
 		procedure := func(d *deployment) { d.runScript("", masterReplaced, "has replaced") }
 		if c.coordinated {
 			needRedis(t, 9)
-			procedure = func(d *deployment) { d.runCommands(documented(t, "redis.md", "sh", "COORDINATED")) }
+			procedure = func(d *deployment) { d.runCommands(documented(t, "sentinel.md", "sh", "COORDINATED")) }
 		}
 		c.advised = true
 		d := deploy(t, c.setup)
@@ -208,7 +208,7 @@ func (d *deployment) fullCopies() (counts string) {
 	return counts
 }
 
-// runScript runs the Redis page's script on the first sentinel, and checks its result. The shell
+// runScript runs the failover script on the first sentinel, and checks its result. The shell
 // code in hook runs before its SENTINEL FAILOVER, with that command in "$CLI" "$@" and the
 // script's process group in $SCRIPT.
 func (d *deployment) runScript(hook string, code int, message string) {
@@ -219,11 +219,10 @@ func (d *deployment) runScript(hook string, code int, message string) {
 		wrapper := servertest.WriteFile(d, bin, "redis-cli", "#!/bin/sh", `case "$*" in *"SENTINEL FAILOVER"*) `+hook+`;; esac`, `exec "$CLI" "$@"`)
 		servertest.Check(d, os.Chmod(wrapper, 0o700))
 	}
-	servertest.WriteFile(d, d.dir, "failover.sh", documented(d, "redis.md", "sh", "#!/bin/sh"))
 	old, leader := d.group.Servers[0], d.group.Sentinels[0]
 	pings := fmt.Sprint(old.Do("CONFIG", "GET", "repl-ping-replica-period"))
 
-	cmd := d.command(fmt.Sprintf("CLI=%s SCRIPT=$$ PATH=%s:$PATH exec sh failover.sh %s %s", cli, bin, leader.Addr(), redistest.GroupName))
+	cmd := d.command(fmt.Sprintf(`CLI=%s SCRIPT=$$ PATH=%s:$PATH exec "$ROOT/scripts/sentinel-failover.sh" %s %s`, cli, bin, leader.Addr(), redistest.GroupName))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	began := time.Now()
 	out, _ := cmd.CombinedOutput()

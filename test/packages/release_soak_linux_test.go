@@ -64,6 +64,8 @@ func TestRelease(t *testing.T) {
 		}
 		run(t, share, nil, "bash", "-c", "source bash-completion/completions/holdfast && complete -p holdfast")
 		checkManual(t, filepath.Join(share, "doc/holdfast"))
+		documented := regexp.MustCompile(`/usr/\S+\.sh`).FindString(readFile(t, checkout+"/docs/stores/sentinel.md"))
+		checkFailoverScript(t, filepath.Join(root, documented))
 		find(t, share, "zsh/vendor-completions/_holdfast")
 		find(t, share, "fish/vendor_completions.d/holdfast.fish")
 	})
@@ -80,7 +82,7 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// checkManual checks that dir has all pages and pictures, and whatever the README links to.
+// checkManual checks that dir has all pages and pictures, the failover script, and whatever the README links to.
 func checkManual(t *testing.T, dir string) {
 	names := strings.Fields(run(t, checkout, nil, "git", "ls-files", "docs", "monitor/prommonitor/alerts.yml", "store/*.md", "test/README.md", "examples/*README.md", "scheduler/*README.md"))
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
@@ -90,6 +92,19 @@ func checkManual(t *testing.T, dir string) {
 	}
 	for _, name := range names {
 		find(t, dir, name)
+	}
+	checkFailoverScript(t, filepath.Join(dir, failoverScript))
+}
+
+const failoverScript = "scripts/sentinel-failover.sh"
+
+// checkFailoverScript checks that a file is the script that test/clients runs, and is executable.
+func checkFailoverScript(t *testing.T, name string) {
+	if readFile(t, name) != readFile(t, filepath.Join(checkout, failoverScript)) {
+		t.Errorf("%s differs from %s", name, failoverScript)
+	}
+	if out, err := exec.Command(name).CombinedOutput(); !strings.HasPrefix(string(out), "usage:") {
+		t.Errorf("%s without arguments: %v\n%s", name, err, out)
 	}
 }
 

@@ -30,7 +30,7 @@ func plannedFindings(t *testing.T, c *holdfast.Client) (text string) {
 func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 	t.Parallel()
 	g := redistest.StartGroup(t, redistest.Spec{})
-	procedure := "the script in docs/stores/redis.md"
+	procedure := "the script in docs/stores/sentinel.md"
 	if strings.Contains(g.Servers[0].Do("INFO", "server").(string), "valkey_version:9") {
 		procedure = "COORDINATED"
 	}

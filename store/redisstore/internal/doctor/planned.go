@@ -99,7 +99,7 @@ func (s *snapshot) fullCopyRisk() string {
 // safeFailover returns the procedure that protects every client of this server.
 func (s *snapshot) safeFailover(name string) string {
 	valkey, redis := s.info["valkey_version"], s.info["redis_version"]
-	const script = "fail over with the script in docs/stores/redis.md"
+	const script = "fail over with the script in docs/stores/sentinel.md"
 	switch {
 	case valkey != "" && !serverinfo.Older(valkey, "9.0"):
 		return fmt.Sprintf("fail over with SENTINEL FAILOVER %s COORDINATED", name)
