@@ -26,6 +26,7 @@ done
 etcd_client=v3.7.4
 envoy='envoy-1.40.0'
 proxy_tests='^Test(Real|Imitated)Proxy'
+failover_tests='^Test(DocumentedFailovers|FailoverScript(GivesUp|Uses))'
 # On other versions of a server, these tests check conformance and the errors that it reports.
 postgres_version_tests='Conformance|RefusedConnections|BlockedRow|UserWithoutDDLRights|OtherTables|TLS|PasswordRotation'
 mysql_version_tests='Conformance|Connect|AnyDSN|ServerFaults|WaitForRowIsBounded|UserWithoutDDLRights|TableOfAnotherShape|TLS'
@@ -90,8 +91,8 @@ test_versions() {
 
 test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
-    try_install haproxy && gotest "${flags[@]}" -run '^TestDocumentedFailovers' ./test/clients &&
-    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^TestErrorMap$' ./store/redisstore/internal/rediserr; }
+    try_install haproxy && gotest "${flags[@]}" -run "$failover_tests" ./test/clients &&
+    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^Test(ErrorMap|DoctorSaysHowToFailOverSafely)$' ./store/redisstore/{internal/rediserr,integration}; }
 }
 
 # Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.

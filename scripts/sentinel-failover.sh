@@ -1,6 +1,6 @@
 #!/bin/sh
-# Replaces the master of a Sentinel group, without losing a write. It pauses the master, lets the
-# replicas catch up, asks a sentinel for the failover, and then demotes the master.
+# Replaces the master of Redis or Valkey under Sentinel, without losing a write. It pauses the
+# master, lets the replicas catch up, asks a sentinel for the failover, and then demotes the master.
 #
 #   sh sentinel-failover.sh SENTINEL_HOST:PORT MASTER_NAME
 #
@@ -31,12 +31,12 @@ within() { [ "$(date +%s)" -lt $((start + $1)) ]; }
 
 # request PASSWORD OPTIONS HOST:PORT COMMAND... prints the reply, and fails if that is an error.
 request() (
-  unset REDISCLI_AUTH
+  unset REDISCLI_AUTH VALKEYCLI_AUTH # valkey-cli reads both.
   [ -z "$1" ] || export REDISCLI_AUTH="$1"
   options="$2 -h ${3%:*} -p ${3##*:}"
   shift 3
   # shellcheck disable=SC2086 # one word for each option
-  timeout "$REQUEST_LIMIT" redis-cli -e $options "$@"
+  timeout "$REQUEST_LIMIT" "$cli" -e $options "$@"
 )
 server() { request "${SERVER_PASSWORD-}" "${SERVER_OPTIONS-}" "$@"; }
 sentinel() { request "${SENTINEL_PASSWORD-}" "${SENTINEL_OPTIONS-}" "$@"; }
@@ -133,6 +133,7 @@ finish() {
 
 [ $# = 2 ] || fail $BAD_USAGE "usage: sh $0 SENTINEL_HOST:PORT MASTER_NAME"
 leader=$1 name=$2 aborted='' demoted=''
+cli=$(command -v redis-cli || command -v valkey-cli) || fail $MASTER_KEPT "neither redis-cli nor valkey-cli is on the PATH"
 survey
 
 # Stopping halfway would leave two masters, or a paused one.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -30,7 +31,7 @@ const (
 var harms = []string{overlap, lostLease, strandedLock, idleHolder}
 
 // The script's tests are not parallel, because it refuses servers that are slow to answer.
-// The release check also runs this one on other versions of Redis, and on Valkey.
+// The release check also runs some of them on other versions of Redis, and on Valkey.
 func TestDocumentedFailoversCostNoLock(t *testing.T) {
 	type trial struct {
 		setup
@@ -61,6 +62,28 @@ func TestDocumentedFailoversCostNoLock(t *testing.T) {
 			t.Errorf("the servers' counts of full copies went from %s to %s", copies, now)
 		}
 	})
+}
+
+// In this state, Valkey's COORDINATED blocks all writes for three minutes.
+func TestFailoverScriptGivesUpOnAReplicaThatAwaitsItsCopy(t *testing.T) {
+	needRedis(t, 6, 2)
+	d := deploy(t, setup{replicas: 1})
+	master, replica := d.group.Servers[0], d.group.Servers[1]
+	d.underLoad(false, func() {
+		master.Do("CONFIG", "SET", "repl-diskless-sync", "yes")
+		master.Do("CONFIG", "SET", "repl-diskless-sync-delay", 600)
+		replica.Wipe()
+		replica.Restart()
+		eventually(t, "the sentinel has examined the restarted replica", func() bool {
+			r := fields(d.group.Sentinels[0].Do("SENTINEL", "REPLICAS", redistest.GroupName).([]any)[0])
+			return r["flags"] == "slave" && r["runid"] == info(replica, "run_id")
+		})
+		began := time.Now()
+		d.runScript("", masterKept, "has not caught up")
+		if took := time.Since(began); took > 10*time.Second {
+			t.Errorf("the script gave up after %v, want at most a third of the default TTL", took)
+		}
+	}).forbid(t, harms...)
 }
 
 func TestFailoverScriptSurvivesFaults(t *testing.T) {
@@ -143,6 +166,7 @@ func TestFailoverScriptUsesPasswordsAndTLS(t *testing.T) {
 	old := awaitSettled(t, g)
 	tls := fmt.Sprintf("--tls --cacert %s --cert %s --key %s", old.CAFile(), old.CertFile(), old.KeyFile())
 	d.env = append(d.env, "SERVER_PASSWORD=secret", "SERVER_OPTIONS=--user admin "+tls, "SENTINEL_PASSWORD=of the sentinels", "SENTINEL_OPTIONS="+tls)
+	d.env = append(d.env, "REDISCLI_AUTH=of another server", "VALKEYCLI_AUTH=of another server")
 	d.runScript("", masterReplaced, "has replaced")
 }
 
@@ -212,17 +236,10 @@ func (d *deployment) fullCopies() (counts string) {
 // code in hook runs before its SENTINEL FAILOVER, with that command in "$CLI" "$@" and the
 // script's process group in $SCRIPT.
 func (d *deployment) runScript(hook string, code int, message string) {
-	cli, err := exec.LookPath("redis-cli")
-	servertest.Check(d, err)
-	bin := d.TempDir()
-	if hook != "" {
-		wrapper := servertest.WriteFile(d, bin, "redis-cli", "#!/bin/sh", `case "$*" in *"SENTINEL FAILOVER"*) `+hook+`;; esac`, `exec "$CLI" "$@"`)
-		servertest.Check(d, os.Chmod(wrapper, 0o700))
-	}
 	old, leader := d.group.Servers[0], d.group.Sentinels[0]
 	pings := fmt.Sprint(old.Do("CONFIG", "GET", "repl-ping-replica-period"))
 
-	cmd := d.command(fmt.Sprintf(`CLI=%s SCRIPT=$$ PATH=%s:$PATH exec "$ROOT/scripts/sentinel-failover.sh" %s %s`, cli, bin, leader.Addr(), redistest.GroupName))
+	cmd := d.command(fmt.Sprintf(`CLI=%s SCRIPT=$$ PATH=%s exec "$ROOT/scripts/sentinel-failover.sh" %s %s`, serversCLI(d), d.scriptPath(hook), leader.Addr(), redistest.GroupName))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	began := time.Now()
 	out, _ := cmd.CombinedOutput()
@@ -242,6 +259,35 @@ func (d *deployment) runScript(hook string, code int, message string) {
 	}
 }
 
+// serversCLI returns the path of valkey-cli if the servers are Valkey's, or else that of redis-cli.
+func serversCLI(tb testing.TB) string {
+	name := "redis-cli"
+	if dir, ok := strings.CutSuffix(os.Getenv("HOLDFAST_REDIS_SERVER"), "valkey-server"); ok {
+		name = dir + "valkey-cli"
+	}
+	path, err := exec.LookPath(name)
+	servertest.Check(tb, err)
+	return path
+}
+
+// scriptPath returns a folder with only the programs that the script needs. On Valkey, it has no redis-cli.
+func (d *deployment) scriptPath(hook string) string {
+	bin, cli := d.TempDir(), serversCLI(d)
+	programs := []string{"awk", "date", "grep", "paste", "sed", "sleep", "timeout"}
+	if hook == "" {
+		programs = append(programs, cli)
+	} else {
+		wrapper := servertest.WriteFile(d, bin, filepath.Base(cli), "#!/bin/sh", `case "$*" in *"SENTINEL FAILOVER"*) `+hook+`;; esac`, `exec "$CLI" "$@"`)
+		servertest.Check(d, os.Chmod(wrapper, 0o700))
+	}
+	for _, name := range programs {
+		path, err := exec.LookPath(name)
+		servertest.Check(d, err)
+		servertest.Check(d, os.Symlink(path, filepath.Join(bin, filepath.Base(name))))
+	}
+	return bin
+}
+
 // checkWrite checks that the old master accepts, refuses or delays a write, as the script's exit code says.
 func (d *deployment) checkWrite(old *redistest.Server, code int) {
 	began := time.Now()
@@ -256,9 +302,9 @@ func (d *deployment) checkWrite(old *redistest.Server, code int) {
 }
 
 // localCommand matches a command that can reach only the test's servers.
-var localCommand = regexp.MustCompile(`^redis-cli -h 127\.0\.0\.1 -p \d+( \w+)+$`)
+var localCommand = regexp.MustCompile(`^valkey-cli -h 127\.0\.0\.1 -p \d+( \w+)+$`)
 
-// runCommands runs lines of redis-cli on the first server and the first sentinel.
+// runCommands runs lines of valkey-cli on the first server and the first sentinel.
 func (d *deployment) runCommands(lines string) {
 	at := func(s *redistest.Server) string { return "-h 127.0.0.1 -p " + servertest.Port(s.Addr()) }
 	local := strings.NewReplacer("-h master.example -p 6379", at(d.group.Servers[0]), "-h sentinel.example -p 26379", at(d.group.Sentinels[0]))
@@ -266,7 +312,7 @@ func (d *deployment) runCommands(lines string) {
 		if !localCommand.MatchString(line) {
 			d.Fatalf("%q is not a command for the test's servers", line)
 		}
-		if reply := d.run(line); reply != "OK\n" {
+		if reply := d.run("PATH=" + d.scriptPath("") + " " + line); reply != "OK\n" {
 			d.Fatalf("%s: %s", line, reply)
 		}
 	}

@@ -30,10 +30,7 @@ func plannedFindings(t *testing.T, c *holdfast.Client) (text string) {
 func TestDoctorSaysHowToFailOverSafely(t *testing.T) {
 	t.Parallel()
 	g := redistest.StartGroup(t, redistest.Spec{})
-	procedure := "the script in docs/stores/sentinel.md"
-	if strings.Contains(g.Servers[0].Do("INFO", "server").(string), "valkey_version:9") {
-		procedure = "COORDINATED"
-	}
+	const procedure = "sentinel-failover.sh, as docs/stores/sentinel.md describes"
 	check := func(c *holdfast.Client, start, part string) {
 		t.Helper()
 		got := plannedFindings(t, c)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // This file checks whether SENTINEL FAILOVER is safe for the client.
@@ -18,7 +17,7 @@ const (
 
 // checkAnnouncements checks that the client would hear of a failover from each sentinel.
 func (d *Doctor) checkAnnouncements(surveys []survey, master *snapshot) (findings []driver.Finding) {
-	procedure, copyRisk := master.safeFailover(d.Sentinels.Name), master.fullCopyRisk()
+	procedure, copyRisk := master.safeFailover(), master.fullCopyRisk()
 	risk := plannedRisk + " To avoid that, " + procedure + "."
 	if copyRisk != "" {
 		risk = plannedRisk + " Also, " + copyRisk + ". To avoid both, " + procedure + "."
@@ -66,7 +65,7 @@ func (s *snapshot) checkUnannounced() []driver.Finding {
 	if !s.watched {
 		return nil
 	}
-	procedure := s.safeFailover("NAME")
+	procedure := s.safeFailover()
 	f := driver.Finding{
 		Check: plannedCheck, Severity: driver.Warning, Risk: plannedRisk,
 		Found:  "sentinels watch this server, but the client cannot hear when they begin a failover",
@@ -97,13 +96,9 @@ func (s *snapshot) fullCopyRisk() string {
 }
 
 // safeFailover returns the procedure that protects every client of this server.
-func (s *snapshot) safeFailover(name string) string {
-	valkey, redis := s.info["valkey_version"], s.info["redis_version"]
-	const script = "fail over with the script in docs/stores/sentinel.md"
-	switch {
-	case valkey != "" && !serverinfo.Older(valkey, "9.0"):
-		return fmt.Sprintf("fail over with SENTINEL FAILOVER %s COORDINATED", name)
-	case strings.HasPrefix(redis, "6.0."):
+func (s *snapshot) safeFailover() string {
+	const script = "fail over with sentinel-failover.sh, as docs/stores/sentinel.md describes"
+	if strings.HasPrefix(s.info["redis_version"], "6.0.") {
 		return "upgrade to Redis 6.2, and then " + script
 	}
 	return script
