@@ -137,9 +137,10 @@ cli=$(command -v redis-cli || command -v valkey-cli) || fail $MASTER_KEPT "neith
 survey
 
 # Stopping halfway would leave two masters, or a paused one.
-trap '' HUP INT PIPE
+trap '' HUP INT PIPE QUIT TSTP
 trap : TERM # Requests would inherit an ignored TERM, with which timeout ends them.
 trap 'finish $?' EXIT
+warn "replacing $old; this cannot be stopped, and ends within about a minute"
 
 start_timer
 pause_master || fail $MASTER_KEPT "cannot pause $old"

@@ -94,8 +94,8 @@ func TestFailoverScriptSurvivesFaults(t *testing.T) {
 		}
 	}
 	sideBySide(t, map[string]func(*deployment){
-		"Ctrl-C and a lost reply": completes(`kill -INT -$SCRIPT; "$CLI" "$@" >/dev/null; exit 1`),
-		"INPROG":                  completes(`"$CLI" "$@" >/dev/null`),
+		"signals and a lost reply": completes(`for s in INT QUIT TSTP; do kill -$s -$SCRIPT; done; "$CLI" "$@" >/dev/null; exit 1`),
+		"INPROG":                   completes(`"$CLI" "$@" >/dev/null`),
 		"NOGOODSLAVE": func(d *deployment) {
 			d.setPriority(d.group.Servers[1], "0")
 			d.setPriority(d.group.Servers[2], "0")
