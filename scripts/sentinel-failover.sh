@@ -15,6 +15,7 @@ NEEDS_ATTENTION=3
 REQUEST_LIMIT=2
 CATCH_UP_LIMIT=3
 PROMOTION_LIMIT=4
+LINK_LIMIT=5
 OUTCOME_LIMIT=45
 PAUSE_LIMIT=60
 
@@ -120,6 +121,15 @@ demote_master() {
   demoted=yes
 }
 
+# await_link fails unless the old master starts to replicate. REPLICAOF does not wait for that.
+await_link() {
+  start_timer
+  until server "$old" INFO replication | grep -q ^master_link_status:up; do
+    within $LINK_LIMIT || return
+    sleep 0.2
+  done
+}
+
 # finish CODE restores the settings. It leaves the pause if there may be two masters.
 finish() {
   [ "$1" = $NEEDS_ATTENTION ] || server "$old" CLIENT UNPAUSE
@@ -128,6 +138,7 @@ finish() {
   if [ -n "$demoted" ]; then
     server "$old" CLIENT KILL TYPE normal
     server "$old" CONFIG REWRITE || warn "$old has not saved its new role"
+    await_link || warn "warning: $old does not replicate yet, so writes that need this replica fail; check its masterauth and its log"
   fi
 } >/dev/null
 

@@ -27,6 +27,8 @@ const (
 	outcomeUnknown = 3
 )
 
+const linkWarning = "does not replicate yet"
+
 // harms are the findings that a planned failover must not have. Calls may fail while the master changes.
 var harms = []string{overlap, lostLease, strandedLock, idleHolder}
 
@@ -170,6 +172,13 @@ func TestFailoverScriptUsesPasswordsAndTLS(t *testing.T) {
 	d.runScript("", masterReplaced, "has replaced")
 }
 
+func TestFailoverScriptWarnsIfTheOldMasterCannotReplicate(t *testing.T) {
+	needRedis(t, 6, 2)
+	d := deploy(t, setup{replicas: 1})
+	awaitSettled(t, d.group).Do("CONFIG", "SET", "masterauth", "wrong")
+	d.runScript("", masterReplaced, linkWarning)
+}
+
 // This is the control for the workload and its checks.
 func TestPlainFailoverOfOwnClientsIsCaught(t *testing.T) {
 	t.Parallel()
@@ -246,6 +255,9 @@ func (d *deployment) runScript(hook string, code int, message string) {
 	d.Logf("the script took %v", time.Since(began).Round(time.Millisecond))
 	if got := cmd.ProcessState.ExitCode(); got != code || !strings.Contains(string(out), message) {
 		d.Fatalf("the script exited with %d, want %d and %q:\n%s", got, code, message, out)
+	}
+	if hook == "" && message != linkWarning && strings.Contains(string(out), "warning") {
+		d.Errorf("the script has warned without a fault:\n%s", out)
 	}
 
 	d.checkWrite(old, code)
