@@ -139,6 +139,8 @@ finish() {
     server "$old" CLIENT KILL TYPE normal
     server "$old" CONFIG REWRITE || warn "$old has not saved its new role"
     await_link || warn "warning: $old does not replicate yet, so writes that need this replica fail; check its masterauth and its log"
+  elif [ -n "$aborted" ] && [ "$1" = $MASTER_KEPT ]; then
+    warn "warning: the chosen replica may need a full copy, and until then writes that need it fail"
   fi
 } >/dev/null
 

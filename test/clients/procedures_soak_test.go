@@ -107,7 +107,7 @@ func TestFailoverScriptSurvivesFaults(t *testing.T) {
 			chosen := d.group.Servers[1]
 			d.setPriority(chosen, "1")
 			d.underLoad(false, func() {
-				d.runScript(fmt.Sprint("kill -STOP ", chosen.Pid()), masterKept, "no replica was promoted")
+				d.runScript(fmt.Sprint("kill -STOP ", chosen.Pid()), masterKept, "stays the master\nwarning: the chosen replica may need a full copy")
 				chosen.Thaw()
 				eventually(d, "the replica has been promoted", func() bool { return info(chosen, "role") == "master" })
 			}).forbid(d, harms...)
