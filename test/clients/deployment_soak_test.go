@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -116,9 +117,10 @@ func (d *deployment) startProxy() string {
 }
 
 // launchProxy is startProxy without the wait for the first checks.
-func (d *deployment) launchProxy() string {
+// The edits are pairs of a text in the configuration and its replacement.
+func (d *deployment) launchProxy(edits ...string) string {
 	addr := servertest.Addr(d)
-	local := []string{"bind :6379", "bind " + addr}
+	local := append([]string{"bind :6379", "bind " + addr}, edits...)
 	for i, sentinel := range d.group.Sentinels {
 		server := servertest.Addr(d) // Nothing listens there.
 		if i < len(d.group.Servers) {
@@ -169,6 +171,28 @@ func documented(tb testing.TB, page, language, text string) string {
 	}
 	tb.Fatalf("docs/stores/%s has no block with %s", page, text)
 	return ""
+}
+
+// addDocumentedUser creates the user "limited" with the password "secret" on all servers and
+// sentinels. It has only the permissions that the manual lists for a program.
+func (d *deployment) addDocumentedUser(program string) {
+	page, err := os.ReadFile(root + "/docs/stores/sentinel.md")
+	servertest.Check(d, err)
+	lists := regexp.MustCompile(program + "\\*\\* needs `(.*)` on each server.*`(.*)`").FindStringSubmatch(string(page))
+	if lists == nil {
+		d.Fatalf("docs/stores/sentinel.md lists no permissions for %q", program)
+	}
+	add := func(servers []*redistest.Server, permissions string) {
+		command := []any{"ACL", "SETUSER", "limited", "on", ">secret"}
+		for permission := range strings.FieldsSeq(permissions) {
+			command = append(command, permission)
+		}
+		for _, s := range servers {
+			s.Do(command...)
+		}
+	}
+	add(d.group.Servers, lists[1])
+	add(d.group.Sentinels, lists[2])
 }
 
 // sideBySide runs the cases at once, whatever -parallel allows, because they mostly wait.

@@ -61,6 +61,18 @@ func TestDocumentedProxyDisconnectsAnIsolatedMaster(t *testing.T) {
 	}
 }
 
+func TestDocumentedProxyUsesOnlyTheDocumentedPermissions(t *testing.T) {
+	t.Parallel()
+	needRedis(t, 6, 2)
+	d := deploy(t, setup{})
+	d.addDocumentedUser("HAProxy")
+	proxy := d.launchProxy("option tcp-check", `option tcp-check
+  tcp-check send "AUTH limited secret\r\n"
+  tcp-check expect string +OK`)
+	time.Sleep(5 * time.Second) // A server counts as up until its checks have timed out.
+	d.awaitProxy(proxy, d.group.Master())
+}
+
 // checkStartOfProxy connects while a new proxy still counts all servers as up.
 func (d *deployment) checkStartOfProxy() {
 	master, proxy, connections := d.group.Master(), d.launchProxy(), 0

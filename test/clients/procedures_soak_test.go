@@ -172,6 +172,27 @@ func TestFailoverScriptUsesPasswordsAndTLS(t *testing.T) {
 	d.runScript("", masterReplaced, "has replaced")
 }
 
+func TestFailoverScriptUsesOnlyTheDocumentedPermissions(t *testing.T) {
+	needRedis(t, 6, 2)
+	sideBySide(t, map[string]func(*deployment){
+		"a failover": func(d *deployment) { d.runScript("", masterReplaced, "has replaced") },
+		"an abort": func(d *deployment) {
+			d.runScript(fmt.Sprint("kill -STOP ", d.group.Servers[1].Pid()), masterKept, "no replica was promoted")
+		},
+	}, func(t *testing.T, trial func(*deployment)) {
+		d := deploy(t, setup{replicas: 1})
+		d.addDocumentedUser("The script")
+		d.env = append(d.env, "SERVER_PASSWORD=secret", "SERVER_OPTIONS=--user limited", "SENTINEL_PASSWORD=secret", "SENTINEL_OPTIONS=--user limited")
+		old := awaitSettled(t, d.group)
+		trial(d)
+		for _, s := range []*redistest.Server{old, d.group.Sentinels[0]} {
+			if refusals := fmt.Sprint(s.Do("ACL", "LOG")); strings.Contains(refusals, "limited") {
+				t.Errorf("%s has refused a command: %s", s.Addr(), refusals)
+			}
+		}
+	})
+}
+
 func TestFailoverScriptWarnsIfTheOldMasterCannotReplicate(t *testing.T) {
 	needRedis(t, 6, 2)
 	d := deploy(t, setup{replicas: 1})
