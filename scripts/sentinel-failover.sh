@@ -144,7 +144,10 @@ finish() {
   fi
 } >/dev/null
 
-[ $# = 2 ] || fail $BAD_USAGE "usage: sh $0 SENTINEL_HOST:PORT MASTER_NAME"
+case "$# $*" in
+  "2 "?*:[0-9]*" "?*) ;;
+  *) fail $BAD_USAGE "usage: sh $0 SENTINEL_HOST:PORT MASTER_NAME" ;;
+esac
 leader=$1 name=$2 aborted='' demoted=''
 cli=$(command -v redis-cli || command -v valkey-cli) || fail $MASTER_KEPT "neither redis-cli nor valkey-cli is on the PATH"
 survey
