@@ -97,6 +97,9 @@ type MutexOptions struct {
 	// Without Wait it is one TTL, or about a second if the store is out of memory or
 	// disk space. If the store has never replied to this client, Lock fails at the
 	// first error.
+	//
+	// Unlike Wait, it also interrupts the first attempt, so with a few milliseconds Lock
+	// reports a healthy store as unavailable. Allow at least a few hundred.
 	Patience time.Duration
 
 	// MaxWaiters limits how many of the client's goroutines may wait for the lock.
