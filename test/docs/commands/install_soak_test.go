@@ -5,6 +5,7 @@ package commands
 import (
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,11 +13,12 @@ import (
 )
 
 // The commands must give a new module all that the README's program imports.
-func TestLibraryGuide(t *testing.T) {
-	p := openPage(t, "guides/library.md")
+func TestInstallPageAddsTheModule(t *testing.T) {
+	p := openPage(t, "install.md")
+	p.all = slices.DeleteFunc(p.all, func(b block) bool { return b.section != "Go" })
 	checkout, err := filepath.Abs("../../..")
 	servertest.Check(t, err)
-	p.replace("/path/to/checkout", quote(checkout))
+	p.replace("CLONE", quote(checkout))
 
 	// The dependencies come from the user's module cache, so the page's commands need no network.
 	// Tidy adds the modules that the dependencies' own tests need.
@@ -30,6 +32,7 @@ func TestLibraryGuide(t *testing.T) {
 	p.file("main.go", readFile(t, "../start/main_test.go"))
 	p.sh("go mod init app")
 	p.run()
+	p.sh("go mod tidy")
 	p.sh("go list -deps") // fails for a missing module or checksum
 }
 
