@@ -127,8 +127,8 @@ func TestCeleryTaskKeepsItsLockThroughRetries(t *testing.T) {
 			t.Errorf("%s: got the tokens %q, want the same one for each attempt", c.plan, tokens)
 		}
 	}
-	s.run(`holdfast run --no-wait export -- false || test $? = 75
-		holdfast unlock --now --yes export`)
+	s.run(`holdfast run --no-wait lock:export -- false || test $? = 75
+		holdfast unlock --now --yes lock:export`)
 	s.followPlan("succeed", start, "succeeded")
 	if strings.Contains(s.run("cat celery.log"), "hf1_") {
 		t.Error("the log shows a handle")

@@ -81,11 +81,11 @@ class Exports(unittest.TestCase):
         with mock.patch.object(exports, "export") as export:
             export.apply_async.side_effect = OSError
             self.assertRaises(OSError, exports.start_export, None)
-        self.assertEqual(exports.locks.holders("export"), [])
+        self.assertEqual(exports.locks.holders("lock:export"), [])
 
     def test_lock_is_released_if_the_retry_cannot_be_queued(self):
         exports.write_export = mock.Mock(side_effect=ConnectionError)
-        handle = exports.locks.lock("export", ttl=900).acquire().detach()
+        handle = exports.locks.lock("lock:export", ttl=900).acquire().detach()
         with mock.patch.object(exports.export, "retry", side_effect=OSError("no broker")):
             self.assertRaisesRegex(OSError, "no broker", exports.export, handle)
-        self.assertEqual(exports.locks.holders("export"), [])
+        self.assertEqual(exports.locks.holders("lock:export"), [])

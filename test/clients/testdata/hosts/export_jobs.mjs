@@ -52,7 +52,7 @@ const scenarios = {
       await requestExport(id);
       const job = await ended(queue, jobs.at(-1));
       assert.deepEqual([plan.length, tokens.size], [0, 1], "each attempt runs, under the first token");
-      assert.deepEqual(await locks.holders(`export:${id}`), []);
+      assert.deepEqual(await locks.holders(`lock:export:${id}`), []);
       return job;
     };
 
@@ -75,12 +75,12 @@ const scenarios = {
     exporter.resume();
     assert.match((await ended(queue, jobs.at(-1))).failedReason, /adopt/);
     await assert.rejects(requestExport("crashed"), holdfast.HeldError);
-    execFileSync("holdfast", ["unlock", "--now", "--yes", "export:crashed"], { stdio: "pipe" });
+    execFileSync("holdfast", ["unlock", "--now", "--yes", "lock:export:crashed"], { stdio: "pipe" });
     await run("crashed", succeed);
 
     queue.add = fail;
     await assert.rejects(requestExport("unsent"), /planned/);
-    assert.deepEqual(await locks.holders("export:unsent"), []);
+    assert.deepEqual(await locks.holders("lock:export:unsent"), []);
   },
 
   async names() {
