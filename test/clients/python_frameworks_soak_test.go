@@ -28,12 +28,14 @@ func TestExamplesOfThePythonGuideRunInTheirFrameworks(t *testing.T) {
 			servertest.WriteFile(t, s.dir, file, prelude, block)
 		}
 	}
+	servertest.WriteFile(t, s.dir, "api.py", prelude, s.namedExample("api.py"))
 	s.run("python3 -m unittest guide_frameworks")
 }
 
-// namedExample returns the example of the Python or Node guide that begins with the name of a file.
+// namedExample returns the Python or Node example that begins with the name of a file.
 func (s *site) namedExample(file string) string {
-	for _, block := range slices.Concat(s.pythonExamples("docs/guides/python.md"), s.nodeExamples("docs/guides/node.md")) {
+	python := slices.Concat(s.pythonExamples("docs/guides/python.md"), s.pythonExamples("docs/recipes/python.md"))
+	for _, block := range slices.Concat(python, s.nodeExamples("docs/guides/node.md")) {
 		if first, _, _ := strings.Cut(block, "\n"); first == "# "+file || first == "// "+file {
 			return block
 		}
@@ -63,6 +65,9 @@ func TestFastAPIExampleLosesNoUpdateBesideASessionAndALogin(t *testing.T) {
 			s, addr := newHostSite(t)
 			url, db := open(t)
 			s.env = append(s.env, "DATABASE_URL="+url)
+			if name == "postgres" { // The other case keeps its locks in Redis.
+				s.env = append(s.env, "HOLDFAST_STORE="+url)
+			}
 			_, err := db.Exec("CREATE TABLE invoices (id integer PRIMARY KEY, amount integer)")
 			servertest.Check(t, err)
 			servertest.WriteFile(t, s.dir, "api.py", "import holdfast as locks, holdfast", s.namedExample("api.py"))

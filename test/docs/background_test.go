@@ -2,9 +2,6 @@ package docs
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -15,7 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/holdfasttest"
 )
 
-// This file runs the blocks of guides/library.md whose work outlasts a request.
+// This file runs the block of guides/library.md whose work outlasts a request.
 
 func TestBackgroundWorkRunsAfterItsStarter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -44,44 +41,6 @@ func TestBackgroundWorkRunsAfterItsStarter(t *testing.T) {
 		wg.Wait()
 		if err != nil || sent != nil || !slices.Equal(steps, []string{"confirmed", "sent"}) {
 			t.Errorf("the steps were %q, with the errors %v and %v", steps, err, sent)
-		}
-	})
-}
-
-func runAlone(ctx context.Context, locks *holdfast.Client, serve func(context.Context) error) error {
-	started := false
-	err := locks.TryDo(ctx, "lock:importer", func(ctx context.Context, _ *holdfast.Lease) error {
-		started = true
-		return serve(ctx)
-	})
-	if !started && errors.Is(err, holdfast.ErrHeld) {
-		return fmt.Errorf("another instance is running: %w", err)
-	}
-	return err
-}
-
-func TestSingleInstanceKeepsItsLockAndStopsAtALoss(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		lab := holdfasttest.New()
-		defer lab.Close()
-		first, second := lab.Client(nil), lab.Client(nil)
-		serve := func(ctx context.Context) error {
-			<-ctx.Done()
-			return ctx.Err()
-		}
-		ended := make(chan error)
-		go func() { ended <- runAlone(t.Context(), first.Client, serve) }()
-		for range 3 {
-			synctest.Wait()
-			runtime.GC()
-			time.Sleep(time.Minute)
-		}
-		if err := runAlone(t.Context(), second.Client, serve); !errors.Is(err, holdfast.ErrHeld) {
-			t.Errorf("the second instance got %v, want ErrHeld", err)
-		}
-		first.Partition()
-		if err := <-ended; !errors.Is(err, holdfast.ErrLost) {
-			t.Errorf("the first instance ended with %v, want ErrLost", err)
 		}
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestGuideExamplesAreRun checks that a test runs each Go block of the guides. TestGoBlocks
-// also accepts an example without an output comment, which is only compiled.
+// TestGuideExamplesAreRun checks that a test runs each Go block of the guides and recipes.
+// TestGoBlocks also accepts an example without an output comment, which is only compiled.
 func TestGuideExamplesAreRun(t *testing.T) {
 	tests := map[string]string{}
 	for _, name := range files(t, "*_test.go") {
@@ -19,7 +19,7 @@ func TestGuideExamplesAreRun(t *testing.T) {
 	}
 	n := 0
 	for _, page := range files(t, "*.md") {
-		if path.Dir(page) != "docs/guides" && page != "examples/tablestore/README.md" {
+		if dir := path.Dir(page); dir != "docs/guides" && dir != "docs/recipes" && page != "examples/tablestore/README.md" {
 			continue
 		}
 		for _, block := range blocks(read(t, page), "go") {

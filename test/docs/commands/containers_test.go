@@ -166,6 +166,7 @@ func TestContainersGuide(t *testing.T) {
 	p.program("./scheduler", blockingJob)
 	p.program("./web", `curl -fsS -X PUT -H "Authorization: Bearer $HOLDFAST_AGENT_TOKEN" -d '{"name": "a", "ttl": 3}' "$HOLDFAST_AGENT/v1/leases/$HOLDFAST_AGENT_TOKEN"`)
 	manifests := p.blocks("yaml")
+	p.blocks("dockerfile") // test/clients runs the entry point, with the other recipes.
 	p.run()
 
 	configMaps := map[string]map[string]string{}

@@ -1,4 +1,4 @@
-"""FastAPI applications around api.py, which the test copies from the Python guide.
+"""FastAPI applications around api.py, which the test copies from the Python recipes.
 
 Each has its own invoice, and is mounted at that number. They differ in their session dependency, and in
 whether that comes before the login.
