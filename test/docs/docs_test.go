@@ -171,9 +171,10 @@ func TestMakeTargets(t *testing.T) {
 // TestLinks checks that relative links point to existing files and headings.
 func TestLinks(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
+	goBlock := regexp.MustCompile("(?ms)^```go\n.*?^```$") // A generic call looks like a link.
 	n := 0
 	for _, name := range files(t, "*.md") {
-		for _, m := range link.FindAllStringSubmatch(read(t, name), -1) {
+		for _, m := range link.FindAllStringSubmatch(goBlock.ReplaceAllString(read(t, name), ""), -1) {
 			n++
 			target, anchor := name, m[2]
 			if m[1] != "" {
