@@ -25,6 +25,8 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	r, _ := d.track(ctx, s, func() {})
 	switch {
 	case r.Outcome != holdfast.RunSucceeded:
+	case before.State.Paused() && !before.Overdue:
+		d.logGapBeforePause(before, job)
 	case s.Settles && hasEarlierDueTick(before, s):
 		d.Log(missedEvent(job.Name, before.Due, s.Tick.Previous, "a manual run counts only for the latest tick"))
 	case !s.Settles && before.Overdue:
@@ -93,6 +95,18 @@ func hasRegisteredSchedule(job *crontab.Job, r holdfast.Record) bool {
 // hasEarlierDueTick reports whether the job has missed the ticks from r.Due to the one before s.Tick.
 func hasEarlierDueTick(r holdfast.Record, s Start) bool {
 	return !r.Due.IsZero() && r.Due.Before(s.Tick.Time) && hasRegisteredSchedule(s.Job, r)
+}
+
+// logGapBeforePause names the ticks that a paused job had missed, because its resumption excuses them.
+func (d *Daemon) logGapBeforePause(r holdfast.Record, job *crontab.Job) {
+	r.Due = r.State.Due
+	if tick := r.LastRun.Tick; !tick.Before(r.Due) {
+		r.Due = job.Schedule.Next(tick)
+	}
+	last := latestTick(job, r.State.Pauses[0].Since).Time
+	if hasRegisteredSchedule(job, r) && !r.Due.After(last) {
+		d.Log(missedEvent(job.Name, r.Due, last, "no replica ran the job before it was paused"))
+	}
 }
 
 // whyOpen says why a manual run does not count for the tick of an overdue job.

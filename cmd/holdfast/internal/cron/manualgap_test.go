@@ -147,3 +147,24 @@ func TestManualRunJustAfterTheReplicasStartHidesNoTick(t *testing.T) {
 		})
 	}
 }
+
+// The guide says to pause a job for its repair.
+func TestManualRunNamesTheTicksThatWereMissedBeforeAPause(t *testing.T) {
+	for _, missed := range []bool{true, false} {
+		inStep(t, func(f *fleet) {
+			var want []string
+			if missed {
+				f.missThreeTicks()
+				want = []string{"missed 12:01 missed, with all ticks up to 2027-06-02T14:01:00Z"}
+			} else {
+				f.serveHourlyJob(150 * time.Minute)
+				f.forget()
+			}
+			job, _ := f.job()
+			f.must(job.Pause(f.Context()))
+			time.Sleep(2 * time.Hour)
+			f.runHourlyJob()
+			f.after(0, "16:01Z", want...)
+		})
+	}
+}
