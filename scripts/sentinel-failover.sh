@@ -19,6 +19,9 @@ LINK_LIMIT=5
 OUTCOME_LIMIT=45
 PAUSE_LIMIT=60
 
+# While the script runs, this is the master's repl-ping-replica-period.
+NO_PINGS=1000000
+
 warn() { echo "$*" >&2; }
 
 # fail CODE MESSAGE ends the script.
@@ -72,12 +75,15 @@ survey() {
     is_ready "$s" || fail $MASTER_KEPT "$s is not ready for a failover"
   done
   ping_period=$(setting "$old" repl-ping-replica-period) || fail $MASTER_KEPT "cannot read the settings of $old"
+  [ "$ping_period" != $NO_PINGS ] ||
+    fail $MASTER_KEPT "another run is replacing $old; if it was killed, set repl-ping-replica-period there to 10"
 }
 
 # pause_master stops the writes, and the pings to the replicas, since either would force a full copy.
 pause_master() {
-  server "$old" CONFIG SET repl-ping-replica-period 1000000 &&
+  server "$old" CONFIG SET repl-ping-replica-period $NO_PINGS &&
     server "$old" CLIENT PAUSE $((PAUSE_LIMIT * 1000)) WRITE &&
+    paused=yes &&
     last_position=$(position "$old")
 } >/dev/null
 
@@ -132,13 +138,17 @@ await_link() {
 
 # finish CODE restores the settings. It leaves the pause if there may be two masters.
 finish() {
-  [ "$1" = $NEEDS_ATTENTION ] || server "$old" CLIENT UNPAUSE
+  if [ "$1" != $NEEDS_ATTENTION ] && server "$old" CLIENT UNPAUSE; then
+    paused=''
+  fi
   server "$old" CONFIG SET repl-ping-replica-period "$ping_period"
   [ -z "$aborted" ] || sentinel "$leader" SENTINEL SET "$name" failover-timeout "$failover_timeout"
   if [ -n "$demoted" ]; then
     server "$old" CLIENT KILL TYPE normal
     server "$old" CONFIG REWRITE || warn "$old has not saved its new role"
     await_link || warn "warning: $old does not replicate yet, so writes that need this replica fail; check its masterauth and its log"
+  elif [ -n "$paused" ] && [ "$1" = $MASTER_KEPT ]; then
+    fail $NEEDS_ATTENTION "$old is still paused; send it CLIENT UNPAUSE, unless the sentinels name another master"
   elif [ -n "$aborted" ] && [ "$1" = $MASTER_KEPT ]; then
     warn "warning: the chosen replica may need a full copy, and until then writes that need it fail"
   fi
@@ -148,7 +158,7 @@ case "$# $*" in
   "2 "?*:[0-9]*" "?*) ;;
   *) fail $BAD_USAGE "usage: sh $0 SENTINEL_HOST:PORT MASTER_NAME" ;;
 esac
-leader=$1 name=$2 aborted='' demoted=''
+leader=$1 name=$2 paused='' aborted='' demoted=''
 cli=$(command -v redis-cli || command -v valkey-cli) || fail $MASTER_KEPT "neither redis-cli nor valkey-cli is on the PATH"
 survey
 

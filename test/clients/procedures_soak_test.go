@@ -152,6 +152,9 @@ func TestFailoverScriptChangesNothingIfItCannotStart(t *testing.T) {
 			g.Servers[2].Freeze()
 			g.Sentinels[1].Do("SENTINEL", "FAILOVER", redistest.GroupName)
 		}, "is not ready"},
+		"another run": {func(g *redistest.Group) {
+			g.Servers[0].Do("CONFIG", "SET", "repl-ping-replica-period", 1000000)
+		}, "another run"},
 		"a password is missing": {func(g *redistest.Group) { g.Servers[0].Do("CONFIG", "SET", "requirepass", "secret") }, "NOAUTH"},
 	}, func(t *testing.T, o obstacle) {
 		d := deploy(t, setup{})
@@ -191,6 +194,14 @@ func TestFailoverScriptUsesOnlyTheDocumentedPermissions(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFailoverScriptReportsAPauseThatItCannotEnd(t *testing.T) {
+	needRedis(t, 7, 0)
+	d := deploy(t, setup{replicas: 1})
+	awaitSettled(t, d.group).Do("ACL", "SETUSER", "default", "-client|unpause")
+	d.group.Servers[1].Freeze()
+	d.runScript("", outcomeUnknown, "is still paused")
 }
 
 func TestFailoverScriptWarnsIfTheOldMasterCannotReplicate(t *testing.T) {
