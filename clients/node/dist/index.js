@@ -2501,10 +2501,12 @@ async function freshGrant(agent, operation, limits) {
 // src/escape.ts
 init_define_FENCE_STATEMENTS();
 var import_node_stream = __toESM(require_node_stream());
-function warnOfStream(result) {
-  if (typeof result !== "object" || result === null || !runsLater(result)) return;
+var warned = false;
+function warnOfStream(name, result) {
+  if (warned || typeof result !== "object" || result === null || !runsLater(result)) return;
+  warned = true;
   warnOnce(
-    "a locked function returned a stream that will run without the lock; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer"
+    `a function under ${JSON.stringify(name)} returned a stream that will run without the lock; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer`
   );
 }
 function runsLater(result) {
@@ -2792,7 +2794,7 @@ async function run(target, work, ...options2) {
     if (import_node_util.types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
-    warnOfStream(result);
+    warnOfStream(leasesOf(lease)[0].name, result);
   } catch (error) {
     return abandon(lease, error);
   }

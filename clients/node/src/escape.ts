@@ -6,11 +6,14 @@ import { Readable } from "node:stream";
 
 import { warnOnce } from "./warnings";
 
-export function warnOfStream(result: unknown): void {
-  if (typeof result !== "object" || result === null || !runsLater(result)) return;
+let warned = false;
+
+export function warnOfStream(name: string, result: unknown): void {
+  if (warned || typeof result !== "object" || result === null || !runsLater(result)) return;
+  warned = true;
   warnOnce(
-    "a locked function returned a stream that will run without the lock; finish the stream inside the function, " +
-      "or if the data is ready, make the stream outside it; " +
+    `a function under ${JSON.stringify(name)} returned a stream that will run without the lock; ` +
+      "finish the stream inside the function, or if the data is ready, make the stream outside it; " +
       "see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer",
   );
 }

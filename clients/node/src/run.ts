@@ -56,7 +56,7 @@ export async function run<T>(target: Target | Adoption, work: (lease: never) => 
     if (types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
-    warnOfStream(result);
+    warnOfStream(leasesOf(lease)[0].name, result);
   } catch (error) {
     return abandon(lease, error);
   }

@@ -34,7 +34,7 @@ const streams = {
 for (const [name, make] of Object.entries(streams)) {
   test(`an unread ${name} gets one warning, and stays whole`, async (t) => {
     const [store, warnings] = [newStore(t), warningsOf(t)];
-    for (const want of [/will run without the lock/, /^$/]) {
+    for (const want of [/under "k" returned a stream that will run without the lock/, /^$/]) {
       const result = await store.withLock("k", make);
       assert.match(warnings(), want);
       assert.equal(await text(result.body ?? result), "hello");
