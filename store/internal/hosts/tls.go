@@ -3,6 +3,7 @@ package hosts
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -43,7 +44,9 @@ func ServesTLS(ctx context.Context, dial DialFunc, s Server) Verdict {
 	conn, err := dial(ctx, "tcp", s.Addr)
 	if err == nil {
 		defer conn.Close()
-		err = tls.Client(conn, &tls.Config{ServerName: s.Name()}).HandshakeContext(ctx)
+		// An untrusted certificate is an answer too, and loading the system's roots can use up the limit.
+		config := &tls.Config{ServerName: s.Name(), RootCAs: x509.NewCertPool()}
+		err = tls.Client(conn, config).HandshakeContext(ctx)
 	}
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); err == nil || untrusted || IsAlert(err) {
 		return Yes
