@@ -2,17 +2,16 @@ package drillcmd
 
 const drillHelp = `Drill keeps taking locks of its own while you restart the store or fail it over,
 and then reports what that did to them. It causes no fault, touches no other
-lock, and releases its locks when it ends. It tests only mutexes, through this
-release's clients from a URL.
-
-Go on until every stopped server has been back for a minute, because an old
-master can admit second holders when it returns. Then press Ctrl-C.`
+lock, and releases its locks when it ends. Go on until every stopped server has
+been back for a minute, and then press Ctrl-C.`
 
 const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
   holdfast drill --ttl 75s          # try the TTL that an earlier drill advised
   holdfast drill --for 5m --json --quiet > result.json`
 
-const drillNotes = `The result:
+const drillNotes = `A drill tests only mutexes, through this release's clients from a URL.
+
+The result:
   longest pause     the longest interruption: a time in which requests failed,
                     or took more than 1s (2s on Kubernetes, S3 and MongoDB)
   leases lost       leases that ended before their holder released them
