@@ -50,10 +50,20 @@ func (tx *Tx) see(r Request) *Seen {
 	return s
 }
 
+// reachedEarlyEnd reports whether a hold that s has from a backup may have expired.
+func (tx *Tx) reachedEarlyEnd(s *Seen) bool {
+	if s.earlyEnd.IsZero() {
+		return false
+	}
+	// A later reading of the server's clock can bring the end forward.
+	expired := slices.ContainsFunc(s.holds, func(h Entry) bool { return tx.Left(h.Term) <= 0 })
+	return expired || !tx.Now.Local.Before(s.earlyEnd)
+}
+
 // vanished returns the reply to r if a hold that it has waited for is gone without having ended.
 func (tx *Tx) vanished(r Request) *driver.Busy {
 	last := seenBefore(r)
-	if tx.follows(last) && (last.earlyEnd.IsZero() || tx.Now.Local.Before(last.earlyEnd)) {
+	if tx.follows(last) && !tx.reachedEarlyEnd(last) {
 		return nil
 	}
 	var ttl time.Duration
