@@ -62,6 +62,7 @@ func reachableCode(t *testing.T, names []string) string {
 		text string
 	}
 	functions := map[string][]function{}
+	var inOrder []function
 	var pending []string
 	for _, name := range names {
 		source, fset := read(t, name), token.NewFileSet()
@@ -73,6 +74,7 @@ func reachableCode(t *testing.T, names []string) string {
 			if f, ok := decl.(*ast.FuncDecl); ok {
 				text := source[fset.Position(f.Pos()).Offset:fset.Position(f.End()).Offset]
 				functions[f.Name.Name] = append(functions[f.Name.Name], function{f, text})
+				inOrder = append(inOrder, function{f, text})
 				if strings.HasPrefix(f.Name.Name, "Test") {
 					pending = append(pending, f.Name.Name)
 				}
@@ -84,10 +86,8 @@ func reachableCode(t *testing.T, names []string) string {
 			}
 		}
 	}
-	var code strings.Builder
 	for i := 0; i < len(pending); i++ {
 		for _, f := range functions[pending[i]] {
-			code.WriteString(normalize(f.text))
 			for node := range ast.Preorder(f.decl) {
 				if id, ok := node.(*ast.Ident); ok {
 					pending = append(pending, id.Name)
@@ -95,6 +95,12 @@ func reachableCode(t *testing.T, names []string) string {
 			}
 		}
 		delete(functions, pending[i])
+	}
+	var code strings.Builder
+	for _, f := range inOrder { // A block may span several functions.
+		if _, unreached := functions[f.decl.Name.Name]; !unreached {
+			code.WriteString(normalize(f.text))
+		}
 	}
 	return code.String()
 }
