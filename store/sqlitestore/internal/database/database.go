@@ -58,6 +58,7 @@ const (
 type DB struct {
 	path    string
 	guard   *guard
+	ready   bool // guard.markReady was called
 	writers writerQueue
 	pool    *sql.DB
 	conn    *sql.Conn
@@ -96,12 +97,14 @@ func Open(ctx context.Context, dir statedir.Dir, done <-chan struct{}) (*DB, err
 		return nil, err
 	}
 	if err := d.connect(ctx); err != nil {
-		return nil, d.guard.release(func() error { return err })
+		return nil, d.guard.release(false, func() error { return err })
 	}
 	if err := d.retry(ctx, done, opening, d.setUp); err != nil {
 		_ = d.Close(ctx)
 		return nil, err
 	}
+	d.guard.markReady()
+	d.ready = true
 	// If the path refers to the same file before and after, SQLite opened that file.
 	d.files[0] = before
 	for i := 1; i < len(fileSuffixes) && err == nil; i++ {
@@ -337,7 +340,7 @@ func (d *DB) Close(ctx context.Context) error {
 			return Interrupted(d.path, "closing the database", ctx.Err())
 		}
 	}
-	return d.guard.release(func() error {
+	return d.guard.release(d.ready, func() error {
 		d.q.close()
 		_ = d.conn.Close()
 		return d.pool.Close()

@@ -28,8 +28,10 @@ type guard struct {
 	main *os.File
 
 	// guardsMu protects these fields.
-	users int
-	index *os.File // nil until the first call of pin
+	users  int
+	ready  int          // users that have called markReady
+	parked func() error // closes a connection that release has left open, or is nil
+	index  *os.File     // nil until the first call of pin
 }
 
 var (
@@ -86,11 +88,37 @@ func acquireGuard(path string, info fs.FileInfo) (*guard, error) {
 	return g, nil
 }
 
-// release calls disconnect, which closes the caller's connection, and ends its use of g.
-func (g *guard) release(disconnect func() error) error {
+// markReady records that the caller's connection keeps the log open.
+func (g *guard) markReady() {
 	guardsMu.Lock()
 	defer guardsMu.Unlock()
+	g.ready++
+	g.closeParked()
+}
+
+func (g *guard) closeParked() {
+	if g.parked != nil {
+		_ = g.parked()
+		g.parked = nil
+	}
+}
+
+// release ends the caller's use of g, and closes its connection with disconnect. The flag says
+// whether it has called markReady.
+//
+// If all other users are still connecting, the connection stays open for them. Where the guard has
+// no locks, SQLite would otherwise delete the index, and pin would take that for a replacement.
+func (g *guard) release(ready bool, disconnect func() error) error {
+	guardsMu.Lock()
+	defer guardsMu.Unlock()
+	if ready {
+		g.ready--
+	}
 	if g.users--; g.users > 0 {
+		if ready && g.ready == 0 {
+			g.parked = disconnect
+			return nil
+		}
 		return disconnect()
 	}
 	// SQLite's last connection merges and deletes the log, which the pin would prevent.
@@ -101,6 +129,7 @@ func (g *guard) release(disconnect func() error) error {
 			_ = lockRange(g.index, filelock.Unlocked, indexInUse)
 		}
 	}
+	g.closeParked()
 	err := disconnect()
 	guards = slices.DeleteFunc(guards, func(other *guard) bool { return other == g })
 	for _, f := range []*os.File{g.index, g.main} {
