@@ -153,6 +153,17 @@ func TestPauseAndResume(t *testing.T) {
 	})
 }
 
+func TestUnknownJobShowsOnlyTheStartOfANameThatIsTooLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in, _ := newTestInspector(t, memstore.NewServer().Store())
+		jobs := &jobsCommand{inspector: *in}
+		err := jobs.printJobs(t.Context(), []string{"refresh:" + strings.Repeat("x", 2000) + "secret"})
+		if text := clitest.ErrorText(err); exit.Code(err) != exit.NotHeld || !strings.Contains(text, "refresh:") || strings.Contains(text, "secret") {
+			t.Errorf("got %q with exit code %d", text, exit.Code(err))
+		}
+	})
+}
+
 func TestUnknownJobIsAnErrorThatSuggestsItsGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, _ := newTestInspector(t, memstore.NewServer().Store())

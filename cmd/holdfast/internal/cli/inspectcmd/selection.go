@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -73,7 +74,7 @@ func (s selection) inState(states string) (kept selection) {
 }
 
 func (in *inspector) unknownJobError(ctx context.Context, name string) error {
-	return exit.Errorf(exit.NotHeld, "job %q is not on record%s%s", name, in.Store.LocationSuffix(), in.SuggestJob(ctx, name))
+	return exit.Errorf(exit.NotHeld, "job %s is not on record%s%s", lockerr.QuoteName(name, nil), in.Store.LocationSuffix(), in.SuggestJob(ctx, name))
 }
 
 func filter(jobs []holdfast.Record, keep func(holdfast.Record) bool) []holdfast.Record {
