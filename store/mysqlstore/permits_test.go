@@ -50,6 +50,26 @@ func TestPausedGrantOfPermits(t *testing.T) {
 	}
 }
 
+// The paused request has taken its token before the other hold, which must not lower later tokens.
+func TestTokensGrowAroundAnOvertakenGrantOfPermits(t *testing.T) {
+	url := newURL(t)
+	f, slow := open(t, url), openPaused(t, url)
+	before := backendtest.Take(t, f, "a", 1, 4)
+	var paused driver.Grant
+	resume := slow.pause(addToCount, func() (err error) {
+		paused, err = slow.Try(t.Context(), backendtest.PermitRequest("a", 2, 4))
+		return err
+	})
+	between := backendtest.Take(t, f, "a", 3, 4)
+	_, err := f.Release(t.Context(), between)
+	check(t, err)
+	check(t, resume())
+	after := backendtest.Take(t, f, "a", 1, 4)
+	if token := paused.Hold.Token; token <= before.Token || token == between.Token || after.Token <= max(token, between.Token) {
+		t.Errorf("the paused request has token %d, and the others have %d, %d and %d", token, before.Token, between.Token, after.Token)
+	}
+}
+
 // After a lost reply to any step, repeated requests leave the count right.
 func TestPermitsLoseReply(t *testing.T) {
 	url := newURL(t)

@@ -179,13 +179,14 @@ func (f fleet) contend(t *testing.T, url, workload, ttl string) []hold {
 		running = append(running, cli{bin, url}.start(t, "", log, ids[i], strconv.Itoa(goroutines), workload, ttl))
 	}
 
+	earlyTokens := workload == "permits" && strings.HasPrefix(url, "mysql:")
 	var holds []hold
 	for _, turns := range []int{1, testutil.Rounds(t, 0, 5)} {
 		before := len(holds)
 		ok := testutil.Poll(func() bool {
 			time.Sleep(500 * time.Millisecond) // Reading the log takes CPU time from the contenders.
 			checkRunning(t, running)
-			holds = readHolds(t, log)
+			holds = readHolds(t, log, earlyTokens)
 			return !slices.ContainsFunc(ids, func(id string) bool { return fewestTurns(holds[before:], id) < turns })
 		})
 		if !ok {
@@ -197,7 +198,7 @@ func (f fleet) contend(t *testing.T, url, workload, ttl string) []hold {
 		p.release(t)
 		t.Log(describeTurns(holds, ids[i]))
 	}
-	return readHolds(t, log)
+	return readHolds(t, log, earlyTokens)
 }
 
 func checkRunning(t *testing.T, processes []*process) {

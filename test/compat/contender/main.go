@@ -3,8 +3,8 @@
 //
 //	contender LOG ID GOROUTINES WORKLOAD TTL
 //
-// Each holder appends the line "ID GOROUTINE TOKEN FINGERPRINT WEIGHT TIME" to LOG when it
-// begins and again when it ends. Holds may overlap if their weights add up to at most 300.
+// Each holder appends the line "ID GOROUTINE TOKEN FINGERPRINT WEIGHT TIME REQUESTED" to LOG when
+// it begins and again when it ends. Holds may overlap if their weights add up to at most 300.
 package main
 
 import (
@@ -61,12 +61,13 @@ func main() {
 		}
 		wg.Go(func() {
 			for {
+				requested := time.Now().UnixNano()
 				lease, err := lock(ctx)
 				if err != nil && ctx.Err() != nil {
 					return
 				}
 				check(err)
-				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), weight, time.Now().UnixNano()), length)
+				record(out, fmt.Sprintln(os.Args[2], i, lease.Token(), lease.Fingerprint(), weight, time.Now().UnixNano(), requested), length)
 				check(lease.Unlock())
 			}
 		})
