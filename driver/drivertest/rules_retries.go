@@ -166,7 +166,8 @@ func (e *env) diffProbes(x, y *busy, raised time.Duration) string {
 	case x.Owner != y.Owner || x.Resting != y.Resting:
 		return fmt.Sprintf("it was held by %q (Resting %v) and is now held by %q (Resting %v)", x.Owner, x.Resting, y.Owner, y.Resting)
 	}
-	latest := interval{x.expiry().from, x.expiry().to.Add(raised)}
+	// The earlier probe may be too late as well.
+	latest := interval{x.expiry().from.Add(-e.harness.Lag), x.expiry().to.Add(raised)}
 	if !e.expiresAt(y, latest) {
 		return fmt.Sprintf("it now expires %s", formatOffset(y.expiry(), latest))
 	}
