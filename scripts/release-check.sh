@@ -10,9 +10,10 @@ source "$(dirname "$0")/common.sh"
 source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
-areas=(compat:950 interop:700 versions:460 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 mutants:1100 model:115 platforms:560 macos:480)
+# The fleets of compat would starve the tests in the background, so it comes last.
+areas=(interop:750 versions:1400 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 compat:1900 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
-flags=(-tags soak -p 1 -timeout 30m)
+flags=(-tags soak -p 1 -timeout 1h)
 ! full || flags+=(-timeout 3h)
 
 # The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// testTimeout only detects a hang.
-const testTimeout = 2 * time.Minute
+// testTimeout only detects a hang. The release check runs the mutants at the lowest priority.
+const testTimeout = 10 * time.Minute
 
 // An outcome says how a test ended, in words that follow the test's name.
 type outcome string
