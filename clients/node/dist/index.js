@@ -2392,7 +2392,7 @@ var acquiredAt = /* @__PURE__ */ new WeakMap();
 var dropped = new FinalizationRegistry((lease) => {
   if (lease.remaining() === 0) return;
   warnOnce(
-    `the lease on ${JSON.stringify(lease.name)} was dropped without a release, so it stays held until this process ends; release it in a finally block, or use withLock`
+    `the lease on ${JSON.stringify(lease.name)} was dropped without a release, and is still renewed; release it in a finally block, or use withLock`
   );
 });
 function watchExplicit(leases2, release3) {

@@ -13,7 +13,7 @@ const acquiredAt = new WeakMap<RenewedLease, number>();
 const dropped = new FinalizationRegistry((lease: RenewedLease) => {
   if (lease.remaining() === 0) return;
   warnOnce(
-    `the lease on ${JSON.stringify(lease.name)} was dropped without a release, so it stays held until this process ends; ` +
+    `the lease on ${JSON.stringify(lease.name)} was dropped without a release, and is still renewed; ` +
       "release it in a finally block, or use withLock",
   );
 });
