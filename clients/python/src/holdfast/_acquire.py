@@ -16,6 +16,7 @@ from ._session import Loop, Session
 from ._threads import Latch
 
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
+_LEAST_WAIT = 0.001  # With 0, a call would not queue in the agent, and a run would wait for 3 s.
 
 
 async def acquire(
@@ -124,7 +125,7 @@ def _request(session: Session, spec: dict[str, Any], start: float, within: list[
         del body["name"], body["kind"]
         return request | {"op": "adopt"}
     if body.get("wait"):
-        body["wait"] = _time_left(spec, start)
+        body["wait"] = _time_left(spec, start) or _LEAST_WAIT
     if within:
         request["within"] = within
     return request
