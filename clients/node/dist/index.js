@@ -2443,8 +2443,11 @@ async function acquire(spec, call) {
     void call.source.leave();
   }
 }
+var runWait = 3;
 function limitWait(spec, limit) {
-  return limit === void 0 ? spec : { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
+  if (limit === void 0) return spec;
+  if (spec.kind === "once" && limit < runWait) return { ...spec, wait: Math.min(spec.wait || Infinity, Math.max(limit, 1e-3)) };
+  return { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
 }
 async function waitForGrant(spec, call, start) {
   const { source, signal, keepAlive } = call;

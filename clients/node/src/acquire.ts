@@ -50,8 +50,13 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
   }
 }
 
+/** A run with a wait of 0 waits this long for an earlier run. */
+const runWait = 3;
+
 function limitWait(spec: Spec, limit: number | undefined): Spec {
-  return limit === undefined ? spec : { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
+  if (limit === undefined) return spec;
+  if (spec.kind === "once" && limit < runWait) return { ...spec, wait: Math.min(spec.wait || Infinity, Math.max(limit, 0.001)) };
+  return { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
 }
 
 async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<RenewedLease> {

@@ -16,7 +16,8 @@ from ._session import Loop, Session
 from ._threads import Latch
 
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
-_LEAST_WAIT = 0.001  # With 0, a call would not queue in the agent, and a run would wait for 3 s.
+_LEAST_WAIT = 0.001  # With 0, a call would not queue in the agent.
+_RUN_WAIT = 3  # A run with a wait of 0 waits this long for an earlier run.
 
 
 async def acquire(
@@ -48,6 +49,8 @@ def _limit_wait(spec: dict[str, Any], limit: float | None) -> dict[str, Any]:
     if limit is None or "handle" in spec:  # An adoption does not wait.
         return spec
     wait = spec.get("wait")
+    if spec["kind"] == "once" and limit < _RUN_WAIT:
+        wait, limit = wait or None, max(limit, _LEAST_WAIT)
     return spec | {"wait": limit if wait is None else min(wait, limit)}
 
 
