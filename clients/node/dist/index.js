@@ -2518,12 +2518,15 @@ function runsLater(result) {
     if (prototype === import_node_stream.Readable.prototype) return isUnread(result);
     const tag = prototype?.[Symbol.toStringTag];
     if (tag !== "Response" && tag !== "ReadableStream") return false;
-    if (!finishedBodiesAreByteStreams()) return false;
+    if (hasLazyBody(prototype) || !finishedBodiesAreByteStreams()) return false;
     const stream = tag === "Response" ? ownBody(result) : result;
     return stream instanceof ReadableStream && !stream.locked && !import_node_stream.Readable.isDisturbed(stream) && !isByteStream(stream);
   } catch {
     return false;
   }
+}
+function hasLazyBody(prototype) {
+  return Object.hasOwn(prototype, "body") && !Object.hasOwn(prototype, Symbol.toStringTag);
 }
 function isUnread(stream) {
   return stream.readable && !stream.readableDidRead;

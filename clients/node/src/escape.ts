@@ -24,12 +24,17 @@ function runsLater(result: object): boolean {
     if (prototype === Readable.prototype) return isUnread(result as Readable);
     const tag = prototype?.[Symbol.toStringTag]; // The first use of the global Response loads all of fetch.
     if (tag !== "Response" && tag !== "ReadableStream") return false;
-    if (!finishedBodiesAreByteStreams()) return false;
+    if (hasLazyBody(prototype as object) || !finishedBodiesAreByteStreams()) return false;
     const stream = tag === "Response" ? ownBody(result as Response) : result;
     return stream instanceof ReadableStream && !stream.locked && !Readable.isDisturbed(stream as never) && !isByteStream(stream);
   } catch {
     return false; // The program's object, such as a mock, must not fail the call.
   }
+}
+
+/** A framework's own Response, such as Hono's, builds its body on demand, which is slow and changes its headers. */
+function hasLazyBody(prototype: object): boolean {
+  return Object.hasOwn(prototype, "body") && !Object.hasOwn(prototype, Symbol.toStringTag);
 }
 
 function isUnread(stream: Readable): boolean {

@@ -71,3 +71,15 @@ test("files and finished responses get no warning", async (t) => {
     assert.equal(warnings(), "", String(make));
   }
 });
+
+test("a response that builds its body on demand is left alone", async (t) => {
+  let builds = 0;
+  class LazyResponse extends Response {
+    get body() {
+      builds++;
+      return super.body;
+    }
+  }
+  await newStore(t).withLock("k", () => new LazyResponse("hello"));
+  assert.equal(builds, 0);
+});
