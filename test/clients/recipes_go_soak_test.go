@@ -66,6 +66,7 @@ func pollIfDue(ctx context.Context, locks *holdfast.Client, period time.Duration
 func ensure[T any](ctx context.Context, locks *holdfast.Client, name string, read, build func(context.Context) (*T, error)) (*T, error) {
 	mutex := locks.Mutex(name, &holdfast.MutexOptions{Wait: 250 * time.Millisecond})
 	deadline := time.Now().Add(40 * time.Second)
+	building := false // Another caller builds, and may outlast an outage.
 	for {
 		value, err := read(ctx)
 		if value != nil || err != nil {
@@ -79,7 +80,8 @@ func ensure[T any](ctx context.Context, locks *holdfast.Client, name string, rea
 			}
 			return err
 		})
-		if started || !errors.Is(err, holdfast.ErrHeld) || time.Now().After(deadline) {
+		building = errors.Is(err, holdfast.ErrHeld) || building && errors.Is(err, holdfast.ErrUnavailable)
+		if started || !building || time.Now().After(deadline) {
 			return value, err
 		}
 	}

@@ -283,6 +283,32 @@ func TestRecipesInAnOutage(t *testing.T) {
 	})
 }
 
+func TestRecipeForACacheKeepsItsWaitersThroughAnOutage(t *testing.T) {
+	eachRecipeService(t, recipeLanguages, func(s *recipeService, language string) {
+		direct, err := url.Parse(s.url)
+		servertest.Check(s, err)
+		link := servertest.NewLink(s, direct.Host)
+		s.startReplicas(language, func() string { return link.URL(s.url) })
+		b := s.newBackend()
+		builder := s.beginBlockedWork(b, "/ensure")
+		defer b.blocked.Store(false)
+		s.addrs = s.addrs[1:]
+		waiter := s.requestAll(1, "/ensure")
+		awaitReads := func() {
+			want := b.reads.Load() + 3
+			testutil.Eventually(s, "the waiter reads again", func() bool { return b.reads.Load() >= want || waiter.ended.Load() > 0 })
+		}
+		awaitReads()
+		link.Refuse()
+		link.Reset()
+		awaitReads()
+		link.Heal()
+		b.blocked.Store(false)
+		want := replyCounts{"42": 1}
+		servertest.Check(s, errors.Join(builder.wantReplies(want), waiter.wantReplies(want), b.wantRuns(1, 1)))
+	})
+}
+
 func TestRecipeForAnEntryPointMigratesOnceAndLogsItsWait(t *testing.T) {
 	block := fencedBlocks(readText(t, root+"/docs/guides/containers.md"), "dockerfile")[0]
 	var words []string
