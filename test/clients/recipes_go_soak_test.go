@@ -101,7 +101,7 @@ func chat(w http.ResponseWriter, r *http.Request, locks *holdfast.Client, id int
 		started = true
 		// A canceled context does not end a blocked write.
 		if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(limit)); err != nil {
-			return err
+			slog.Warn("no write deadline; a middleware's writer may lack Unwrap", "error", err)
 		}
 		return writeAnswer(ctx, w, id) // reads the chat, writes and flushes each part, and saves the chat
 	})
