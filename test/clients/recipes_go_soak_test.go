@@ -116,7 +116,7 @@ func chat(w http.ResponseWriter, r *http.Request, locks *holdfast.Client, id int
 }
 
 func preview(ctx context.Context, locks *holdfast.Client, id int) error {
-	options := &holdfast.MutexOptions{Wait: 2 * time.Second, Patience: 500 * time.Millisecond}
+	options := &holdfast.MutexOptions{Wait: 2 * time.Second, Patience: 2 * time.Second}
 	lease, err := locks.Mutex(fmt.Sprint("lock:preview:", id), options).Lock(ctx)
 	switch {
 	case err == nil:
