@@ -32,6 +32,7 @@ type statement struct {
 	run         func(context.Context, []*Op) error
 	repeat      func(*Op) bool // if set, reports that an operation had no effect and no result
 	sharedNames bool           // a batch may have several operations for one name and ID
+	exclusive   bool           // a row that refuses one owner refuses all but its own
 	renews      bool           // see slotsFor
 	size        int            // without sharedNames, the size of a batch; 0 means MaxBatch
 }
@@ -95,6 +96,9 @@ func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot b
 		if blocked = blocked || conflict; blocked && err != nil && ctx.Err() != nil {
 			err = blockedError{err}
 		}
+		if err == nil && st.exclusive && len(parts) > 1 {
+			parts = append(parts[:1], shareRefusals(part, parts[1:], done)...)
+		}
 		var again []*call
 		for _, c := range part {
 			if split || err == nil && st.repeat != nil && st.repeat(&c.Op) {
@@ -138,6 +142,36 @@ func (st statement) partition(calls []*call) (parts [][]*call) {
 		parts = slices.AppendSeq(parts, slices.Chunk(round, cmp.Or(st.size, MaxBatch)))
 	}
 	return parts
+}
+
+// shareRefusals completes the pending calls for each lock that refused a sent call, and returns the
+// other ones. They began before that statement, so its reply is valid for them too. Without this,
+// each call for a name would take a round trip of its own.
+func shareRefusals(sent []*call, pending [][]*call, done func(*call, error)) (left [][]*call) {
+	refusals := make(map[string]Row)
+	for _, c := range sent {
+		if !c.Applied && c.Row.live() {
+			refusals[c.Name] = c.Row
+		}
+	}
+	if len(refusals) == 0 {
+		return pending
+	}
+	for _, part := range pending {
+		part = slices.DeleteFunc(part, func(c *call) bool {
+			row, refused := refusals[c.Name]
+			if !refused || row.Owner == c.Owner { // The holder's repeated request gets its grant again.
+				return false
+			}
+			c.Applied, c.Row = false, row
+			done(c, nil)
+			return true
+		})
+		if len(part) > 0 {
+			left = append(left, part)
+		}
+	}
+	return left
 }
 
 // dropEnded completes the calls that must no longer be sent, and returns the others.

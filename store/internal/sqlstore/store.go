@@ -269,7 +269,7 @@ func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) 
 
 // acquire returns the statement that grants exclusive holds. The prefix tells their kind.
 func (s *Store) acquire(prefix string) statement {
-	return statement{repeat: undecided, run: func(ctx context.Context, ops []*Op) error {
+	return statement{exclusive: true, repeat: undecided, run: func(ctx context.Context, ops []*Op) error {
 		return s.withTables(ctx, createTables, func() error { return s.backend.Acquire(ctx, prefix+s.client, ops) })
 	}}
 }

@@ -72,6 +72,8 @@ func (f *fake) Renew(ctx context.Context, ops []*Op) error {
 		switch op.Applied = true; op.Name {
 		case "blocked":
 			return ErrConflict
+		case "held":
+			op.Applied, op.Row = op.Owner == "holder", Row{State: Held, Owner: "holder", Left: time.Hour}
 		case "corrupt":
 			return driver.ErrCorrupt
 		case "silent":
@@ -164,6 +166,23 @@ func TestBatches(t *testing.T) {
 		start(t, latency/2, driver.ErrUnavailable, try(s, "leaves the queue"))
 		start(t, latency*3/2, driver.ErrUnknown, try(s, "leaves in flight"))
 		f.want("write", time.Second, 1, 4, 1)
+	})
+}
+
+func TestTriesOfAHeldNameShareARefusal(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, f *fake) {
+		start(t, time.Second, nil, try(s, "first"))
+		for _, owner := range append(slices.Repeat([]string{"other"}, 200), "holder", "other") {
+			go func() {
+				_, err := s.Try(t.Context(), driver.Request{Name: "held", Kind: driver.Mutex, Owner: owner})
+				busy, refused := errors.AsType[*driver.Busy](err)
+				if owner == "holder" && err != nil || owner != "holder" && (!refused || busy.Owner != "holder") {
+					t.Errorf("the request of %q returned %v", owner, err)
+				}
+			}()
+			synctest.Wait()
+		}
+		f.want("write", time.Minute, 1, 1, 1)
 	})
 }
 
