@@ -10,6 +10,9 @@ const (
 	maxInFlight   = 2
 	maxBatchBytes = maxRequest / 8
 
+	// maxPipelined replaces maxInFlight for the writes of one lock, whose batches cannot grow by waiting.
+	maxPipelined = 32
+
 	// Upper estimates of the encoded size of an operation, without its lock's path and its
 	// data, and of an entry in its ACL.
 	opBytes, aclBytes = 128, 64
@@ -73,24 +76,31 @@ func (c *conn) send(batch []*write) {
 	}
 }
 
-// startNext gives the next batch to its first caller. A transaction has one zxid, so it
-// must not have two tickets for one lock: they would get the same token.
+// startNext follows a transaction, and gives the next batches to their first callers.
 func (b *batcher) startNext() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.pending) == 0 {
-		b.inFlight--
-		return
+	for b.inFlight--; len(b.pending) > 0 && b.inFlight < maxPipelined; b.inFlight++ {
+		n, repeated := b.nextLocked()
+		if !repeated && b.inFlight >= maxInFlight {
+			return
+		}
+		batch := b.pending[:n]
+		b.pending = b.pending[n:]
+		batch[0].wake <- batch
 	}
+}
+
+// nextLocked returns the length of the next batch, and whether a second write for a lock ends it. A
+// transaction has one zxid, so it must not have two tickets for one lock: they would get the same token.
+func (b *batcher) nextLocked() (n int, repeated bool) {
 	dirs := map[string]bool{}
-	n, size := 0, 0
+	size := 0
 	for ; n < len(b.pending) && size < maxBatchBytes && !dirs[b.pending[n].dir]; n++ {
 		dirs[b.pending[n].dir] = true
 		size += b.pending[n].size()
 	}
-	batch := b.pending[:n]
-	b.pending = b.pending[n:]
-	batch[0].wake <- batch
+	return n, n < len(b.pending) && size < maxBatchBytes
 }
 
 // size estimates the encoded size of the operations.
