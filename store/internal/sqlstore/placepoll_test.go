@@ -51,15 +51,21 @@ func (c *link) Places(ctx context.Context, places []*Place) error {
 	return c.send(ctx, func() error { return c.oneLock.Places(ctx, places) })
 }
 
-func (c *link) Arrivals(ctx context.Context, ids []int64) (map[int64]int64, error) {
+func (c *link) Arrivals(ctx context.Context, ids []int64) (arrivals map[int64]int64, err error) {
+	err = c.send(ctx, func() (err error) {
+		arrivals, err = c.oneLock.Arrivals(ctx, ids)
+		return err
+	})
+	return arrivals, err
+}
+
+func (l *oneLock) Arrivals(_ context.Context, ids []int64) (map[int64]int64, error) {
 	arrivals := make(map[int64]int64)
-	return arrivals, c.send(ctx, func() error {
-		return c.do("arrivals", func() {
-			for _, t := range c.tickets {
-				if slices.Contains(ids, t.ID) {
-					arrivals[t.ID] = t.Arrival
-				}
+	return arrivals, l.do("arrivals", func() {
+		for _, t := range l.tickets {
+			if slices.Contains(ids, t.ID) {
+				arrivals[t.ID] = t.Arrival
 			}
-		})
+		}
 	})
 }
