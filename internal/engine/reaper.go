@@ -43,6 +43,10 @@ type pendingRelease struct {
 	minHoldEnd time.Time             // the lock stays held until then
 	onReply    func(driver.Released) // if set, gets the first reply instead of the observer
 
+	// acceptsLate means that the store would still run the stray request after strayUntil. It is
+	// cleared by the first reply.
+	acceptsLate bool
+
 	release func(context.Context, driver.Hold) (driver.Released, error) // if set, replaces Store.Release
 
 	timer        timerq.Entry[*pendingRelease]
@@ -131,13 +135,19 @@ func (r *reaper) send(running context.Context, p *pendingRelease) {
 	reply, err := release(ctx, request)
 	cancel()
 	now := time.Now()
+	resumed := err == nil && p.acceptsLate && !now.Before(p.strayUntil)
 	if err == nil {
+		p.acceptsLate = false
 		r.markActive(now)
 		r.silent.Store(false)
 	} else if now.Sub(sent) >= timeout/2 { // A store may give up somewhat before the deadline.
 		r.silent.Store(true)
 	}
 	switch {
+	case resumed:
+		// A store that has stalled runs its backlog in any order, so the stray request may follow this release.
+		r.report(p, reply)
+		r.timers.Set(&p.timer, now.Add(timeout/3), 0)
 	case err == nil && sent.Before(p.strayUntil):
 		next := p.strayUntil
 		// If this release found nothing, or only the known hold, the stray request has

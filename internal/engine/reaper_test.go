@@ -77,3 +77,58 @@ func TestCloseFinishesALongBacklogOnASlowStore(t *testing.T) {
 		}
 	})
 }
+
+// lateStore runs a request however late it arrives.
+type lateStore struct{ driver.Store }
+
+func (s lateStore) Profile() driver.Profile {
+	p := s.Store.Profile()
+	p.Weak = append(p.Weak, driver.LateDuplicates)
+	return p
+}
+
+func (s lateStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	r.NotAfter = time.Time{}
+	return s.Store.Try(ctx, r)
+}
+
+func TestRequestThatFollowsItsReleaseAfterAStallIsReleased(t *testing.T) {
+	// The first release is sent after 3 s, and times out after 6 s.
+	for _, stall := range []time.Duration{4 * time.Second, 9 * time.Second} {
+		inBubble(t, func(e *env) {
+			c := e.openOn(lateStore{e.srv.Store()}, nil)
+			e.unlock(e.lock(c, "contact", nil))
+			start := time.Now()
+			c.net.Plan(func(call drivertest.Call) drivertest.Fault {
+				left := max(0, stall-time.Since(start))
+				if call.Method == drivertest.Try {
+					left += 100 * time.Millisecond
+				}
+				return drivertest.Fault{Before: left}
+			})
+			_, err := c.Mutex("k", &holdfast.MutexOptions{Patience: -1}).TryLock(e.Context())
+			e.wantErr(err, holdfast.ErrUnavailable)
+			e.sleepTo(start, stall+3*time.Second)
+			if !e.free("k") {
+				e.Errorf("the lock is held 3 s after a stall of %v", stall)
+			}
+		})
+	}
+}
+
+func TestCanceledCallCostsNoMoreReleasesOnAStoreThatAcceptsLateRequests(t *testing.T) {
+	releases := func(wrap func(driver.Store) driver.Store) (n int) {
+		inBubble(t, func(e *env) {
+			c := e.openOn(wrap(e.srv.Store()), nil)
+			e.unlock(e.lock(c, "contact", nil)) // After a reply, a cancellation aborts the request.
+			e.abandonGrants(c, 1, 50*time.Millisecond)
+			time.Sleep(time.Minute)
+			n = len(c.calls(drivertest.Release))
+		})
+		return n
+	}
+	want := releases(func(s driver.Store) driver.Store { return s })
+	if got := releases(func(s driver.Store) driver.Store { return lateStore{s} }); got != want {
+		t.Errorf("got %d releases, want %d", got, want)
+	}
+}

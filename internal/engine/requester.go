@@ -265,12 +265,14 @@ func (r *requester) abandon() {
 	if r.strayUntil.IsZero() && !r.queued {
 		return
 	}
+	unanswered := r.strayUntil.Equal(r.last.NotAfter)
 	r.engine.reaper.add(time.Now(), &pendingRelease{
 		record: driver.Hold{
 			Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL, NotAfter: r.last.NotAfter,
 		},
-		values:     r.values,
-		strayUntil: r.strayUntil,
-		expiry:     time.Now().Add(r.cfg.TTL),
+		values:      r.values,
+		strayUntil:  r.strayUntil,
+		acceptsLate: unanswered && r.engine.profile.Has(driver.LateDuplicates),
+		expiry:      time.Now().Add(r.cfg.TTL),
 	})
 }

@@ -167,6 +167,9 @@ var engineMutants = []mutant{
 	{"a release is not repeated for a stray request", test{engine, "TestCanceledRequestArrivesLate"}, []edit{
 		{engine + "reaper.go", "case err == nil && sent.Before(p.strayUntil):", "case false:"},
 	}},
+	{"a release is not repeated after a stall", test{engine, "TestRequestThatFollowsItsReleaseAfterAStallIsReleased"}, []edit{
+		{engine + "reaper.go", "p.acceptsLate && !now.Before(p.strayUntil)", "false"},
+	}},
 	{"an abandoned owner ID is reused", test{engine, "TestReleaseArrivesAfterNextAcquire"}, []edit{
 		{engine + "acquisition.go", "a.requester = nil\n", "\n"},
 		{engine + "requester.go", "ownerid.New(e.clientID)", `ownerid.New(e.clientID)[:36] + ":1"`},
