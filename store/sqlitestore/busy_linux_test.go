@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
@@ -20,14 +21,14 @@ func TestBusyStore(t *testing.T) {
 	mustTry(t, s, "n", time.Hour)
 	testutil.ImitateSQLiteWriters(t, dir)
 	// On a busy machine, the timeout can end before the first attempt.
-	testutil.Eventually(t, "the error matches ErrBusy", func() bool {
+	testutil.Eventually(t, "the error matches ErrBusy and ErrOutpaced", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		err := s.Ping(ctx)
 		if !errors.Is(err, driver.ErrUnavailable) {
 			t.Fatalf("Ping = %v, want ErrUnavailable", err)
 		}
-		return errors.Is(err, sqlitestore.ErrBusy)
+		return errors.Is(err, sqlitestore.ErrBusy) && errors.Is(err, lockerr.ErrOutpaced)
 	})
 }
 
@@ -48,6 +49,9 @@ func TestSlowWriterIsNotCalledStopped(t *testing.T) {
 		err := ping()
 		if !errors.Is(err, sqlitestore.ErrBusy) || strings.Contains(err.Error(), "is stopped") {
 			t.Fatalf("Ping = %v, want ErrBusy", err)
+		}
+		if errors.Is(err, lockerr.ErrOutpaced) {
+			t.Fatalf("Ping = %v, which matches ErrOutpaced although no writer has finished", err)
 		}
 		return strings.Contains(err.Error(), "locked by pid")
 	})

@@ -26,6 +26,9 @@ import (
 // BusyTimeout limits the retries of a subcommand whose SQLite store or machine is busy.
 const BusyTimeout = time.Minute
 
+// burstTimeout replaces BusyTimeout while SQLite's other writers take turns, as in a burst of runs.
+const burstTimeout = 10 * time.Minute
+
 // minOpenTime is the time for the store's first reply, however short --wait is.
 const minOpenTime = 5 * time.Second
 
@@ -63,6 +66,7 @@ func (w *Waiter) Prepare(names []string, current func() string, o holdfast.Optio
 // that for the duration of --wait. It also retries if the store or this machine is only busy.
 func (w *Waiter) Retry(ctx context.Context, attempt func(timeout time.Duration) error) error {
 	w.Start = time.Now()
+	progress := w.Start // when other writers were last seen to take turns
 	var timeout time.Duration
 	if w.Wait > 0 {
 		timeout = max(w.Wait, minOpenTime)
@@ -72,7 +76,10 @@ func (w *Waiter) Retry(ctx context.Context, attempt func(timeout time.Duration) 
 		if errors.Is(err, lockerr.ErrMayCount) {
 			return err
 		}
-		if isBusy(err) && w.outwaitsBusyStore(err) && ctx.Err() == nil {
+		if errors.Is(err, sqlitestore.ErrBusy) && errors.Is(err, lockerr.ErrOutpaced) {
+			progress = time.Now()
+		}
+		if isBusy(err) && w.outwaitsBusyStore(err, progress) && ctx.Err() == nil {
 			slowToOpen := w.Store == nil && time.Since(w.Start) >= BusyTimeout
 			if slowToOpen || errors.Is(err, lockerr.ErrNoConnection) { // These may need an operator.
 				w.options.Observer(ctx, holdfast.Event{Kind: holdfast.AcquireFailed, Name: w.current(), Err: err})
@@ -102,10 +109,11 @@ func isBusy(err error) bool {
 // outwaitsBusyStore reports whether a run without --wait tries a busy store again. One that
 // is waiting for the lock has no limit, because it may have been doing so for long already.
 // That includes its wait for SQLite's other writers, which show that the store works.
-func (w *Waiter) outwaitsBusyStore(err error) bool {
+func (w *Waiter) outwaitsBusyStore(err error, progress time.Time) bool {
 	behindWriters := w.canWait && errors.Is(err, sqlitestore.ErrBusy)
 	waiting := !w.NoWait && (w.Store != nil || behindWriters)
-	return w.Wait == 0 && (waiting || time.Since(w.Start) < BusyTimeout)
+	inTime := time.Since(progress) < BusyTimeout && time.Since(w.Start) < burstTimeout
+	return w.Wait == 0 && (waiting || inTime)
 }
 
 // Left returns the rest of --wait. It is not positive without the flag.

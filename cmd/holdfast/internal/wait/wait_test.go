@@ -55,3 +55,28 @@ func TestOnlyAnUnlimitedWaitOutlastsALongBusyDatabase(t *testing.T) {
 		})
 	}
 }
+
+func TestNoWaitRetriesLongerWhileOtherWritersTakeTurns(t *testing.T) {
+	const attempt = 10 * time.Second
+	busy := lockerr.Matching(driver.ErrUnavailable, sqlitestore.ErrBusy)
+	for name, c := range map[string]struct{ turns, want time.Duration }{
+		"a stuck writer":           {0, BusyTimeout},
+		"a burst that gets stuck":  {3 * time.Minute, 3*time.Minute + BusyTimeout},
+		"writers that never pause": {time.Hour, burstTimeout},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &Waiter{NoWait: true, current: func() string { return "job" }}
+			w.options.Observer = func(context.Context, holdfast.Event) {}
+			err := w.Retry(t.Context(), func(time.Duration) error {
+				time.Sleep(attempt)
+				if time.Since(w.Start) < c.turns {
+					return lockerr.Matching(busy, lockerr.ErrOutpaced)
+				}
+				return busy
+			})
+			if took := time.Since(w.Start); err == nil || (took-c.want).Abs() > 2*attempt {
+				t.Errorf("%s: got %v after %v, want an error after about %v", name, err, took, c.want)
+			}
+		})
+	}
+}

@@ -282,10 +282,7 @@ func (d *DB) retry(ctx context.Context, done <-chan struct{}, p Priority, fn fun
 			return driver.ErrClosed
 		case <-ctx.Done():
 			t.Stop()
-			if blocker == 0 || d.guard.blocker() != blocker {
-				return lockerr.WithSetting(busyError(d.path, ctx.Err()), BusyLimit.Setting)
-			}
-			return lockerr.WithSetting(lockedError(d.path, blocker, ctx.Err()), BusyLimit.Setting)
+			return lockerr.WithSetting(waitError(d.path, blocker, d.guard.blocker(), ctx.Err()), BusyLimit.Setting)
 		}
 	}
 	return wrapSQLiteError(d.path, err)

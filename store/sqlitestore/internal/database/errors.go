@@ -11,6 +11,7 @@ import (
 	codes "modernc.org/sqlite/lib"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filelock"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
@@ -106,9 +107,15 @@ func lockedError(path string, pid int, err error) error {
 	return &contextError{fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err)}
 }
 
-// busyError returns the error for a wait whose context ended with err, if no single known
-// process has blocked it.
-func busyError(path string, err error) error {
+// waitError returns the error for a wait whose context ended with err. The processes first and
+// last blocked its start and its end, and are 0 if unknown.
+func waitError(path string, first, last int, err error) error {
+	switch {
+	case first != last:
+		err = errors.Join(lockerr.ErrOutpaced, err)
+	case last != 0:
+		return lockedError(path, last, err)
+	}
 	return &contextError{path + " is busy with other writers", errors.Join(ErrBusy, err)}
 }
 
