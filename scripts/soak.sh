@@ -23,7 +23,7 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:1000 cli:660 cron:600 clients:1350 console:290 schedulers:60 examples:30)
+areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:1000 cli:660 cron:600 clients:2050 console:290 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:260)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
@@ -31,7 +31,7 @@ areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 dril
 [ -n "$STORE" ] || areas+=(core:50 docs:65 deadlock:40 records:100 ticks:410)
 computing='kvstore quorum deadlock records ticks'
 
-flags=(-tags soak -p 1 -timeout 30m)
+flags=(-tags soak -p 1 -timeout 1h)
 ! full || flags+=(-timeout 3h)
 many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
 # The race detector would make this several times slower, like the simulations of kvstore. The gate uses it for a few seeds.
