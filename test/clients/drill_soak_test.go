@@ -29,7 +29,8 @@ func TestDrillTellsSafeFailoversFromUnsafeOnes(t *testing.T) {
 			wantHarm(t, drill.End())
 		},
 		"finds a plain failover that needs a full copy": func(t *testing.T) {
-			d := deploy(t, setup{advised: true})
+			// The old master always needs a copy. A second replica needs none if it is redirected before the next write.
+			d := deploy(t, setup{advised: true, replicas: 1})
 			drill := d.startDrill(d.url)
 			d.group.Sentinels[0].Do("SENTINEL", "FAILOVER", redistest.GroupName)
 			eventually(t, "the drill has lost a lease", func() bool { return drill.Saw("lost") })
