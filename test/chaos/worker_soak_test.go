@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,11 @@ const (
 	hotCallers  = 4 // goroutines of each client that take hotLock
 	readers     = 2 // goroutines of each client that read a read-write lock
 	poolCallers = 2 // goroutines of each client that take permits
+
+	// emptyTurns is how many callers of hotLock unlock at once in every other round. On a busy
+	// machine, a turn with requests is too long for a local hand-off. The first empty turn makes the
+	// client reserve tokens, and the second passes the hold to a caller that uses the counters.
+	emptyTurns = 2
 
 	// permitTime is longer than an acquire on any store, so that the semaphore fills up.
 	permitTime = 20 * time.Millisecond
@@ -173,12 +179,18 @@ func (w worker) run() {
 func (w worker) contend(name, role string, callers int, methods ...func(context.Context) (*holdfast.Lease, error)) {
 	for round := 0; round == 0 || !w.Once; round++ {
 		var wg sync.WaitGroup
+		var turns atomic.Int32
+		beginsEmpty := name == hotLock && !w.Paced && round%2 == 1
 		for i := range callers {
 			wg.Go(func() {
 				g := w.announce(w.newCall(name, fmt.Sprint(role, i), round))
 				lease, err := methods[round%len(methods)](context.Background())
 				exitOn(err)
-				w.hold(lease, g.granted(lease), lease.Kind() == "write" && round%2 == 0)
+				if g = g.granted(lease); beginsEmpty && turns.Add(1) <= emptyTurns {
+					w.unlockAtOnce(lease, g)
+				} else {
+					w.hold(lease, g, lease.Kind() == "write" && round%2 == 0)
+				}
 			})
 		}
 		wg.Wait()
@@ -224,6 +236,14 @@ func (g grant) granted(lease *holdfast.Lease) grant {
 // hold uses the counters and unlocks.
 func (w worker) hold(lease *holdfast.Lease, g grant, downgrade bool) {
 	w.unlock(lease, w.use(lease, g, downgrade))
+}
+
+// unlockAtOnce reports the grant only afterwards.
+func (w worker) unlockAtOnce(lease *holdfast.Lease, g grant) {
+	if at := now(); lease.Check() == nil {
+		g.Until, g.Checked = at, at
+	}
+	w.unlock(lease, g)
 }
 
 func (w worker) unlock(lease *holdfast.Lease, g grant) {
