@@ -356,10 +356,25 @@ func (r *run) awaitHandoffs() {
 	const more = 10
 	count := r.countHandoffs
 	before, shared, full := count(), r.countSharedReads(), r.countFull()
-	r.await("all permits are in use", func() bool { return r.mutexOnly || r.countFull() >= full+more })
+	r.awaitFull(full + more)
 	r.await("readers share locks", func() bool { return r.mutexOnly || r.countSharedReads() >= shared+more })
 	r.await("the store hands locks to waiters", func() bool { return !r.direct || count().direct >= before.direct+more })
 	r.await("goroutines pass locks on", func() bool { return !r.local || count().local >= before.local+more })
+}
+
+// awaitFull waits until the semaphore has filled up n times. If grants take longer than holds, as
+// on a busy machine, that hardly happens by itself. A holder then keeps one permit, so that each
+// lease of two takes the last.
+func (r *run) awaitFull(n int) {
+	r.t.Helper()
+	const what = "all permits are in use"
+	done := func() bool { return r.mutexOnly || r.countFull() >= n }
+	unaided := now() + recoveryLimit/3
+	if r.await(what, func() bool { return done() || now() > unaided }); !done() {
+		_, resume := r.resource.stall(r.t, func(g grant) bool { return g.Permits == 1 })
+		defer resume()
+		r.await(what, done)
+	}
 }
 
 func (r *run) awaitTakeOver() {

@@ -43,7 +43,7 @@ const (
 	// client reserve tokens, and the second passes the hold to a caller that uses the counters.
 	emptyTurns = 2
 
-	// permitTime is longer than an acquire on any store, so that the semaphore fills up.
+	// permitTime is longer than most acquires, so that the semaphore fills up.
 	permitTime = 20 * time.Millisecond
 
 	// termTime lets observers see most leaders, and keeps the load of their reads low.
