@@ -80,7 +80,9 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	for _, p := range replicas {
 		for _, e := range p.objects(t) {
 			if e["event"] == "missed" {
-				reported[e["tick"].(string)] = true
+				for _, tick := range missedTicks(t, e, gap) {
+					reported[tick] = true
+				}
 			} else if e["event"] == "exhausted" || e["event"] == "error" {
 				t.Errorf("a replica has logged %v", e)
 			}
@@ -99,6 +101,21 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	t.Logf("%d ticks were reported as missed", len(reported))
 	old.run(t, 0, "jobs", name)
 	old.run(t, 0, "ls --all")
+}
+
+// missedTicks returns the ticks that one event "missed" stands for.
+func missedTicks(t *testing.T, e object, gap time.Duration) (ticks []string) {
+	tick, err := time.Parse(time.RFC3339, e["tick"].(string))
+	must(t, err)
+	last := tick
+	if text, ok := e["last_tick"].(string); ok {
+		last, err = time.Parse(time.RFC3339, text)
+		must(t, err)
+	}
+	for ; !tick.After(last); tick = tick.Add(gap) {
+		ticks = append(ticks, tick.Format(time.RFC3339))
+	}
+	return ticks
 }
 
 // checkReplicasAgree checks that c lists three live replicas with the same jobs.
