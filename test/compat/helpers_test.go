@@ -82,7 +82,13 @@ func (c cli) start(t *testing.T, line string, args ...string) *process {
 		_ = cmd.Wait() // see exitCode
 		close(p.done)
 	}()
-	t.Cleanup(func() { <-p.done })
+	t.Cleanup(func() {
+		<-p.done
+		// The cause of a failure is often a warning of another process.
+		if text, _ := os.ReadFile(p.output); t.Failed() && len(text) > 0 {
+			t.Logf("the output of %v:\n%s", cmd, text)
+		}
+	})
 	return p
 }
 
