@@ -22,7 +22,10 @@ func TestReleaseClients(t *testing.T) {
 		tree, bin := v.tree(t), currentCommand(t)
 		path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
 		runTool(t, filepath.Join(tree, "scripts", "clients.sh"), "node")
-		if v == v060 {
+		switch v {
+		case v050:
+			awaitRenewalBeforeClosingDescriptors(t, tree)
+		case v060:
 			expectWithdrawnAdoptionsToRelease(t, tree)
 		}
 		for client, command := range map[string][]string{
@@ -85,9 +88,29 @@ func expectWithdrawnAdoptionsToRelease(t *testing.T, tree string) {
 			`for (const name of ["abandoned", "aborted"]) await holdfast.withLock(name, () => {}, { waitMs: 15_000 });`,
 		},
 	} {
-		path := filepath.Join(tree, edit.file)
-		text, err := os.ReadFile(path)
-		must(t, err)
-		must(t, os.WriteFile(path, []byte(strings.Replace(string(text), edit.old, edit.new, 1)), 0o644))
+		replaceInFile(t, filepath.Join(tree, edit.file), edit.old, edit.new)
 	}
+}
+
+// awaitRenewalBeforeClosingDescriptors removes a race that v0.5.0's Python client has with any agent,
+// also its own. A thread connects after the first grant, and may close a descriptor that the program
+// has reused meanwhile. Later clients connect before the first grant.
+func awaitRenewalBeforeClosingDescriptors(t *testing.T, tree string) {
+	replaceInFile(t, filepath.Join(tree, "clients/python/tests/test_private.py"),
+		`locks.lock("k").acquire().release()
+            os.closerange(3, 100)`,
+		`import time
+            with locks.lock("k") as lease:
+                left = lease.remaining()
+                while left >= (left := lease.remaining()):
+                    time.sleep(0.01)
+            os.closerange(3, 100)`)
+}
+
+// replaceInFile replaces the first occurrence of old.
+func replaceInFile(t *testing.T, path, old, replacement string) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, []byte(strings.Replace(string(text), old, replacement, 1)), 0o644))
 }
