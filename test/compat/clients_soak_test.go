@@ -15,7 +15,6 @@ import (
 
 // The clients of each release pass their own tests under the current agent.
 func TestReleaseClients(t *testing.T) {
-	t.Parallel()
 	testutil.NeedCommand(t, "python3")
 	testutil.NeedCommand(t, "npm")
 	for _, v := range releasesSince(v040) {
@@ -34,7 +33,7 @@ func TestReleaseClients(t *testing.T) {
 		} {
 			for _, kind := range []storeKind{sqliteKind, hashKind} {
 				t.Run(string(v)+"/"+client+"/"+kind.name, func(t *testing.T) {
-					t.Parallel()
+					besideFewFleets(t) // A whole suite can use all processors too.
 					agent := []string{path, "PYTHONPATH=" + tree + "/clients/python/src", bin, "agent", "--"}
 					cli{"env", kind.url(t)}.run(t, 0, "", append(agent, command...)...)
 				})
