@@ -40,7 +40,7 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	must(t, os.WriteFile(runs, nil, 0o644))
 	name := upgraded.run(t, 0, "cron --check --json g", crontab).withField(t, "name")["name"].(string)
 
-	var replicas []*process
+	var replicas, manualRuns []*process
 	start := func(c cli) {
 		replicas = append(replicas, c.start(t, "cron --json g", crontab))
 		replicas[len(replicas)-1].event(t, "loaded")
@@ -58,7 +58,11 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	}
 	for i := range 3 {
 		awaitTicks()
-		pollCommand(t, "a manual run gets the lock", func() bool { return upgraded.start(t, "cron --run", name, "g", manual).exitCode(t) == 0 })
+		pollCommand(t, "a manual run gets the lock", func() bool {
+			p := upgraded.start(t, "cron --json --run", name, "g", manual)
+			manualRuns = append(manualRuns, p)
+			return p.exitCode(t) == 0
+		})
 		stop(replicas[i])
 		start(upgraded)
 		if v.has(v060) {
@@ -80,11 +84,21 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 	for _, p := range replicas {
 		for _, e := range p.objects(t) {
 			if e["event"] == "missed" {
-				for _, tick := range missedTicks(t, e, gap) {
+				for _, tick := range ticksOf(t, e, gap) {
 					reported[tick] = true
 				}
 			} else if e["event"] == "exhausted" || e["event"] == "error" {
 				t.Errorf("a replica has logged %v", e)
+			}
+		}
+	}
+	// A manual run counts for a tick that the replicas are still retrying, and reports the earlier ones.
+	for _, p := range manualRuns {
+		for _, e := range p.objects(t) {
+			if e["event"] == "settled" || e["event"] == "missed" {
+				for _, tick := range ticksOf(t, e, gap) {
+					reported[tick] = true
+				}
 			}
 		}
 	}
@@ -98,13 +112,13 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 			t.Fatalf("tick %s has neither a run nor a report, or the one before it has two runs:\n%s", text, readFile(t, runs))
 		}
 	}
-	t.Logf("%d ticks were reported as missed", len(reported))
+	t.Logf("%d ticks were reported as missed or settled", len(reported))
 	old.run(t, 0, "jobs", name)
 	old.run(t, 0, "ls --all")
 }
 
-// missedTicks returns the ticks that one event "missed" stands for.
-func missedTicks(t *testing.T, e object, gap time.Duration) (ticks []string) {
+// ticksOf returns the ticks that one event stands for.
+func ticksOf(t *testing.T, e object, gap time.Duration) (ticks []string) {
 	tick, err := time.Parse(time.RFC3339, e["tick"].(string))
 	must(t, err)
 	last := tick
