@@ -181,18 +181,27 @@ func (f fleet) contend(t *testing.T, url, workload, ttl string) []hold {
 
 	earlyTokens := workload == "permits" && strings.HasPrefix(url, "mysql:")
 	var holds []hold
-	for _, turns := range []int{1, testutil.Rounds(t, 0, 5)} {
-		before := len(holds)
-		ok := testutil.Poll(func() bool {
-			time.Sleep(500 * time.Millisecond) // Reading the log takes CPU time from the contenders.
-			checkRunning(t, running)
-			holds = readHolds(t, log, earlyTokens)
-			return !slices.ContainsFunc(ids, func(id string) bool { return fewestTurns(holds[before:], id) < turns })
-		})
-		if !ok {
-			t.Errorf("a goroutine had fewer than %d turns in %v", turns, testutil.Timeout)
-			break
+	// Each turn has its own time limit, because their rate depends on the machine.
+	awaitTurns := func(turns int) bool {
+		before, reached := len(holds), 0
+		for reached < turns {
+			next := reached + 1
+			ok := testutil.Poll(func() bool {
+				time.Sleep(500 * time.Millisecond) // Reading the log takes CPU time from the contenders.
+				checkRunning(t, running)
+				holds = readHolds(t, log, earlyTokens)
+				reached = fewestTurns(holds[before:], ids)
+				return reached >= next
+			})
+			if !ok {
+				t.Errorf("a goroutine did not get turn %d of %d within %v", next, turns, testutil.Timeout)
+				return false
+			}
 		}
+		return true
+	}
+	if awaitTurns(1) { // All contenders have started.
+		awaitTurns(testutil.Rounds(t, 0, 5))
 	}
 	for i, p := range running {
 		p.release(t)
@@ -212,13 +221,11 @@ func checkRunning(t *testing.T, processes []*process) {
 	}
 }
 
-// fewestTurns returns the smallest number of holds among a client's goroutines.
-func fewestTurns(holds []hold, client string) int {
-	turns := make([]int, goroutines)
+// fewestTurns returns the smallest number of holds among the clients' goroutines.
+func fewestTurns(holds []hold, clients []string) int {
+	turns := make([]int, len(clients)*goroutines)
 	for _, h := range holds {
-		if h.client == client {
-			turns[h.goroutine]++
-		}
+		turns[slices.Index(clients, h.client)*goroutines+h.goroutine]++
 	}
 	return slices.Min(turns)
 }
