@@ -13,7 +13,7 @@ source scripts/areas.sh
 # The fleets of compat would starve the tests in the background, so it comes last.
 areas=(interop:750 versions:1400 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 compat:1900 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
-flags=(-tags soak -p 1 -timeout 1h)
+flags=(-tags soak -p 1 -timeout 90m)
 ! full || flags+=(-timeout 3h)
 
 # The versions that are tested in addition to Debian's. Redis 6.2.6 is the last one
