@@ -50,6 +50,14 @@ func besideFewFleets(t *testing.T) {
 	t.Cleanup(func() { <-fleetSlots })
 }
 
+// scheduleFleet is like besideFewFleets, but a fleet on MongoDB or Kubernetes runs alone. Its clients
+// race for their tickets, and on a starved server one can keep losing for a minute.
+func scheduleFleet(t *testing.T, kind storeKind) {
+	if kind.name != "mongodb" && kind.name != "kubernetes" {
+		besideFewFleets(t)
+	}
+}
+
 // Clients take tickets and pass the lock between their goroutines. Those of v0.1.0 do
 // neither, and must still get turns.
 func TestMixedContention(t *testing.T) {
@@ -63,7 +71,7 @@ func TestMixedContention(t *testing.T) {
 			}
 			for _, ttl := range ttls {
 				t.Run(kind.name+"/"+name+"/"+ttl, func(t *testing.T) {
-					besideFewFleets(t)
+					scheduleFleet(t, kind)
 					holds := f.contend(t, kind.url(t), "mutex", ttl)
 					if kind.has(localHandoff) {
 						checkLocalHandoff(t, holds)
@@ -81,7 +89,7 @@ func TestMixedContentionOfKinds(t *testing.T) {
 				continue
 			}
 			t.Run(kind.name+"/"+workload, func(t *testing.T) {
-				besideFewFleets(t)
+				scheduleFleet(t, kind)
 				since := v020
 				if kind.added.has(v020) {
 					since = kind.added
@@ -117,7 +125,7 @@ func TestMixedCrowd(t *testing.T) {
 func TestMixedContentionAheadOfClock(t *testing.T) {
 	for _, kind := range storeKinds {
 		t.Run(kind.name, func(t *testing.T) {
-			besideFewFleets(t)
+			scheduleFleet(t, kind)
 			s := kind.start(t)
 			seedCounter(t, cli{kind.added.command(t), s.url}, s, "job", tokenBase)
 			checkGrowing(t, s.base, []int64{mixedFleet(kind.added).contend(t, s.url, "mutex", "1h")[0].token})
