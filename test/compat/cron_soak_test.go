@@ -22,7 +22,7 @@ func TestMixedCron(t *testing.T) {
 	for _, v := range releasesSince(v040) {
 		for _, kind := range sample.Pick(t.Name(), 3, sampleKinds(t, v, storeKinds, records, 3)) {
 			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
-				t.Parallel()
+				besideFewFleets(t) // A stopping replica has only 2 s to put that on record.
 				url := kind.url(t)
 				testRollingUpgrade(t, v, cli{v.command(t), url}, cli{current.command(t), url})
 			})

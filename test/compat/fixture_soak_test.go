@@ -24,15 +24,14 @@ var write = flag.Bool("write", false, "write the latest release's fixtures to te
 // TestWriteFixtures writes fixtures with the latest release's code and checks them.
 // They are kept only with -write.
 func TestWriteFixtures(t *testing.T) {
-	t.Parallel()
 	v, dir := latest, t.TempDir()
 	bin, fencer, agent := v.command(t), v.program(t, "./test/compat/fencer"), v.program(t, "./test/compat/agent")
 	t.Run("write", func(t *testing.T) {
 		t.Run("stream", func(t *testing.T) { writeStream(t, cli{bin, sqliteKind.start(t).url}, dir) })
 		for _, kind := range kindsOf(v) {
 			t.Run(kind.name, func(t *testing.T) {
-				s := kind.start(t) // Servers would be slow to start beside all other writers.
-				t.Parallel()
+				besideFewFleets(t) // A stopping replica has only 2 s to put that on record.
+				s := kind.start(t)
 				f := fixture{version: v, path: filepath.Join(dir, kind.name), Tokens: map[string]int64{}}
 				(&fixtureWriter{t, kind, s, cli{bin, s.url}, f, map[string]int{}}).write(fencer, agent)
 			})
