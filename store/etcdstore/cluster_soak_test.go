@@ -4,8 +4,11 @@ package etcdstore
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -66,6 +69,39 @@ func TestOneMemberFails(t *testing.T) {
 			if d := time.Since(start); d > time.Second {
 				t.Errorf("the hand-off and a new connection took %v", d)
 			}
+		})
+	}
+}
+
+func TestClientLeavesTheSurvivorOfAnOutage(t *testing.T) {
+	for name, fail := range map[string]func(*etcdtest.Ensemble, *etcdtest.Server){
+		"frozen":   func(_ *etcdtest.Ensemble, s *etcdtest.Server) { s.Freeze() },
+		"isolated": (*etcdtest.Ensemble).Isolate,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e, ctx := etcdtest.StartEnsemble(t, etcdtest.Options{}), t.Context()
+			survivor, others := e.Servers[0], e.Servers[1:]
+			s := openStore(t, startingAt(e, survivor))
+			for _, other := range others {
+				other.Kill()
+			}
+			// Each connection of the client falls back to the survivor.
+			testutil.Eventually(t, "the survivor has no leader", func() bool {
+				ctx, cancel := context.WithTimeout(ctx, time.Second)
+				defer cancel()
+				return errors.Is(s.Ping(ctx), rpctypes.ErrNoLeader)
+			})
+			for _, other := range others {
+				other.Restart()
+			}
+			e.Wait()
+
+			l := must(newClient(t, s).Mutex("a", sixSeconds).Lock(ctx))(t)
+			fail(e, survivor)
+			time.Sleep(9 * time.Second)
+			check(t, l.Check())
+			check(t, l.Unlock())
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"sync/atomic"
 	"time"
 
@@ -118,16 +119,17 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 		if deadline, ok := ctx.Deadline(); ok && repeatable && failed < c.otherMembers() && !lockerr.IsPatient(ctx) {
 			limit = time.Until(deadline) / 3 // leaves time to ask another member
 		}
-		var sent bool
+		var to net.Addr
 		conn := c.conn(connIndex)
-		if sent, err = sendOnce(ctx, *authCtx, limit, conn, send); err == nil {
+		if to, err = sendOnce(ctx, *authCtx, limit, conn, send); err == nil {
+			c.members.failures.Store(0)
 			c.endCheck()
 			lockerr.Progress(ctx)
 			return nil
 		}
-		replaced := !c.members.has(conn)
+		sent, replaced := to != nil, !c.members.has(conn)
 		if isMemberFailure(err) && ctx.Err() != context.Canceled && !replaced {
-			c.connIndex.CompareAndSwap(connIndex, connIndex+1)
+			c.leave(connIndex, to)
 			if err == errNoReply {
 				c.seekAlternative()
 			}
@@ -155,8 +157,9 @@ func (c *Client) call(ctx context.Context, repeatable bool, send attempt) error 
 	return c.classify(cmp.Or(err, ctx.Err()), false)
 }
 
-// sendOnce runs send until ctx or authCtx is done or limit, if positive, has passed.
-func sendOnce(ctx, authCtx context.Context, limit time.Duration, conn *grpc.ClientConn, send attempt) (sent bool, err error) {
+// sendOnce runs send until ctx or authCtx is done or limit, if positive, has passed. It returns
+// the address to which the request was sent, if any.
+func sendOnce(ctx, authCtx context.Context, limit time.Duration, conn *grpc.ClientConn, send attempt) (net.Addr, error) {
 	authCtx, cancel := context.WithCancel(authCtx)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
@@ -164,9 +167,9 @@ func sendOnce(ctx, authCtx context.Context, limit time.Duration, conn *grpc.Clie
 		defer time.AfterFunc(limit, cancel).Stop()
 	}
 	var to peer.Peer // gRPC sets it if the request got a stream
-	err = send(authCtx, conn, grpc.Peer(&to))
+	err := send(authCtx, conn, grpc.Peer(&to))
 	if err != nil && authCtx.Err() != nil {
 		err = errNoReply
 	}
-	return to.Addr != nil, rpctypes.Error(err)
+	return to.Addr, rpctypes.Error(err)
 }

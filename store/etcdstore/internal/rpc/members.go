@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/resolver"
@@ -26,10 +27,15 @@ type memberSet struct {
 	conns atomic.Pointer[[]*grpc.ClientConn]
 	extra atomic.Int32 // servers beyond one per host; an IPv4 and an IPv6 address count as one
 
+	failures atomic.Int32 // connections left since the last reply
+
 	mu        sync.Mutex // guards the fields below, and changes of those above
 	addrs     []resolver.Address
 	extraOf   map[string]int // by host
 	resolvers []*manual.Resolver
+
+	failed     []hosts.Server // where the failures were
+	lastSpread time.Time
 }
 
 func (c *Client) conn(connIndex uint32) *grpc.ClientConn {
@@ -52,12 +58,9 @@ func (c *Client) addMembers(host string, servers []hosts.Server) error {
 	if err := c.Err(); err != nil {
 		return err
 	}
-	conns, ipv6 := slices.Clone(*m.conns.Load()), 0
+	conns := slices.Clone(*m.conns.Load())
 	known := len(conns)
-	for i, s := range servers {
-		if isIPv6(s) {
-			ipv6++
-		}
+	for i := range servers {
 		if addr := memberAddress(host, i); !slices.ContainsFunc(m.addrs, addr.Equal) {
 			r := manual.NewBuilderWithScheme(scheme)
 			conn, err := c.newConn(r)
@@ -73,7 +76,7 @@ func (c *Client) addMembers(host string, servers []hosts.Server) error {
 		}
 		m.conns.Store(&conns)
 	}
-	extra := max(ipv6, len(servers)-ipv6) - 1
+	extra := countMembers(servers) - 1
 	m.extra.Add(int32(extra - m.extraOf[host]))
 	m.extraOf[host] = extra
 	return nil
@@ -109,6 +112,17 @@ func (m *memberSet) replace(old, fresh *grpc.ClientConn, r *manual.Resolver) boo
 }
 
 func isIPv6(s hosts.Server) bool { return strings.HasPrefix(s.Addr, "[") }
+
+// countMembers counts an IPv4 and an IPv6 address as one member.
+func countMembers(servers []hosts.Server) int {
+	ipv6 := 0
+	for _, s := range servers {
+		if isIPv6(s) {
+			ipv6++
+		}
+	}
+	return max(ipv6, len(servers)-ipv6)
+}
 
 // lookUp returns the servers of a host in a stable order, and adds them to the set. A host
 // behind a proxy is one server, because its name may be unknown here.
