@@ -30,9 +30,14 @@ func (c *Client) leave(connIndex uint32, addr net.Addr) {
 	if addr != nil && !slices.Contains(m.failed, hosts.Server{Addr: addr.String()}) {
 		m.failed = append(m.failed, hosts.Server{Addr: addr.String()})
 	}
-	// If a majority has failed, the other members cannot serve either.
 	known := c.otherMembers() + 1
-	if known > 1 && failures >= known && countMembers(m.failed) <= known/2 && time.Since(m.lastSpread) >= spreadInterval {
+	if known == 1 || failures < known {
+		return
+	}
+	// If a majority has failed, the other members cannot serve either.
+	majorityFailed := countMembers(m.failed) > known/2
+	due := time.Since(m.lastSpread) >= spreadInterval
+	if due && !majorityFailed {
 		m.spreadLocked()
 	}
 }

@@ -34,7 +34,7 @@ type memberSet struct {
 	extraOf   map[string]int // by host
 	resolvers []*manual.Resolver
 
-	failed     []hosts.Server // where the failures were
+	failed     []hosts.Server // the members that failed since the last reply
 	lastSpread time.Time
 }
 
