@@ -99,7 +99,11 @@ func TestClientLeavesTheSurvivorOfAnOutage(t *testing.T) {
 
 			l := must(newClient(t, s).Mutex("a", sixSeconds).Lock(ctx))(t)
 			fail(e, survivor)
-			time.Sleep(9 * time.Second)
+			// Only a renewal after the fault can move the deadline this far.
+			expiry := time.Now().Add(sixSeconds.TTL)
+			testutil.Eventually(t, "the lease is renewed or lost", func() bool {
+				return l.Deadline().After(expiry) || l.Check() != nil
+			})
 			check(t, l.Check())
 			check(t, l.Unlock())
 		})
