@@ -65,6 +65,7 @@ func TestReadersOfOneClientAcquireTogether(t *testing.T) {
 		for _, l := range leases {
 			e.unlock(l)
 		}
+		synctest.Wait() // An acquisition removes its queue after it has woken the last reader.
 		if n := engineOf(a.Client).Queues(); n != 0 {
 			e.Errorf("%d queues remain", n)
 		}
