@@ -146,8 +146,8 @@ func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Leas
 }
 
 // publish writes the leader's record, and keeps it in the store until the lease ends. Each
-// leader has two versions that follow from its token, for its start and its end, so no write of
-// an earlier leader can replace the record.
+// leader has an even version for its start and the next one for its end. They follow from its
+// token, so no write of an earlier leader can replace the record while tokens grow.
 func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 	c, h := e.lock.client, l.handle
 	if h.Token() >= math.MaxInt64/2 {
@@ -157,23 +157,48 @@ func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 	r.Host, r.PID = c.hostAndPID()
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
 	old, err := c.records.Get(ctx, r.Name, patience())
-	if err = cmp.Or(lockerr.Attribute(err, lockerr.DeadlineSetting), old.Check(record.Election)); err != nil {
-		return err
+	if err != nil {
+		return lockerr.Attribute(err, lockerr.DeadlineSetting)
 	}
-	res, err := c.records.Put(ctx, r, r.Version, record.IdleTTL, patience())
+	res, err := c.putLeader(ctx, h, r, old, patience)
 	switch {
 	case err != nil:
 		return lockerr.Attribute(err, lockerr.DeadlineSetting)
 	case h.Err() != nil:
 		return fmt.Errorf("%w: the lease ended before its value was published: %v", ErrUnavailable, h.Err())
 	case !res.Written:
-		return fmt.Errorf("%w: the store has a later leader, with token %d; if its tokens have started again, "+
-			"use another name for an hour", ErrLost, res.Stored.Version/2)
+		return fmt.Errorf("%w: the store no longer had the lock when its value was to be published", ErrLost)
 	}
-	if !c.engine.GoUntilClose(func(context.Context) { keepPublished(c.records, h, r) }) {
+	if !c.engine.GoUntilClose(func(context.Context) { c.keepPublished(h, res.Stored) }) {
 		return ErrClosed
 	}
 	return nil
+}
+
+// putLeader writes r in place of stored. After a loss of data, an earlier leader's version can be
+// too high for r, so r is raised above it if the store still has the hold. A valid lease does not
+// prove that, and without the hold, stored may be the record of a successor.
+func (c *Client) putLeader(ctx context.Context, h *engine.Handle, r, stored record.Record, patience func() time.Duration) (record.Result, error) {
+	for {
+		if err := stored.Check(record.Election); err != nil {
+			return record.Result{}, err
+		}
+		next, ifAtMost := r, r.Version
+		if stored.Version >= r.Version {
+			if stored.Version >= math.MaxInt64-1 {
+				return record.Result{}, fmt.Errorf("%w: the version of the election's record is too large; delete it from the store", ErrRefused)
+			}
+			if held, err := c.confirmHold(ctx, h, patience()); !held {
+				return record.Result{}, err
+			}
+			next.Version, ifAtMost = stored.Version/2*2+2, stored.Version
+		}
+		res, err := c.records.Put(ctx, next, ifAtMost, record.IdleTTL, patience())
+		if err != nil || res.Written {
+			return res, err
+		}
+		stored = res.Stored
+	}
 }
 
 // republishInterval is how often a leader rewrites its record, which renews it and restores it
@@ -181,7 +206,7 @@ func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 const republishInterval = 30 * time.Second
 
 // keepPublished takes the handle rather than the lease, so that a leaked lease is collected.
-func keepPublished(records *record.Store, h *engine.Handle, r record.Record) {
+func (c *Client) keepPublished(h *engine.Handle, r record.Record) {
 	leading, cancel := context.WithCancelCause(context.Background())
 	h.CancelAtEnd(leading, cancel)
 	written := time.Now()
@@ -189,13 +214,13 @@ func keepPublished(records *record.Store, h *engine.Handle, r record.Record) {
 		if h.RenewsSlowly() && time.Since(written) < record.IdleTTL/2 {
 			continue
 		}
-		if _, err := records.Put(leading, r, r.Version, record.IdleTTL, republishInterval); err == nil {
-			written = time.Now()
+		if res, _ := c.putLeader(leading, h, r, record.Record{}, func() time.Duration { return republishInterval }); res.Written {
+			r, written = res.Stored, time.Now()
 		}
 	}
 	// This only wakes the observers. Without it they notice at their next poll.
 	end := record.Record{Name: r.Name, Version: r.Version + 1, Kind: record.Election}
-	_, _ = records.Put(context.Background(), end, end.Version, record.IdleTTL, 0)
+	_, _ = c.records.Put(context.Background(), end, end.Version, record.IdleTTL, 0)
 }
 
 // Leader returns the current leader, or [ErrNotHeld] if there is none. The leader may change at

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -202,6 +203,14 @@ func (c *Client) holdOf(ctx context.Context, r record.Record, patience time.Dura
 		}
 	}
 	return h, false, err
+}
+
+// confirmHold asks the store whether it still has the hold. It compares owners, because tokens can
+// repeat after a loss of data.
+func (c *Client) confirmHold(ctx context.Context, h *engine.Handle, patience time.Duration) (bool, error) {
+	own := h.Record()
+	holds, err := c.holdsOf(ctx, own.Name, patience)
+	return slices.ContainsFunc(holds, func(x driver.Holding) bool { return x.Owner == own.Owner && !x.Unsure }), err
 }
 
 // holdsOf returns the holds of the named lock, or none if the store cannot be inspected.
