@@ -169,7 +169,9 @@ func (e *Election) publish(ctx context.Context, l *Lease, value string) error {
 	case !res.Written:
 		return fmt.Errorf("%w: the store no longer had the lock when its value was to be published", ErrLost)
 	}
-	if !c.engine.GoUntilClose(func(context.Context) { c.keepPublished(h, res.Stored) }) {
+	released := make(chan error, 1)
+	l.released = released
+	if !c.engine.GoUntilClose(func(context.Context) { c.keepPublished(h, res.Stored, released) }) {
 		return ErrClosed
 	}
 	return nil
@@ -206,7 +208,7 @@ func (c *Client) putLeader(ctx context.Context, h *engine.Handle, r, stored reco
 const republishInterval = 30 * time.Second
 
 // keepPublished takes the handle rather than the lease, so that a leaked lease is collected.
-func (c *Client) keepPublished(h *engine.Handle, r record.Record) {
+func (c *Client) keepPublished(h *engine.Handle, r record.Record, released <-chan error) {
 	leading, cancel := context.WithCancelCause(context.Background())
 	h.CancelAtEnd(leading, cancel)
 	written := time.Now()
@@ -216,6 +218,12 @@ func (c *Client) keepPublished(h *engine.Handle, r record.Record) {
 		}
 		if res, _ := c.putLeader(leading, h, r, record.Record{}, func() time.Duration { return republishInterval }); res.Written {
 			r, written = res.Stored, time.Now()
+		}
+	}
+	// Without a confirmed release, the store may have lost its data and have a successor with a lower version.
+	if !errors.Is(h.Err(), ErrNotHeld) || <-released != nil {
+		if stored, _ := c.records.Get(context.Background(), r.Name, 0); c.newLeader(stored) != c.newLeader(r) {
+			return
 		}
 	}
 	// This only wakes the observers. Without it they notice at their next poll.

@@ -34,6 +34,8 @@ type Lease struct {
 	values  context.Context
 	ctx     atomic.Pointer[leaseContext] // created on first use
 
+	released chan<- error // gets the result of a leader's first Unlock; nil for other leases
+
 	inseparable bool // it belongs to a Multi, an Election or a Once, and cannot be detached
 	adoptionMark
 }
@@ -193,5 +195,9 @@ func (l *Lease) Unlock() error {
 func (l *Lease) unlock() error {
 	err := l.handle.Unlock()
 	l.cleanup.Stop()
+	select {
+	case l.released <- err:
+	default:
+	}
 	return err
 }

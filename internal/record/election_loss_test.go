@@ -254,3 +254,51 @@ func TestRaisedVersionDoesNotOverflow(t *testing.T) {
 		e.wantErr(election.Do(e.Context(), "beyond", noop), holdfast.ErrRefused)
 	})
 }
+
+func TestEndOfALostTermHidesNoSuccessor(t *testing.T) {
+	for name, end := range map[string]func(*holdfast.Lease){
+		"renewal": func(l *holdfast.Lease) { <-l.Context().Done() },
+		"release": func(*holdfast.Lease) {},
+	} {
+		for successor, prepare := range map[string]func(*env){
+			"smaller token": (*env).raiseTokens,
+			"same token":    func(*env) {},
+		} {
+			t.Run(name+"/"+successor, func(t *testing.T) {
+				inBubble(t, func(e *env) {
+					prepare(e)
+					old := e.campaign(e.open(), "old")
+					e.server.Forget()
+					defer e.campaign(e.open(), "new").Unlock()
+					end(old)
+					e.wantErr(old.Unlock(), holdfast.ErrLost)
+					e.wantLeader("new")
+				})
+			})
+		}
+	}
+}
+
+// Candidates of earlier releases could not lead above that record.
+func TestLostLeaderWritesNothingToAnEmptyStore(t *testing.T) {
+	inBubble(t, func(e *env) {
+		l := e.campaign(e.open(), "old")
+		e.server.Forget()
+		<-l.Context().Done()
+		e.wantErr(l.Unlock(), holdfast.ErrLost)
+		if settle(); e.value().Version != 0 {
+			e.Errorf("the store has %s", e.value().Data)
+		}
+	})
+}
+
+func TestObserverSeesTheEndOfALimitedTermAtOnce(t *testing.T) {
+	inBubble(t, func(e *env) {
+		l, err := e.open().Election("k", &holdfast.ElectionOptions{MaxHold: 2 * time.Second}).Campaign(e.Context(), "a")
+		e.must(err)
+		defer l.Unlock()
+		o := e.observe(e.open())
+		<-l.Context().Done()
+		e.wantSeen(o, "a", "")
+	})
+}
