@@ -56,11 +56,16 @@ func (s settings) useSSLFiles(config *pgxpool.Config) error {
 	return config.BeforeConnect(context.Background(), config.ConnConfig)
 }
 
+// connectAttempts returns each host and form of transport that pgx tries, in that order.
+func connectAttempts(c *pgx.ConnConfig) []*pgconn.FallbackConfig {
+	return append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}}, c.Fallbacks...)
+}
+
 // tlsAttempts returns the configurations of all attempts to connect with TLS, and whether
 // only Unix sockets are tried without it.
 func tlsAttempts(c *pgx.ConnConfig) (attempts []*tls.Config, required bool) {
 	required = true
-	for _, f := range append([]*pgconn.FallbackConfig{{Host: c.Host, TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
+	for _, f := range connectAttempts(c) {
 		if f.TLSConfig != nil {
 			attempts = append(attempts, f.TLSConfig)
 		} else if !isSocket(f.Host) {

@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"runtime"
 	"sync/atomic"
@@ -85,13 +86,7 @@ func (s store) wantNoGrant(name string) {
 
 func TestSparePoolOfAReusedConfigGrantsNoHeldLock(t *testing.T) {
 	t.Parallel()
-	server := pgtest.Shared(t)
-	url, other := server.DatabaseURL(t), server.DatabaseURL(t)
-	for _, schema := range []string{"a", "b"} {
-		p := place{TB: t, admin: url, base: url, role: schema}
-		p.exec("CREATE SCHEMA " + schema)
-		p.open().acquire("creates the tables")
-	}
+	url, other := tenants(t).admin, pgtest.Shared(t).DatabaseURL(t)
 	pgtest.Exec(t, other, "CREATE SCHEMA a")
 	elsewhere := connectTo(fixed(other + "&search_path=a"))
 	for name, tt := range map[string]struct{ first, next func(*pgxpool.Config) }{
@@ -132,8 +127,10 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 	}
 
 	for name, hooks := range map[string][2]func(*pgxpool.Config){
-		"reused Config with an address": {connectTo(fixed(oldURL)), connectTo(fixed(newURL))},
-		"reused Config with a dialer":   {dialing(old.Addr()), dialing(promoted.Addr())},
+		"reused Config with an address":     {connectTo(fixed(oldURL)), connectTo(fixed(newURL))},
+		"reused Config with a dialer":       {dialing(old.Addr()), dialing(promoted.Addr())},
+		"reused Config without the address": {connectTo(fixed(newURL)), withoutHooks},
+		"reused Config without the dialer":  {dialing(promoted.Addr()), withoutHooks},
 	} {
 		run(name, func(p place, name string) {
 			pool := p.reconfigured(hooks[0], hooks[1])
@@ -153,8 +150,8 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		check(p, err)
 		defer c.Release()
 		link.Redirect(promoted.Addr())
-		s.wantNoGrant(name)
-		link.HangUp() // The application keeps its connection, and does not notice.
+		link.Forget() // The application keeps its connection, and does not notice.
+		defer link.HangUp()
 		check(p, s.trySoon(name))
 	})
 	run("failover by a hook", func(p place, name string) {
@@ -171,12 +168,108 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		testutil.Eventually(p, "a request on the new server", func() bool {
 			_, err := d.query(p.Context(), load("status"))
 			own := d.borrower.home.latest.Load()
-			return err == nil && own != nil && own.socket.RemoteAddr().String() == promoted.Addr()
+			return err == nil && own != nil && fmt.Sprint(own.config.Port) == servertest.Port(promoted.Addr())
 		})
 		pool.exhaust()
 		check(p, s.trySoon(name))
 		p.via(promoted.Addr()).open().wantNoGrant(name)
 	})
+}
+
+func TestOnlyTheSameAddressLeadsToTheSuccessorOfAServer(t *testing.T) {
+	base, err := pgx.ParseConfig("postgres://app@a,b/shop?sslmode=require")
+	check(t, err)
+	for name, tt := range map[string]struct {
+		hook func(*pgx.ConnConfig)
+		same bool
+	}{
+		"password":         {func(c *pgx.ConnConfig) { c.Password = "token" }, true},
+		"application name": {func(c *pgx.ConnConfig) { c.RuntimeParams["application_name"] = "worker 2" }, true},
+		"order of hosts": {func(c *pgx.ConnConfig) {
+			next := c.Fallbacks[0]
+			c.Host, c.TLSConfig, next.Host, next.TLSConfig = next.Host, next.TLSConfig, c.Host, c.TLSConfig
+		}, true},
+		"host":        {func(c *pgx.ConnConfig) { c.Host = "c" }, false},
+		"second host": {func(c *pgx.ConnConfig) { c.Fallbacks[0].Host = "c" }, false},
+		"port":        {func(c *pgx.ConnConfig) { c.Port++ }, false},
+		"TLS name":    {func(c *pgx.ConnConfig) { c.TLSConfig.ServerName = "c" }, false},
+		"database":    {func(c *pgx.ConnConfig) { c.Database = "alias" }, false},
+		"user":        {func(c *pgx.ConnConfig) { c.User = "app.tenant" }, false},
+		"options":     {func(c *pgx.ConnConfig) { c.RuntimeParams["options"] = "endpoint=c" }, false},
+		"resolver": {func(c *pgx.ConnConfig) {
+			c.LookupFunc = func(context.Context, string) ([]string, error) { return nil, nil }
+		}, false},
+	} {
+		hooked := base.Copy()
+		tt.hook(hooked)
+		plain, other := &target{server: "1", config: base}, &target{server: "2", config: hooked}
+		for _, pair := range [][2]*target{{plain, other}, {other, plain}, {nil, other}} {
+			if got := sameDatabase(pair[0], pair[1], base); got != tt.same {
+				t.Errorf("after a change of the %s, sameDatabase returned %v", name, got)
+			}
+		}
+	}
+}
+
+// tenants returns a place whose database has a lock table in each of the schemas a and b.
+func tenants(t *testing.T) place {
+	url := pgtest.Shared(t).DatabaseURL(t)
+	for _, schema := range []string{"a", "b"} {
+		p := place{TB: t, admin: url, base: url, role: schema}
+		p.exec("CREATE SCHEMA " + schema)
+		p.open().acquire("creates the tables")
+	}
+	return place{TB: t, admin: url, base: url + "&search_path=a", role: "a"}
+}
+
+func TestOnlyTheApplicationsConnectionChoosesAmongTables(t *testing.T) {
+	t.Parallel()
+	p := tenants(t)
+	pool := p.appPool(1, withoutHooks)
+	release, s := pool.exhaust(), p.adopt(NewStore(pool.Pool, nil))
+	ctx, cancel := context.WithTimeout(soon(t), 500*time.Millisecond)
+	defer cancel()
+	_, err := s.Try(ctx, request("guessed"))
+	wantError(t, err, driver.ErrUnavailable, "all connections of the pool (1) are in use")
+	check(t, p.borrow(pool).trySoon("with a schema"))
+
+	release()
+	pool.awaitTarget()
+	pool.exhaust()
+	check(t, s.trySoon("learned"))
+}
+
+func TestSchemaThatIsCreatedAfterTheFirstLoanIsServed(t *testing.T) {
+	t.Parallel()
+	url := pgtest.Shared(t).DatabaseURL(t)
+	p := place{TB: t, admin: url, base: url + "&search_path=late"}
+	pool := p.appPool(1, withoutHooks)
+	s := p.adopt(NewStore(pool.Pool, nil))
+	pool.awaitTarget()
+	p.exec("CREATE SCHEMA late")
+	pool.exhaust()
+	check(t, s.trySoon("a"))
+	p.wantLocksIn("late")
+}
+
+func TestLoanIsRepeatedIfTheFirstHasFailed(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	var up atomic.Bool
+	pool := p.appPool(1, func(c *pgxpool.Config) {
+		c.AfterConnect = func(context.Context, *pgx.Conn) error {
+			if !up.Swap(true) {
+				return errors.New("not yet")
+			}
+			return nil
+		}
+	})
+	s := p.borrow(pool)
+	testutil.Eventually(t, "the first loan", up.Load)
+	release := pool.exhaust()
+	check(t, s.trySoon("a"))
+	release()
+	pool.awaitTarget()
 }
 
 func TestFullPoolWithItsOwnConfigServesItsFirstClient(t *testing.T) {

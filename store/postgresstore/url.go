@@ -190,8 +190,7 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 		}
 	}
 	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
-		hosts := append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port}}, c.Fallbacks...)
-		hosts = slices.CompactFunc(hosts, func(a, b *pgconn.FallbackConfig) bool { return a.Host == b.Host && a.Port == b.Port })
+		hosts := slices.CompactFunc(connectAttempts(c), func(a, b *pgconn.FallbackConfig) bool { return a.Host == b.Host && a.Port == b.Port })
 		for _, h := range hosts {
 			h.TLSConfig = files.Config()
 			h.TLSConfig.ServerName = cmp.Or(h.TLSConfig.ServerName, h.Host)
