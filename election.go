@@ -55,7 +55,7 @@ type ElectionOptions struct {
 // Anyone who can write to the store controls its strings.
 type Leader struct {
 	Value string // what the leader published, such as its address
-	Token int64  // the fencing token of its lease; a later leader has a greater one
+	Token int64  // the fencing token of its lease; a later leader has a greater one, unless the store loses data
 	Host  string
 	PID   int
 }
@@ -258,12 +258,13 @@ func (e *Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
 		}
 		records := e.lock.client.records
 		src := record.Source{Kind: record.Election, Name: e.lock.name, Read: e.read, Wait: records.WaitValue}
-		last := int64(-1)
+		last := Leader{Token: -1}
 		for r, err := range records.Follow(ctx, src, cmp.Or(e.lock.opts.Patience, -1)) {
-			if err == nil && r.Token == last {
+			leader := e.lock.client.newLeader(r)
+			if err == nil && leader == last { // A token can repeat after a loss of data.
 				continue
 			}
-			if last = r.Token; !yield(e.lock.client.newLeader(r), wrapContext(ctx, "observe", e.Name(), err)) {
+			if last = leader; !yield(leader, wrapContext(ctx, "observe", e.Name(), err)) {
 				return
 			}
 		}

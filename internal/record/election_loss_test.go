@@ -302,3 +302,14 @@ func TestObserverSeesTheEndOfALimitedTermAtOnce(t *testing.T) {
 		e.wantSeen(o, "a", "")
 	})
 }
+
+func TestObserverSeesASuccessorWithTheSameToken(t *testing.T) {
+	inBubble(t, func(e *env) {
+		defer e.campaign(e.open(), "old").Unlock()
+		o := e.observe(e.open())
+		e.server.Forget()
+		defer e.campaign(e.open(), "new").Unlock()
+		time.Sleep(5 * time.Second)
+		e.wantSeen(o, "old", "new")
+	})
+}
