@@ -182,8 +182,15 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	last, err := s.records.Get(ctx, s.Name(), patience())
 	for err == nil {
 		run := &Run{Lease: l, previous: last, read: time.Now()}
-		// A run with a smaller token no longer has the lock. One with a larger token has taken it.
-		if last.Outcome == "" && last.Token < l.handle.Token() {
+		// A run with a smaller token no longer has the lock. Any other has taken it, or is from
+		// before a loss of data, which only the store can tell.
+		ended := last.Token < l.handle.Token()
+		if last.Outcome == "" && !ended {
+			if ended, err = l.client.confirmHold(ctx, l.handle, patience()); err != nil {
+				break
+			}
+		}
+		if last.Outcome == "" && ended {
 			if last.Starting = false; s.reportsExhaustion() {
 				last.Outcome = record.Interrupted
 			}

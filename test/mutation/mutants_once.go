@@ -20,7 +20,7 @@ var onceMutants = []mutant{
 		{"once_wait.go", "waited >= giveWay", "waited < 0"},
 	}},
 	{"a live attempt counts as interrupted", test{records, "TestCallerWithoutTheLockStartsNoAttempt"}, []edit{
-		{"once_start.go", " && last.Token < l.handle.Token()", ""},
+		{"once_start.go", `last.Outcome == "" && ended`, `last.Outcome == ""`},
 	}},
 	{"a starting run is skipped", test{records, "TestOthersWaitForStartingRun"}, []edit{
 		{"once_due.go", "&& r.Starting:", "&& false:"},
