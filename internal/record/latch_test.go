@@ -126,6 +126,21 @@ func TestCountDownAfterLostReply(t *testing.T) {
 	}
 }
 
+// The latch's versions show that the list of updates is complete, although it is full.
+func TestCountDownAfterLostRequest(t *testing.T) {
+	inBubble(t, func(e *env) {
+		l, slow := e.setLatch(e.open(), 1000), e.open()
+		slow.net.Next(drivertest.Put, drivertest.Fault{LoseRequest: true})
+		down := e.start(func(ctx context.Context) error { return errorOf(slow.Latch("k", nil).CountDown(ctx)) })
+		settle()
+		for range 256 {
+			e.must(errorOf(l.CountDown(e.Context())))
+		}
+		e.must(down.wait())
+		e.wantCount(999 - 256)
+	})
+}
+
 func TestCountDownSaysWhetherItMayHaveCounted(t *testing.T) {
 	for fault, unknown := range map[*drivertest.Fault]bool{
 		{LoseReply: true}: true, {LoseRequest: true, Err: driver.ErrUnavailable}: false,

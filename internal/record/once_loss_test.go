@@ -2,6 +2,7 @@ package record_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -31,4 +32,30 @@ func TestAttemptFollowsOneWithATokenFromBeforeALoss(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The backup lacks several writes, so counting on from its version would not reach the old run's.
+func TestReportFromBeforeARestoreReplacesNoLaterRun(t *testing.T) {
+	forTicksAndPeriods(t, func(e *env, job jobFunc) {
+		var backup driver.Value
+		for i := range 4 {
+			e.wantRun(job(e.open(), holdfast.OnceOptions{}), true)
+			if time.Sleep(time.Hour); i == 0 {
+				backup = e.value()
+			}
+		}
+		old, err := job(e.open(), twice).Start(e.Context())
+		e.must(err)
+		defer old.Unlock()
+		old.Begin()
+		settle()
+		e.server.Forget()
+		restored := driver.Put{Name: "k", Version: backup.Version, Data: backup.Data}
+		e.must(errorOf(e.server.Store().(driver.ValueStore).Put(e.Context(), restored)))
+		time.Sleep(time.Hour)
+
+		e.wantRun(job(e.open(), twice), true)
+		e.must(old.Report(holdfast.RunFailed, ""))
+		e.wantRun(job(e.open(), twice), false)
+	})
 }
