@@ -44,7 +44,7 @@ const (
 
 var mutants = slices.Concat(
 	fenceMutants,
-	engineMutants, pacerMutants, onceMutants, kvstoreMutants, sqliteMutants, redisMutants,
+	engineMutants, pacerMutants, onceMutants, electionMutants, kvstoreMutants, sqliteMutants, redisMutants,
 	redisSharedMutants, sqlMutants, zookeeperMutants, etcdMutants, promiseMutants, agentAndShardMutants, cronMutants,
 	drillMutants,
 )
