@@ -14,8 +14,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // Each of 200 calls runs a transaction of a second. The last ones wait for a connection for longer
@@ -211,4 +213,86 @@ func TestCallsWithLittleTimeGetASpareConnection(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestLoanGivesUpAnIdleConnectionThatIsDead(t *testing.T) {
+	t.Parallel()
+	p, link := linked(t)
+	pool := p.appPool(1, alwaysPing)
+	pool.exhaust()()
+	link.Forget()
+	defer link.HangUp()
+	start := time.Now()
+	p.borrow(pool)
+	if d := time.Since(start); d > placeTimeout/2 {
+		t.Errorf("New took %v", d)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 3*learnTimeout) // pgx takes 15 s to close the connection.
+	defer cancel()
+	check(t, pool.Ping(ctx))
+}
+
+// The application's queries hang on the old primary, which has sent no farewell.
+func TestFullPoolWithAHookKeepsItsLockInASilentFailover(t *testing.T) {
+	t.Parallel()
+	old := pgtest.Start(t, pgtest.Options{})
+	link := servertest.NewLink(t, old.Addr())
+	p := newPlace(t, old).via(link.Addr())
+	pool := p.appPool(4)
+	locks, err := New(pool.Pool, &Options{Table: p.table()})
+	check(t, err)
+	defer locks.Close(t.Context())
+	standby := old.StartReplica(t)
+	const ttl = 12 * time.Second
+	check(t, locks.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Do(t.Context(), func(ctx context.Context, _ *holdfast.Lease) error {
+		pool.exhaust()
+		standby.CatchUp(t)
+		standby.Promote(t)
+		link.Forget()
+		link.Redirect(standby.Addr())
+		backoff.Sleep(ctx, ttl)
+		return nil
+	}))
+	link.HangUp()
+}
+
+func TestFullPoolWithoutHooksKeepsItsLockInARestart(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Start(t, pgtest.Options{})
+	p := newPlace(t, server)
+	pool := p.appPool(2, withoutHooks)
+	locks, err := New(pool.Pool, &Options{Table: p.table()})
+	check(t, err)
+	defer locks.Close(t.Context())
+	const ttl = 12 * time.Second
+	check(t, locks.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Do(t.Context(), func(ctx context.Context, _ *holdfast.Lease) error {
+		pool.exhaust()
+		server.Restart()
+		backoff.Sleep(ctx, ttl)
+		return nil
+	}))
+}
+
+func TestErrorsNameTheFullPoolThatNoSpareConnectionCanReplace(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Start(t, pgtest.Options{})
+	p := newPlace(t, server)
+	pool := p.appPool(1, dialing(server.Addr()))
+	locks, err := New(pool.Pool, &Options{Table: p.table()})
+	check(t, err)
+	defer locks.Close(t.Context())
+	mutex := locks.Mutex("job", &holdfast.MutexOptions{TTL: 10 * time.Second})
+	lease, err := mutex.Lock(t.Context())
+	check(t, err)
+	defer pool.exhaust()()
+	server.Restart()
+	const cause = "all connections of the pool (1) are in use"
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second) // The cause is known once a request has timed out.
+	defer cancel()
+	_, err = locks.Mutex("short", nil).Lock(ctx)
+	wantError(t, err, context.DeadlineExceeded, cause)
+	_, err = locks.Mutex("patient", &holdfast.MutexOptions{Patience: 4 * time.Second}).Lock(t.Context())
+	wantError(t, err, holdfast.ErrUnavailable, cause)
+	testutil.Receive(t, "the loss", lease.Context().Done())
+	wantError(t, lease.Check(), holdfast.ErrLost, cause)
 }

@@ -14,8 +14,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
-// learnTimeout limits the statement that reads a connection's target.
-const learnTimeout = 10 * time.Second
+const (
+	// learnTimeout limits each step of a loan that waits for the server.
+	learnTimeout = 10 * time.Second
+	// placeTimeout limits New if a hook of the pool blocks and ignores its context.
+	placeTimeout = time.Second
+)
 
 // homes has the *home of each application's pool, by a weak pointer. A home outlasts its clients,
 // because a program may create a client for each call.
@@ -68,37 +72,65 @@ func (h *home) record(c *pgx.Conn) {
 	}
 }
 
-// learn borrows a connection in the background, and records its target. Unlike a request, which
-// times out, it keeps its place in the pool's queue.
-func (h *home) learn(pool *pgxpool.Pool) {
+// learn borrows a connection in the background, and records its target. If the pool is not full,
+// learn returns once the loan has its place there, with a channel that is closed at its end.
+// Otherwise it returns nil, and the loan stays in the pool's queue for longer than a request would.
+func (h *home) learn(pool *pgxpool.Pool) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.stop != nil || h.clients == 0 {
-		return
+		return nil
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	h.stop, h.stopped = stop, make(chan struct{})
+	stat := pool.Stat()
+	full := stat.AcquiredConns()+stat.ConstructingConns() == stat.MaxConns()
+	placed, markPlaced := context.WithTimeout(ctx, placeTimeout)
 	go func() {
 		defer stop()
-		h.examine(ctx, pool)
+		if !full { // The pool may ping an idle connection that is dead.
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, learnTimeout)
+			defer cancel()
+		}
+		c, err := pool.Acquire(&placeContext{Context: ctx, placed: markPlaced})
+		if markPlaced(); err == nil { // After an error, the next request that lacks the target calls learn again.
+			h.examine(c)
+		}
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.stop = nil
 		close(h.stopped)
 	}()
+	if full {
+		return nil
+	}
+	<-placed.Done()
+	return h.stopped
 }
 
-// examine ignores errors, because the next request that lacks the target calls learn again.
-func (h *home) examine(ctx context.Context, pool *pgxpool.Pool) {
-	c, err := pool.Acquire(ctx)
-	if err != nil {
-		return
-	}
+// examine records the target of c, and releases it.
+func (h *home) examine(c *pgxpool.Conn) {
 	defer c.Release()
-	// A canceled statement would cost the application its connection.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), learnTimeout)
+	// Close does not cancel the statement, which would cost the application its connection.
+	ctx, cancel := context.WithTimeout(context.Background(), learnTimeout)
 	defer cancel()
 	if _, err := connInfoOf(ctx, c.Conn(), false); err == nil {
 		h.record(c.Conn())
 	}
+}
+
+// A placeContext reports when a pool's Acquire has taken a place, and waits for the server. Acquire
+// calls Done once before that, to see whether the context has ended already.
+type placeContext struct {
+	context.Context
+	calls  atomic.Int32
+	placed func()
+}
+
+func (c *placeContext) Done() <-chan struct{} {
+	if c.calls.Add(1) == 2 {
+		c.placed()
+	}
+	return c.Context.Done()
 }
