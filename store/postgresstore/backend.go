@@ -41,8 +41,9 @@ func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlsto
 	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
 	var place string
 	if db, ok := db.(*poolDatabase); ok {
-		c := db.pool.Config().ConnConfig
-		place = fmt.Sprintf("database %s at %s", cmp.Or(c.Database, c.User), net.JoinHostPort(c.Host, fmt.Sprint(c.Port)))
+		if c := db.pool.Config().ConnConfig; canConnect(c) {
+			place = fmt.Sprintf("database %s at %s", cmp.Or(c.Database, c.User), net.JoinHostPort(c.Host, fmt.Sprint(c.Port)))
+		}
 	}
 	return sqlstore.New(b, driver.Profile{
 		Name: "postgres", Place: place, MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,

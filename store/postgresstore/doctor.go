@@ -61,7 +61,7 @@ func (b *backend) checkNotifications(ctx context.Context) driver.Finding {
 	case ok && failure.Timeout():
 		f.Severity, f.Found = driver.Unchecked, "cannot check whether waiters are notified: the connection for LISTEN timed out"
 	default:
-		f.Found = "waiters poll, as is usual behind a pooler or when connections are scarce"
+		f.Found = "waiters poll, as is usual behind a pooler, with some drivers and pools, or when connections are scarce"
 	}
 	return f
 }
