@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -58,4 +59,21 @@ func TestSilentHostNamesTheLimit(t *testing.T) {
 func TestProxyWithoutServerIsNamed(t *testing.T) {
 	link := servertest.NewLink(t, servertest.Addr(t))
 	wantError(t, shared(t).via(link.Addr()).open().Ping(t.Context()), driver.ErrUnavailable, "proxy")
+}
+
+func TestVerifyCAChecksTheHostOnlyWithoutARootCertificate(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Start(t, pgtest.Options{TLS: true})
+	address, _, _ := strings.Cut(server.URL(t), "?")
+	ping := func(host, root string) error {
+		config, table, err := parseURL(strings.Replace(address, "127.0.0.1", host, 1) + "?sslmode=verify-ca&sslrootcert=" + root)
+		check(t, err)
+		config.ConnConfig.LookupFunc = func(context.Context, string) ([]string, error) { return []string{"127.0.0.1"}, nil }
+		db, err := openPool(config.Config)
+		check(t, err)
+		return place{TB: t}.adopt(newStore(db, table, testutil.Timeout, true), nil).Ping(t.Context())
+	}
+	check(t, ping("other.test", server.CAFile()))
+	wantError(t, ping("other.test", ""), driver.ErrRefused, "verifies the host name")
+	wantError(t, ping("127.0.0.1", ""), driver.ErrRefused, "set sslrootcert")
 }

@@ -3,6 +3,7 @@ package postgresstore
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -92,6 +93,12 @@ func wrongPassword(err error) bool {
 	return sqlState(err) == "28P01" || sqlState(err) == "08P01" && strings.Contains(err.Error(), "authentication failed")
 }
 
+// badCertificate also recognizes the errors of verify-ca, for which pgx checks the certificate itself.
+func badCertificate(err error) bool {
+	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.HostnameError)) ||
+		errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(x509.CertificateInvalidError))
+}
+
 // fromPooler recognizes an error of PgBouncer or Pgpool-II. PostgreSQL names the function that raised it.
 func fromPooler(err error) bool {
 	e, ok := errors.AsType[*pgconn.PgError](err)
@@ -108,7 +115,6 @@ func classify(err error, sent bool) error {
 	is := func(prefixes ...string) bool {
 		return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
 	}
-	_, badCertificate := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
 	case is("40001", "40P01", "55P03"): // serialization failure, deadlock, lock timeout
 		return storeutil.Temporary("%w", sqlstore.ErrConflict)
@@ -138,7 +144,7 @@ func classify(err error, sent bool) error {
 		kind, remedy = errNoConnection, "raise the pooler's limit"
 	case is("53", "57014", "57P03"): // short of resources, statement timeout, starting or stopping
 		kind = storeutil.ErrRefusedForNow
-	case badCertificate:
+	case badCertificate(err):
 		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
 	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):
 		remedy = "enable TLS on the server, or change sslmode"
