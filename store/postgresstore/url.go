@@ -32,6 +32,7 @@ var tuningParams = []string{
 	"reWriteBatchedInserts", "tcpKeepAlive", "stringtype", "targetServerType", "loadBalanceHosts", "preferQueryMode", "binaryTransfer", "autosave", // JDBC
 	"defaultRowFetchSize", "preparedStatementCacheQueries", "assumeMinServerVersion", "useUnicode", "characterEncoding", "autoReconnect",
 	"prepared_statement_cache_size", "max_cached_statement_lifetime", "min_size", "max_size", // asyncpg
+	"max_conns", "max_idle_conns", "max_conn_lifetime", "max_conn_idle_time", // Ory
 }
 
 // libpqOnly matches what libpq accepts and package storeurl does not: a socket directory

@@ -24,13 +24,14 @@ func TestParseURL(t *testing.T) {
 	}
 	for url, want := range map[string]string{
 		"postgres://": `env:filed /env:9 envdb map[] "holdfast_locks"`,
-		" PostgreSQL://u:a#b+%40@[::1]:1/d?table=t\n":                                 `u:a#b+@ ::1:1 d map[] "t"`,
-		"postgresql+psycopg2://u@/d?host=/a:b&table=t":                                `u: /a:b:9 d map[] "t"`,
-		"postgres://u@%2Fsock:1/d?table=S.t":                                          `u: /sock:1 d map[] "S"."t"`,
-		"postgres://:1/?user=a@b&table=t":                                             `a@b: /env:1 envdb map[] "t"`,
-		"postgres://u@127.0.0.1:1,127.0.0.1:2/d?search_path=%22$user%22,b&table=t":    `u: 127.0.0.1:1 d map[search_path:"$user",b] "t"`,
-		"postgres://u@/d?schema=s&pgbouncer=true&connection_limit=1&pool_max_conns=1": `u: /env:9 d map[] "s"."holdfast_locks"`,
-		"postgres://u@/d?gssencmode=disable&keepalives=1&table=t":                     `u: /env:9 d map[] "t"`,
+		" PostgreSQL://u:a#b+%40@[::1]:1/d?table=t\n":                                              `u:a#b+@ ::1:1 d map[] "t"`,
+		"postgresql+psycopg2://u@/d?host=/a:b&table=t":                                             `u: /a:b:9 d map[] "t"`,
+		"postgres://u@%2Fsock:1/d?table=S.t":                                                       `u: /sock:1 d map[] "S"."t"`,
+		"postgres://:1/?user=a@b&table=t":                                                          `a@b: /env:1 envdb map[] "t"`,
+		"postgres://u@127.0.0.1:1,127.0.0.1:2/d?search_path=%22$user%22,b&table=t":                 `u: 127.0.0.1:1 d map[search_path:"$user",b] "t"`,
+		"postgres://u@/d?schema=s&pgbouncer=true&connection_limit=1&pool_max_conns=1":              `u: /env:9 d map[] "s"."holdfast_locks"`,
+		"postgres://u@/d?max_conns=20&max_idle_conns=4&max_conn_lifetime=1h&max_conn_idle_time=1m": `u: /env:9 d map[] "holdfast_locks"`,
+		"postgres://u@/d?gssencmode=disable&keepalives=1&table=t":                                  `u: /env:9 d map[] "t"`,
 	} {
 		config, table, err := parseURL(url)
 		if err != nil {
