@@ -14,7 +14,8 @@ import (
 // A connection may be silent for a quarter of the session timeout, which is too long for a hold
 // with a much shorter TTL. But resuming the session ends the old connection with its requests,
 // which would harm the clients of a slow server. So the store first starts a session that it does
-// not need. That is a write, which a slow server answers after the requests that it already has.
+// not need. That is usually a write, which a slow server answers after the requests that it already
+// has. With localSessionsEnabled it is not, so a slow leader can then end a healthy connection.
 
 // replyGrace allows for replies that leave a server together, and arrive in any order.
 const replyGrace = 250 * time.Millisecond
