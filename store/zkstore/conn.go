@@ -169,7 +169,8 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 	if _, err := binary.Decode(reply[8:], binary.BigEndian, &f); err != nil { // after length and version
 		return nil, errNotZooKeeper
 	}
-	if f.ID == 0 || f.TimeoutMillis <= 0 {
+	// Some servers, such as ClickHouse Keeper, start a new session instead. It would not keep the old one's nodes alive.
+	if f.ID == 0 || f.TimeoutMillis <= 0 || resume.id != 0 && f.ID != resume.id {
 		return nil, zk.ErrSessionExpired
 	}
 	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond

@@ -133,7 +133,12 @@ func (p place) deleteHolder(name string) {
 // endSession ends the session of s from another connection.
 func (p place) endSession(s *Store) {
 	p.tb.Helper()
-	c, err := s.join(hosts.Server{Host: p.server.Addr(), Addr: p.server.Addr()}, current(s).session, testutil.Timeout)
+	p.endGivenSession(s, current(s).session)
+}
+
+func (p place) endGivenSession(s *Store, which session) {
+	p.tb.Helper()
+	c, err := s.join(hosts.Server{Host: p.server.Addr(), Addr: p.server.Addr()}, which, testutil.Timeout)
 	check(p.tb, err)
 	c.Close()
 	c.fail(nil)
