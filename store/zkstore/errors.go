@@ -34,6 +34,7 @@ func ignore(err error, expected ...error) error {
 
 // The client library has no variables for these replies.
 func isUnimplemented(err error) bool { return err.Error() == "unknown error: -6" }
+func needsAuthScheme(err error) bool { return err.Error() == "unknown error: -124" }
 func isOverQuota(err error) bool     { return err.Error() == "unknown error: -125" }
 
 // isRejection reports whether err is a reply that proves that a write had no effect.
@@ -66,8 +67,10 @@ func (s *Store) classify(c *conn, err error) error {
 		return storeutil.Temporary("%w", errNewPassword)
 	case err == zk.ErrNoAuth, err == zk.ErrAuthFailed:
 		return fmt.Errorf("%w: an ACL denies user %q access to the locks in %q; check the password, and that the user has the rights cdrwa", driver.ErrRefused, s.user, s.root)
-	case err.Error() == "unknown error: -124":
+	case needsAuthScheme(err) && s.user == "":
 		return fmt.Errorf("%w: the server requires authentication; give a user and a password (SASL is not supported)", driver.ErrRefused)
+	case needsAuthScheme(err):
+		return fmt.Errorf("%w: the server requires another scheme than a password, such as SASL, which is not supported; add digest to its enforce.auth.schemes", driver.ErrRefused)
 	case err == zk.ErrNoChildrenForEphemerals:
 		return fmt.Errorf("%w: its path has an ephemeral node; use another name", driver.ErrKind)
 	case isOverQuota(err):

@@ -92,3 +92,18 @@ func TestSlowEnsemble(t *testing.T) {
 	defer c.Close(t.Context())
 	check(t, c.Ping(t.Context()))
 }
+
+func TestServerThatRequiresSASL(t *testing.T) {
+	t.Parallel()
+	serverWith := func(schemes string) string {
+		return zktest.Start(t, zktest.Options{Settings: []string{
+			"authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+			"enforce.auth.enabled=true", "enforce.auth.schemes=" + schemes,
+		}}).URL(t)
+	}
+	url := serverWith("sasl")
+	wantError(t, openStore(t, withUser(url, "app:secret")).Ping(t.Context()), holdfast.ErrRefused, "add digest to its enforce.auth.schemes")
+	url = serverWith("sasl,digest")
+	wantError(t, openStore(t, url).Ping(t.Context()), holdfast.ErrRefused, "give a user and a password")
+	grant(t, openStore(t, withUser(url, "app:secret")), request("k"))
+}
