@@ -102,9 +102,6 @@ func (f *fairness) recordHold(start, now time.Time, r driver.Released, maxPoll t
 // limitTurn pauses a client that has had its share of a crowd's round. With a lead of maxLead for
 // each client, the last one would wait for many seconds.
 func (f *fairness) limitTurn(start, now time.Time, waiters int) {
-	if waiters < minCrowd && f.contenders > minCrowd { // The crowd has left.
-		f.contenders = max(waiters+1, 2)
-	}
 	if f.turnStart.IsZero() {
 		f.turnStart = start
 	}

@@ -36,6 +36,33 @@ func (s pollingStore) Release(ctx context.Context, h driver.Hold) (driver.Releas
 	return r, err
 }
 
+// A crowdStore reports a crowd in its first release, and then only the one waiter that is not yielding.
+type crowdStore struct {
+	driver.Store
+	waiters int
+}
+
+func (s *crowdStore) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	r, err := s.Store.Release(ctx, h)
+	r.Waiters, s.waiters = s.waiters, 1
+	return r, err
+}
+
+func TestClientKeepsToItsShareOfACrowdWhoseOtherClientsYield(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a, turns := e.openOn(&crowdStore{e.srv.Store(), 15}, nil), 0
+		for ; len(a.events.of(holdfast.StoodBack)) == 0 && turns < 1000; turns++ {
+			l := e.lock(a, "k", nil)
+			time.Sleep(time.Millisecond)
+			e.unlock(l)
+		}
+		// One of 16 clients is 100 ms ahead after 107 turns, and one of two only after 200.
+		if turns != 107 {
+			e.Errorf("the client yielded after %d turns of 1 ms, want 107", turns)
+		}
+	})
+}
+
 func TestPollingWaiterGetsATurnBesideATightLoop(t *testing.T) {
 	for _, waiters := range []int{1, -1} {
 		for _, hold := range []time.Duration{50 * time.Millisecond, 150 * time.Millisecond, 450 * time.Millisecond, time.Minute} {
