@@ -3,6 +3,7 @@
 package sqlstore
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -64,6 +65,58 @@ func TestFailedNotesDelayTheLineOnce(t *testing.T) {
 			waited := time.Duration(f.longestWait.Load())
 			t.Logf("with %d failed waiters, %.0f grants a second became %.0f, and a wait took %v", failed, before, after, waited)
 			if after < 0.8*before || waited > 4*time.Second {
+				t.Fail()
+			}
+		})
+	}
+}
+
+// tryInALoop starts a client that takes the lock whenever it is free, without standing in line.
+func (f *fleet) tryInALoop() {
+	client, err := holdfast.New(New(&link{oneLock: f.oneLock, fleet: f, trip: time.Millisecond}, driver.Profile{Name: "fake"}), nil)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	f.running.Go(func() {
+		defer client.Close(context.Background())
+		for ; f.ctx.Err() == nil; time.Sleep(time.Millisecond) {
+			_ = client.Mutex("a", nil).TryDo(f.ctx, func(context.Context, *holdfast.Lease) error {
+				time.Sleep(f.turn(0))
+				return nil
+			})
+		}
+	})
+}
+
+// longestGap returns the longest time during d in which no waiter got the lock.
+func (f *fleet) longestGap(d time.Duration) (gap time.Duration) {
+	grants, granted := f.grants.Load(), time.Now()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		gap = max(gap, time.Since(granted))
+		if n := f.grants.Load(); n != grants {
+			grants, granted = n, time.Now()
+		}
+	}
+	return gap
+}
+
+func TestFailedNotesStopTheLineForAtMostSixSeconds(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		turn          time.Duration
+		failed, loops int
+	}{{5 * ms, 38, 0}, {20 * ms, 20, 0}, {20 * ms, 38, 0}, {100 * ms, 38, 0}, {5 * ms, 20, 2}, {5 * ms, 38, 2}} {
+		withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
+			f.turn = func(int64) time.Duration { return c.turn }
+			f.gather(40)
+			time.Sleep(2 * time.Second)
+			f.kill(c.failed)
+			for range c.loops {
+				f.tryInALoop()
+			}
+			gap := f.longestGap(8 * time.Second)
+			t.Logf("with turns of %v, %d failed waiters and %d loops of TryLock, the line stopped for %v", c.turn, c.failed, c.loops, gap)
+			if gap > 6*time.Second {
 				t.Fail()
 			}
 		})

@@ -34,3 +34,17 @@ func TestStatementsPerGrantGrowWithTheLogarithmOfTheFleet(t *testing.T) {
 		}
 	})
 }
+
+// A waiter that pauses often finds a new token but the same place, although nobody ahead has failed.
+func TestLineOfSlowTurnsDoesNotBecomeARace(t *testing.T) {
+	withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
+		f.turn = func(int64) time.Duration { return 50 * time.Millisecond }
+		f.gather(40)
+		time.Sleep(2 * time.Second)
+		grants, statements := f.measure(3 * time.Second)
+		t.Logf("the fleet makes %.0f grants a second, with %.0f statements each", grants, statements/grants)
+		if grants < 14 || statements/grants > 75 {
+			t.Error("want at least 14 grants, with at most 75 statements")
+		}
+	})
+}

@@ -172,7 +172,7 @@ func (p *progress) record(distance int, row Row, now time.Time) {
 		p.moved, p.bypassed = now, 0
 		p.turns += turns
 	} else if row.Token != p.row.Token {
-		p.bypassed += min(now.Sub(p.read), maxPoll)
+		p.bypassed += min(now.Sub(p.read), giveWayPoll)
 	}
 	sameState := row.Token == p.row.Token && row.live() == p.row.live()
 	if !sameState || p.changed.IsZero() {
