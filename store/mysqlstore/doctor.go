@@ -89,7 +89,7 @@ func (v variables) role(primary bool) driver.Finding {
 	case !primary:
 		f.Severity, f.Found = driver.Critical, "the server is read-only"
 		f.Risk, f.Remedy = "No lock can be acquired.", "Connect to the primary."
-	case v["wsrep_on"] == "ON", v["group_replication_single_primary_mode"] == "OFF":
+	case v["wsrep_on"] == "ON", v["group_replication_single_primary_mode"] == "OFF" && v["group_replication_group_name"] != "":
 		f.Found = "the server is one of several primaries in a cluster"
 		f.Risk = "Each node judges expiry by its own clock. A node whose clock is ahead grants a held lock early."
 	case v.number("slaves_running") > 0:

@@ -24,6 +24,15 @@ func TestReplicationThatCanFallBack(t *testing.T) {
 	}
 }
 
+func TestServerIsOneOfSeveralPrimariesOnlyInAGroup(t *testing.T) {
+	for group, want := range map[string]driver.Severity{"": driver.Fine, "g": driver.Warning} {
+		v := variables{"group_replication_group_name": group, "group_replication_single_primary_mode": "OFF"}
+		if f := v.role(true); f.Severity != want {
+			t.Errorf("with the group %q, the finding is %+v", group, f)
+		}
+	}
+}
+
 func TestGroupReplicationWithStaleReads(t *testing.T) {
 	for _, tt := range []struct {
 		group, singlePrimary, consistency string
