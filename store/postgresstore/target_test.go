@@ -254,9 +254,8 @@ func TestSchemaThatIsCreatedAfterTheFirstLoanIsServed(t *testing.T) {
 
 func TestLoanIsRepeatedIfTheFirstHasFailed(t *testing.T) {
 	t.Parallel()
-	p := shared(t)
 	var up atomic.Bool
-	pool := p.appPool(1, func(c *pgxpool.Config) {
+	pool := shared(t).appPool(1, func(c *pgxpool.Config) {
 		c.AfterConnect = func(context.Context, *pgx.Conn) error {
 			if !up.Swap(true) {
 				return errors.New("not yet")
@@ -264,10 +263,12 @@ func TestLoanIsRepeatedIfTheFirstHasFailed(t *testing.T) {
 			return nil
 		}
 	})
-	s := p.borrow(pool)
-	testutil.Eventually(t, "the first loan", up.Load)
+	d := borrowPool(pool.Pool) // A store's cleanup would borrow a connection too.
+	defer d.Close()
+	testutil.Receive(t, "the end of the first loan", d.borrower.firstLoan)
 	release := pool.exhaust()
-	check(t, s.trySoon("a"))
+	_, err := d.query(soon(t), load("status"))
+	check(t, err)
 	release()
 	pool.awaitTarget()
 }
