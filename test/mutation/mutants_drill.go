@@ -10,6 +10,9 @@ var drillMutants = []mutant{
 	{"a drill calls a hold stranded at first sight", test{drill, "TestGrantThatIsOnItsWayIsNotStranded"}, []edit{
 		{drill + "ledger.go", "case a.suspect != fingerprint:", "case false:"},
 	}},
+	{"a drill overlooks the requests that hang at its end", test{drill, "TestStoreOnWhichOnlyNewClientsHangHasNotRecovered"}, []edit{
+		{drill + "ledger.go", "l.openAtStop && isFailure(err)", "false && isFailure(err)"},
+	}},
 	{"a drill's stall excuses a long outage", test{drill, "TestStallDoesNotExcuseTheLeasesThatALongOutageEnded"}, []edit{
 		{drill + "health.go", "stalled && !longOutage", "stalled && (true || !longOutage)"},
 	}},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
@@ -22,7 +23,9 @@ type ledger struct {
 
 	began      time.Time
 	openAtEnd  *interruption // the one that was open when the drill's time was up, or nil
-	unfinished bool          // its requests still failed when the workload stopped
+	openAtStop bool          // it was still open when the workload stopped
+	unfinished bool          // requests still failed then
+	unsettled  bool          // the workload stopped too soon after an interruption
 }
 
 // An account is the state of one name.
@@ -112,6 +115,7 @@ func (l *ledger) call(ctx context.Context, timed bool, f func() error) error {
 		delete(l.health.inFlight, r)
 	} else {
 		l.health.receive(r, err)
+		l.unfinished = l.unfinished || l.openAtStop && isFailure(err) && !errors.Is(err, driver.ErrQuarantine)
 	}
 	return err
 }
@@ -255,12 +259,15 @@ func (l *ledger) noteEnd() {
 	l.openAtEnd = l.health.open
 }
 
-// noteStop records whether that interruption goes on. If so, some pulse fails in each beat.
+// noteStop records whether that interruption goes on. If so, some pulse fails in each beat, or a
+// request hangs. Only its outcome tells that from a slow one, so call judges it.
 func (l *ledger) noteStop() {
+	settled := l.isSettled()
 	defer l.enter()()
 	h := &l.health
-	failing := h.now.Sub(h.troubleAt) <= h.plan.beat+tick
-	l.unfinished = h.open != nil && h.open == l.openAtEnd && failing
+	l.unsettled = !settled // Nothing is checked while the last requests end.
+	l.openAtStop = h.open != nil && h.open == l.openAtEnd
+	l.unfinished = l.openAtStop && h.now.Sub(h.troubleAt) <= h.plan.beat+tick
 }
 
 // result returns the findings.
@@ -270,7 +277,7 @@ func (l *ledger) result() result {
 	h := &l.health
 	r := result{
 		ttl: h.plan.ttl, length: h.now.Sub(l.began), interruptions: h.interruptions, longestPause: h.longest,
-		stalled: h.stalled, blurred: h.blurred, quarantined: !h.quarantine.IsZero(), unsettled: !settled,
+		stalled: h.stalled, blurred: h.blurred, quarantined: !h.quarantine.IsZero(), unsettled: l.unsettled || !settled,
 		unfinished: l.unfinished, stillQuarantined: h.now.Sub(h.quarantine) < recoveryLimit, prefix: h.plan.prefix,
 		noConnection: h.noConnection, store: h.plan.store,
 	}

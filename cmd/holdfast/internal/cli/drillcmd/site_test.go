@@ -1,6 +1,7 @@
 package drillcmd
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -24,6 +25,8 @@ type site struct {
 	store func() driver.Store // for the next client
 	fault func(*drivertest.Faulty)
 	links []*drivertest.Faulty
+
+	connect func(context.Context) error // if set, the next client calls it first
 }
 
 func inSite(t *testing.T, f func(*site)) {
@@ -34,7 +37,15 @@ func inSite(t *testing.T, f func(*site)) {
 	})
 }
 
-func (s *site) dial(_ context.Context, o holdfast.Options) (*holdfast.Client, error) {
+func (s *site) dial(ctx context.Context, o holdfast.Options) (*holdfast.Client, error) {
+	s.mu.Lock()
+	connect := s.connect
+	s.mu.Unlock()
+	if connect != nil {
+		if err := connect(ctx); err != nil {
+			return nil, err
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	link := drivertest.NewFaulty(s.store())
@@ -49,6 +60,16 @@ func (s *site) route(store func() driver.Store) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.store = store
+}
+
+// delayConnecting makes each new client wait for d, and then fail with err unless that is nil.
+func (s *site) delayConnecting(d time.Duration, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.connect = func(ctx context.Context) error {
+		sleep(ctx, d)
+		return cmp.Or(ctx.Err(), err)
+	}
 }
 
 // cut makes all requests fail with err, or hang if that is nil, until the result is called.

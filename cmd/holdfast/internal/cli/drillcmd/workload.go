@@ -293,14 +293,17 @@ func (w *workload) visit() {
 }
 
 func (w *workload) withNewClient(f func(*holdfast.Client)) {
+	if w.running.Err() != nil {
+		return
+	}
 	var c *holdfast.Client
 	err := w.ledger.call(w.running, false, func() (err error) {
-		c, err = w.open(w.running)
+		c, err = w.open(context.Background()) // At the end, its outcome shows whether the store has recovered.
 		return err
 	})
 	if err == nil {
 		f(c)
-		closeAll(c)
+		w.workers.Go(func() { closeAll(c) }) // Waiting for a Close that hangs would look like a recovery.
 	}
 }
 

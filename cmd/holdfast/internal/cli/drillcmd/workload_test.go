@@ -204,6 +204,71 @@ func TestStoreThatDoesNotRecoverIsAFindingWithoutATTL(t *testing.T) {
 	})
 }
 
+// Such clients fail only at their timeout, so most moments have no recent failure.
+func TestStoreOnWhichOnlyNewClientsHangHasNotRecovered(t *testing.T) {
+	for name, hang := range map[string]func(*site){
+		"connecting": func(s *site) { s.delayConnecting(5*time.Second, driver.ErrUnavailable) },
+		"locking": func(s *site) {
+			s.route(func() driver.Store {
+				link := drivertest.NewFaulty(s.server.Store())
+				link.Partition(nil)
+				return link
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for length := 8 * time.Second; length < 20*time.Second; length += 2500 * time.Millisecond {
+				inSite(t, func(s *site) {
+					o := s.drill(defaultTTL, func() { hang(s); time.Sleep(length) })
+					o.want(holdfast.Warning, "had not recovered")
+					o.wantNo("needs a TTL")
+				})
+			}
+		})
+	}
+}
+
+func TestEndWaitsForOneConnectionThatHangs(t *testing.T) {
+	for range 10 { // Only half of the visits connect twice.
+		inSite(t, func(s *site) {
+			w := s.start(defaultTTL)
+			s.delayConnecting(5*time.Second, driver.ErrUnavailable)
+			time.Sleep(1500 * time.Millisecond)
+			began := time.Now()
+			if w.finish(); time.Since(began) > 5*time.Second {
+				s.Errorf("the end took %v", time.Since(began))
+			}
+		})
+	}
+}
+
+func TestSlowConnectionAtAHurriedEndIsNoFinding(t *testing.T) {
+	for _, err := range []error{nil, driver.ErrQuarantine} {
+		inSite(t, func(s *site) {
+			w := s.start(defaultTTL)
+			s.delayConnecting(10*time.Second, err)
+			s.outage(driver.ErrUnavailable, 2*time.Second)
+			time.Sleep(3 * time.Second)
+			w.ledger.noteEnd()
+			r, _ := w.finish()
+			outcome{t: t, result: r}.want(holdfast.Unchecked)
+		})
+	}
+}
+
+func TestWaitForTheLastRequestsDoesNotReplaceTheLastChecks(t *testing.T) {
+	inSite(t, func(s *site) {
+		w := s.start(defaultTTL)
+		s.outage(driver.ErrUnavailable, 2*time.Second)
+		time.Sleep(3 * time.Second)
+		s.delayConnecting(10*time.Second, nil)
+		time.Sleep(1500 * time.Millisecond)
+		w.ledger.noteEnd()
+		r, _ := w.finish()
+		outcome{t: t, result: r}.want(holdfast.Unchecked, "ended too soon")
+	})
+}
+
 func TestInterruptionAfterTheEndIsNoFinding(t *testing.T) {
 	inSite(t, func(s *site) {
 		o := s.drill(defaultTTL, func() {
