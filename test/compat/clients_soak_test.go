@@ -55,6 +55,9 @@ func TestReleaseClients(t *testing.T) {
 				cli{"env", sqliteKind.url(t)}.run(t, 0, "", path, server, "node", tree+"/clients/node/test/redis.test.mjs")
 			})
 		}
+		if v.has(v080) {
+			wrappers["escape"] = ""
+		}
 		for file, wrapper := range wrappers {
 			t.Run(string(v)+"/node/"+file, func(t *testing.T) {
 				t.Parallel()

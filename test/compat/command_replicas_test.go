@@ -201,6 +201,18 @@ func testOverdueManualRun(t *testing.T, c cli) {
 	}
 }
 
+func testTicksMissedBeforeAManualRun(t *testing.T, c cli) {
+	ticks := yearly(3)
+	missed := schedule.MustParse(ticks).Tick(time.Now().AddDate(-2, 0, 0))
+	jobs, err := record.StoreOf(open(t, c.url, holdfast.Options{Timeout: testutil.Timeout}), "shop")
+	must(t, err)
+	must(t, jobs.UpdateJob(t.Context(), "shop/job", 0, func(job *record.JobState, now time.Time) {
+		job.SetSchedule(missed.Schedule, missed.Time, missed.Next, now)
+	}))
+	file := servertest.WriteFile(t, t.TempDir(), "crontab", crontabLine("--name job", ticks, "true"))
+	checkFields(t, c.run(t, 0, "cron --json --run job shop", file).event(t, "missed"), "name=shop/job tick:time last_tick:time message:string")
+}
+
 // With different keys, replicas of two releases would both report the ticks.
 func testKeyOfMissedTicks(t *testing.T, c cli) {
 	soakOnly(t, "a daemon takes seconds to report missed ticks")

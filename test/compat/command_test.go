@@ -57,6 +57,7 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"drill-names": testDrillNames, "reboot": testReboot, "orphans": testOrphansAndRefusals, "overdue-run": testOverdueManualRun,
 		"missed-key": testKeyOfMissedTicks, "misuse": testMisuseWarnings, "doctor": testClusterFailoverTime,
 	},
+	v080: {"missed-before-run": testTicksMissedBeforeAManualRun},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.

@@ -132,8 +132,8 @@ func TestFixtures(t *testing.T) {
 func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	kinds := kindsOf(v)
-	// These releases changed the common records and little else, so the gate checks few stores.
-	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}}[v]
+	// These releases changed little besides the common records, so the gate checks few stores.
+	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}, v080: {hashKind}}[v]
 	if brief = brief && !testutil.Soak; brief {
 		kinds = few
 	}

@@ -20,6 +20,7 @@ const (
 	v050    version = "v0.5.0"
 	v060    version = "v0.6.0"
 	v070    version = "v0.7.0"
+	v080    version = "v0.8.0"
 	current version = "current"
 )
 

@@ -108,7 +108,7 @@ const (
 const semaphoreLimit = 2000
 
 // LatestRelease is the version whose speed the working tree must keep.
-var LatestRelease = Contestant{Name: "v0.7.0", Library: "Holdfast", Commit: "70bd0ce8f36ea6fdc44698792b6206e51f6da5b4"}
+var LatestRelease = Contestant{Name: "v0.8.0", Library: "Holdfast", Commit: "2e4855f84f4a17569ba7337317a60d5b61f1fb49"}
 
 // CronRelease is the first version with holdfast cron, to which its target refers.
 var CronRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}
