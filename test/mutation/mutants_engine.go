@@ -207,6 +207,9 @@ var engineMutants = []mutant{
 	{"two clients that take turns starve a third", test{engine, "TestFairShare"}, []edit{
 		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
 	}},
+	{"a client forgets the contenders that yield", test{engine, "TestClientKeepsToItsShareOfACrowdWhoseOtherClientsYield"}, []edit{
+		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "max(r.Waiters+1, 2)"},
+	}},
 	{"a grant goes to a waiter with other options", test{engine, "TestGrantPassesToNextWaiter"}, []edit{
 		{engine + "queue.go", "if w.cfg != *h.cfg {", "if false {"},
 	}},

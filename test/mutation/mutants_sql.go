@@ -62,6 +62,9 @@ var sqlMutants = []mutant{
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
 	}},
+	{"a line of slow turns becomes a race", test{sqlstore, "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
+		{sqlstore + "line.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), maxPoll)"},
+	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "store.go", " Spare: spare,", ""},
 	}},
