@@ -8,14 +8,14 @@ import "github.com/holdfast-go/holdfast/driver"
 
 // checkNoSemaphore returns a *driver.KindError if the lock with the queue q is in use as a
 // semaphore.
-func (c *conn) checkNoSemaphore(e *entry, q queue) error {
+func (c *conn) checkNoSemaphore(e *entry, q queue, wanted driver.Kind) error {
 	if q.semaphore && !e.kindChecked {
 		tickets, permits, err := c.readSemaphore(e.dir)
 		if err != nil {
 			return err
 		}
 		if len(tickets)+len(permits) > 0 {
-			return &driver.KindError{InUse: driver.Permit, Wanted: e.ticket.kind()}
+			return &driver.KindError{InUse: driver.Permit, Wanted: wanted}
 		}
 	}
 	e.kindChecked = true

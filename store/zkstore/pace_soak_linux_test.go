@@ -29,14 +29,20 @@ func clientWithLeader(t *testing.T, url string, o *holdfast.Options) *holdfast.C
 	return c
 }
 
-func TestSteadyCallsOutlastASlowDisk(t *testing.T) {
+// serverWithSlowDisk starts a server. The function from flush makes each of its flushes take that long.
+func serverWithSlowDisk(t *testing.T) (server *zktest.Server, flush func(ms string) func()) {
 	testutil.NeedCommand(t, "gcc")
 	shim, delay := filepath.Join(t.TempDir(), "slowdisk.so"), filepath.Join(t.TempDir(), "delay")
 	check(t, exec.Command("gcc", "-shared", "-fPIC", "-o", shim, "testdata/slowdisk.c").Run())
 	t.Setenv("LD_PRELOAD", shim)
 	t.Setenv("SLOW_DISK", delay)
-	flush := func(ms string) func() { return func() { check(t, os.WriteFile(delay, []byte(ms), 0o600)) } }
-	c := clientWithLeader(t, zktest.Start(t, zktest.Options{Defaults: true}).URL(t), nil)
+	flush = func(ms string) func() { return func() { check(t, os.WriteFile(delay, []byte(ms), 0o600)) } }
+	return zktest.Start(t, zktest.Options{Defaults: true}), flush
+}
+
+func TestSteadyCallsOutlastASlowDisk(t *testing.T) {
+	server, flush := serverWithSlowDisk(t)
+	c := clientWithLeader(t, server.URL(t), nil)
 	traffic.Steady(t, c, 60,
 		traffic.Phase{Name: "fast", Seconds: 4, Percent: 95},
 		traffic.Phase{Name: "slow", Begin: flush("200"), Seconds: 20, Percent: 95},

@@ -23,11 +23,13 @@ type parent struct {
 	used    time.Time
 
 	semaphore bool // this client has used it as one
+	contended bool // other owners were in the way, or may be; see lookAtQueue
 }
 
 // observe records the state of the node, at a time when the client had own children.
 func (p *parent) observe(stat *zk.Stat, own int32) {
 	p.version, p.quiet = stat.Version, stat.DataLength == 0 && stat.NumChildren == own
+	p.contended = stat.NumChildren >= own+2 // a ticket has two nodes, and a marker only one
 }
 
 // A parentCache holds the parents of recently released locks, by path.
@@ -42,6 +44,12 @@ func (pc *parentCache) take(dir string) (parent, bool) {
 	p, ok := pc.idle[dir]
 	delete(pc.idle, dir)
 	return p, ok
+}
+
+func (pc *parentCache) contended(dir string) bool {
+	pc.mu.Lock()
+	defer pc.mu.Unlock()
+	return pc.idle[dir].contended
 }
 
 func (pc *parentCache) put(dir string, p parent) {

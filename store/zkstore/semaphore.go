@@ -33,6 +33,11 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 		return err
 	}
 	fresh := e.ticket.node == "" // reads that follow a write are up to date
+	if fresh && !r.Queue && s.parents.contended(e.dir) {
+		if err := c.lookAtPermits(e, r); err != nil {
+			return err
+		}
+	}
 	if fresh {
 		if err := s.joinSemaphore(c, e, r, acl); err != nil {
 			return err
@@ -43,6 +48,7 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 	}
 	for {
 		u, err := c.readUsage(e)
+		e.parent.contended = !u.fits(e.ticket)
 		switch {
 		case err != nil:
 			return err
@@ -58,13 +64,38 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 			}
 			e.position = queuePosition{} // the ticket or the container is gone; the next read shows which
 		case fresh:
-			return c.describeShortage(e, u, r.Queue)
+			return c.describeShortage(e.dir, e.ticket, u, r.Queue)
 		default:
 			if fresh, err = true, c.barrier(); err != nil {
 				return err
 			}
 		}
 	}
+}
+
+// lookAtPermits is like lookAtQueue for a semaphore. It leaves it to a ticket to find out whether
+// the limit or the kind is wrong, and what is free while permits change hands.
+func (c *conn) lookAtPermits(e *entry, r driver.Request) (err error) {
+	if err := c.barrier(); err != nil {
+		return err
+	}
+	var u usage
+	if u.permitState, err = c.readPermitState(e.dir); err != nil {
+		return err
+	}
+	t := ticket{permits: r.Permits, capacity: r.Capacity}
+	if u.earlier, err = c.readSemaphoreNodes(e.dir, ticketsNode); err != nil || u.fits(t) ||
+		u.held > 0 && t.conflicts(u.latest) || slices.ContainsFunc(u.earlier, t.conflicts) {
+		return err
+	}
+	if u.held == 0 {
+		if q, err := c.readQueue(e.dir); err != nil || len(q.tickets)+len(q.markers) > 0 {
+			return err
+		}
+	} else if again, err := c.readPermitState(e.dir); err != nil || again.pzxid != u.pzxid {
+		return err
+	}
+	return c.describeShortage(e.dir, t, u, false)
 }
 
 // joinSemaphore creates the entry's ticket.

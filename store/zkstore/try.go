@@ -132,7 +132,7 @@ func (s *Store) takeLock(c *conn, e *entry, r driver.Request) (err error) {
 		err = c.recoverTicket(e)
 	}
 	if err == nil && e.ticket.node == "" {
-		alone, err = s.createTicket(c, e, r.Kind)
+		alone, err = s.createTicket(c, e, r)
 		e.kindChecked = alone
 	}
 	if err == nil && !alone {
@@ -151,19 +151,25 @@ func (s *Store) takeLock(c *conn, e *entry, r driver.Request) (err error) {
 }
 
 // createTicket joins the queue. It reports whether the lock is known to have no other
-// children.
-func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, err error) {
+// children. It returns a *driver.Busy for a request that is refused without a ticket.
+func (s *Store) createTicket(c *conn, e *entry, r driver.Request) (alone bool, err error) {
 	acl, err := s.nodeACL(c)
 	if err != nil {
 		return false, err
 	}
 	prefix := e.dir + "/" + nodePrefix + e.owner
-	node, twin := suffixes(kind)
+	node, twin := suffixes(r.Kind)
 	var known bool
 	e.parent, known = s.parents.take(e.dir)
 	for {
 		if !known {
 			if e.parent, err = s.prepareParent(c, e.dir, acl); err != nil {
+				return false, err
+			}
+		}
+		if e.parent.contended && !r.Queue && r.Kind != driver.Read {
+			if err := c.lookAtQueue(e, r.Kind); err != nil {
+				s.parents.put(e.dir, e.parent)
 				return false, err
 			}
 		}
@@ -195,6 +201,27 @@ func (s *Store) createTicket(c *conn, e *entry, kind driver.Kind) (alone bool, e
 		}
 		return e.parent.quiet && sequence(e.ticket.twin) <= lastSequence, nil
 	}
+}
+
+// lookAtQueue returns a *driver.Busy if the lock has tickets. The ticket of a refused request would
+// refuse the next, so frequent requests could otherwise keep a free lock from everybody. It leaves
+// a marker to checkFront, because only a new ticket shows the leader's time.
+func (c *conn) lookAtQueue(e *entry, kind driver.Kind) error {
+	if err := c.barrier(); err != nil { // a follower may not have seen a release yet
+		return err
+	}
+	q, err := c.readQueue(e.dir)
+	if err != nil || q.parent.Czxid == 0 { // the node may be gone
+		return err
+	}
+	if e.parent.observe(q.parent, 0); len(q.tickets) == 0 || len(q.formerHolders()) > 0 {
+		return nil
+	}
+	if err := c.checkNoSemaphore(e, q, kind); err != nil {
+		return err
+	}
+	first, last := q.tickets[0], q.tickets[len(q.tickets)-1]
+	return &driver.Busy{Owner: first.owner, Kind: first.kind(), Left: -1, Seen: obstacle{path: e.dir + "/" + last.node}}
 }
 
 // recoverTicket finds the ticket after a write whose reply was lost. A ticket of an expired
@@ -235,12 +262,13 @@ func (c *conn) checkFront(e *entry, r driver.Request) error {
 	if position < 0 {
 		return driver.ErrGone
 	}
-	if err := c.checkNoSemaphore(e, q); err != nil {
+	if err := c.checkNoSemaphore(e, q, r.Kind); err != nil {
 		return err
 	}
 	e.parent.observe(q.parent, 2)
 	e.parent.quiet = e.parent.quiet && !e.waited
 	front := position < q.front
+	e.parent.contended = !front
 	if e.token == 0 && (r.Queue || front || len(q.markers) > 0) {
 		if err := c.readToken(e); err != nil {
 			return err
@@ -250,7 +278,7 @@ func (c *conn) checkFront(e *entry, r driver.Request) error {
 	if front && !e.marked {
 		former = q.markers // a repeated Try must not pass the marker of its own Release
 	}
-	m, err := c.findMarker(e.dir, former, now, front)
+	m, err := c.findMarker(e.dir, former, now, front || !r.Queue) // an expired marker would disable lookAtQueue
 	if err != nil || m == nil && front {
 		return err
 	}

@@ -118,12 +118,12 @@ func (c *conn) checkCapacity(e *entry, u usage) (err error) {
 }
 
 // describeShortage returns the *driver.Busy for a ticket that does not fit.
-func (c *conn) describeShortage(e *entry, u usage, queued bool) error {
-	holder, err := c.findHolder(e.dir, u)
+func (c *conn) describeShortage(dir string, t ticket, u usage, queued bool) error {
+	holder, err := c.findHolder(dir, u)
 	if err != nil {
 		return err
 	}
-	busy := &driver.Busy{Owner: holder.owner, Kind: driver.Permit, Left: -1, Seen: newShortage(e.dir, e.ticket, u)}
+	busy := &driver.Busy{Owner: holder.owner, Kind: driver.Permit, Left: -1, Seen: newShortage(dir, t, u)}
 	if queued {
 		busy.Position = len(u.earlier) + 1
 	}

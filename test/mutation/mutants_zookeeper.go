@@ -25,4 +25,10 @@ var zookeeperMutants = []mutant{
 	{"ZooKeeper takes a waiter's token from the clock", test{zookeeper, "TestTokensGrowInGrantOrder"}, []edit{
 		{zookeeper + "try.go", "= stat.Czxid", "= stat.Ctime"},
 	}},
+	{"ZooKeeper's refused tries refuse each other", test{zookeeper, "TestRefusedTryTakesNoTicket"}, []edit{
+		{zookeeper + "try.go", "e.parent.contended && !r.Queue", "false && !r.Queue"},
+	}},
+	{"ZooKeeper refuses a try for a permit that was released", test{zookeeper, "TestTryDoesNotCountReleasedPermitBesideLaterTicket"}, []edit{
+		{zookeeper + "semaphore.go", "again.pzxid != u.pzxid", "again.pzxid < u.pzxid"},
+	}},
 }
