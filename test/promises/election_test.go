@@ -29,7 +29,14 @@ func TestLeaderIsNamedAfterErasure(t *testing.T) {
 func TestLeaderIsNamedAfterTokensStartAgain(t *testing.T) {
 	run := func(t *testing.T, store stores.Store) {
 		trial := store.Prepare(t, stores.EmptyRestart)
-		leaderIsNamedAfter(newSite(t, trial.Deployment), trial.Inject)
+		s := newSite(t, trial.Deployment)
+		c := s.client()
+		for range 2000 { // Failing campaigns use up tokens too, and must not catch up.
+			servertest.Check(t, kind{name: "leader", mode: mutex}.hold(t.Context(), c, 0))
+		}
+		if before, after := leaderIsNamedAfter(s, trial.Inject); after >= before {
+			t.Errorf("the leader's token went from %d to %d, want a smaller one", before, after)
+		}
 	}
 	for _, store := range append(stores.Virtual(), stores.Topologies()...) {
 		switch {
@@ -41,8 +48,9 @@ func TestLeaderIsNamedAfterTokensStartAgain(t *testing.T) {
 	}
 }
 
-// leaderIsNamedAfter loses the data under a leader and a waiting candidate.
-func leaderIsNamedAfter(s *site, lose func()) {
+// leaderIsNamedAfter loses the data under a leader and a waiting candidate, and returns the tokens
+// of that leader and the next.
+func leaderIsNamedAfter(s *site, lose func()) (before, after int64) {
 	const limit = 35 * time.Second
 	ctx, stop := context.WithCancel(s.within(5 * time.Minute))
 	var candidates sync.WaitGroup
@@ -50,9 +58,6 @@ func leaderIsNamedAfter(s *site, lose func()) {
 	defer stop()
 
 	holder, observer := s.client(), s.client().Election("leader", nil)
-	for range 100 { // The later tokens must not reach the first leader's.
-		servertest.Check(s, kind{name: "leader", mode: mutex}.hold(ctx, holder, 0))
-	}
 	type term struct {
 		*holdfast.Lease
 		value string
@@ -87,8 +92,7 @@ func leaderIsNamedAfter(s *site, lose func()) {
 		now := latest.Load()
 		named, err := observer.Leader(ctx)
 		if first.Check() != nil && now.Check() == nil && named.Value == now.value && named.Token == now.Token() {
-			s.Logf("the token went from %d to %d", first.Token(), now.Token())
-			return
+			return first.Token(), now.Token()
 		}
 		if time.Since(open) > limit {
 			s.Fatalf("after %v, Leader returned %+v, %v; the latest term is that of %s, and its Check returned %v", limit, named, err, now.value, now.Check())
