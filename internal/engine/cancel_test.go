@@ -463,6 +463,7 @@ func TestSlowRequestsStayInlineOnlyInBatches(t *testing.T) {
 			defer c.Close(e.Context())
 			for range 2 {
 				e.unlock(e.must(c.Mutex("k", nil).Lock(e.Context())))
+				synctest.Wait() // Otherwise the first acquisition may still run, and serve the second call.
 			}
 			if s.inline[1] != batches {
 				t.Errorf("batches = %t, but inline = %v", batches, s.inline)
