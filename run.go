@@ -249,6 +249,13 @@ func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started
 	late, cancel := context.WithTimeout(ctx, 2*l.handle.Config().TTL)
 	defer cancel()
 	records := r.client.records
+	// After a restored backup, a later run can have a lower version. The read is not repeated, and
+	// its failure is ignored, because a report that comes too late lets the tick run again.
+	if errors.Is(l.handle.Err(), ErrLost) {
+		if stored, _ := records.Get(context.Background(), r.Name(), 0); stored.Started.After(r.record.Started) {
+			return nil
+		}
+	}
 	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
 	for _, ctx := range []context.Context{l.Context(), late} {
 		if err == nil || errors.Is(l.handle.Err(), ErrNotHeld) {

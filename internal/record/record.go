@@ -110,13 +110,13 @@ func (r Record) Check(wanted Kind) error {
 }
 
 // NextVersion returns the version of the record that replaces r by compare-and-set, as those
-// of runs and latches do. It comes from the clock, so that it is above those that have expired or
-// that a restored backup lacks. A leader's versions follow from its token instead.
+// of runs and latches do. A first version comes from the clock, so that it is above those of an
+// earlier record that has expired. A leader's versions follow from its token instead.
 func (r Record) NextVersion() int64 {
-	if r.Kind == Latch && r.Version != 0 { // Its later versions count its updates.
-		return r.Version + 1
+	if r.Version == 0 {
+		return max(time.Now().UnixMicro(), 1)
 	}
-	return max(time.Now().UnixMicro(), r.Version+1)
+	return r.Version + 1
 }
 
 // String returns the kind with an article, for messages.
