@@ -132,6 +132,23 @@ func TestWrappedClusterKeepsEpochRecord(t *testing.T) {
 	e.checkIncreasing(floor, e.nextToken(c, "k"))
 }
 
+func TestNewDialsNoNodeOfAWrappedCluster(t *testing.T) {
+	t.Parallel()
+	cluster := redis.NewClusterClient(&redis.ClusterOptions{
+		Addrs: []string{"127.0.0.1:1"},
+		Dialer: func(context.Context, string, string) (net.Conn, error) {
+			t.Error("New has called the dialer")
+			return nil, net.ErrClosed
+		},
+	})
+	defer cluster.Close()
+	c, err := redisstore.New(wrappedClient{cluster}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Close(canceledContext())
+}
+
 func TestUnsafeWrappedClients(t *testing.T) {
 	t.Parallel()
 	ring := redis.NewRing(&redis.RingOptions{Addrs: map[string]string{"a": redistest.Shared(t).Addr()}})

@@ -2,6 +2,7 @@ package dial
 
 import (
 	"context"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -38,14 +39,22 @@ func HasSeveralServers(rdb redis.UniversalClient) (several bool) {
 }
 
 // IsRing reports whether rdb is or wraps a redis.Ring, the only client that cannot
-// create a subscription without channels. It sends no request.
+// create a subscription without channels. Before go-redis 9.24, it panics. IsRing sends no request.
 func IsRing(rdb redis.UniversalClient) (ring bool) {
 	if _, ok := rdb.(*redis.Ring); ok || !HasSeveralServers(rdb) {
 		return ok
 	}
-	defer func() { ring = recover() != nil }()
-	_ = rdb.Subscribe(context.Background()).Close()
-	return false
+	defer func() { ring = recover() != nil || ring }()
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	// A cluster client would call its dialer for the ping below. It refuses these keys at once.
+	if err := rdb.Watch(ctx, func(*redis.Tx) error { return nil }, "a", "b"); err != nil && strings.Contains(err.Error(), "same slot") {
+		return false
+	}
+	sub := rdb.Subscribe(ctx)
+	defer sub.Close()
+	err := sub.Ping(ctx)
+	return err != nil && strings.Contains(err.Error(), "at least one channel")
 }
 
 // CloneOptions copies the address and credentials of o and calls ApplyDefaults.
