@@ -20,6 +20,7 @@ type clusterClient interface {
 	MasterForKey(ctx context.Context, key string) (*redis.Client, error)
 	ForEachMaster(ctx context.Context, f func(context.Context, *redis.Client) error) error
 	ReloadState(ctx context.Context)
+	Subscribe(ctx context.Context, channels ...string) *redis.PubSub
 }
 
 // A clusterRouter keeps the nodes of a Redis Cluster.
@@ -153,6 +154,10 @@ func (r *clusterRouter) clientClosed() bool {
 	master, err := r.client.(clusterClient).MasterForKey(ctx, "any")
 	if err == nil {
 		err = master.Ping(ctx).Err()
+	} else if errors.Is(err, context.Canceled) { // It has no slot map, and go-redis 9.24 has looked no further.
+		sub := r.client.(clusterClient).Subscribe(ctx)
+		defer sub.Close()
+		err = sub.Ping(ctx)
 	}
 	return errors.Is(err, redis.ErrClosed)
 }
