@@ -83,8 +83,7 @@ func (h *home) learn(pool *pgxpool.Pool) <-chan struct{} {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	h.stop, h.stopped = stop, make(chan struct{})
-	stat := pool.Stat()
-	full := stat.AcquiredConns()+stat.ConstructingConns() == stat.MaxConns()
+	full := pool.Stat().AcquiredConns() == pool.Stat().MaxConns()
 	placed, markPlaced := context.WithTimeout(ctx, placeTimeout)
 	go func() {
 		defer stop()

@@ -29,6 +29,20 @@ func TestPoolThatIsFilledRightAfterNewHasLentAConnection(t *testing.T) {
 	}
 }
 
+func TestPoolThatOpensItsMinimumIsNotFull(t *testing.T) {
+	t.Parallel()
+	p, link := linked(t)
+	link.Stall()
+	defer link.Heal()
+	pool := p.appPool(1, func(c *pgxpool.Config) { c.MinConns = 1 })
+	testutil.Eventually(t, "the login", func() bool { return pool.Stat().ConstructingConns() == 1 })
+	d := borrowPool(pool.Pool)
+	defer d.Close()
+	if d.borrower.firstLoan == nil {
+		t.Error("New has not waited for the loan to take its place")
+	}
+}
+
 func TestLoanHasItsPlaceBeforeTheServerReplies(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(*appPool){
