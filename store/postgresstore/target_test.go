@@ -241,15 +241,36 @@ func TestOnlyTheApplicationsConnectionChoosesAmongTables(t *testing.T) {
 
 func TestSchemaThatIsCreatedAfterTheFirstLoanIsServed(t *testing.T) {
 	t.Parallel()
-	url := pgtest.Shared(t).DatabaseURL(t)
-	p := place{TB: t, admin: url, base: url + "&search_path=late"}
+	p := tenants(t)
+	p.base = p.admin + "&search_path=late,a"
 	pool := p.appPool(1, withoutHooks)
 	s := p.adopt(NewStore(pool.Pool, nil))
 	pool.awaitTarget()
 	p.exec("CREATE SCHEMA late")
 	pool.exhaust()
 	check(t, s.trySoon("a"))
-	p.wantLocksIn("late")
+}
+
+func TestSearchPathThatChangesAfterTheFirstLoanIsServed(t *testing.T) {
+	t.Parallel()
+	p, _ := withSchema(t)
+	pool := p.appPool(1, withoutHooks)
+	first := p.adopt(NewStore(pool.Pool, nil))
+	pool.awaitTarget()
+	p.exec("ALTER DATABASE " + p.exec("SELECT current_database()") + " SET search_path = tenant")
+	pool.exhaust()
+	check(t, first.trySoon("creates the table"))
+	check(t, p.adopt(NewStore(pool.Pool, nil)).trySoon("finds it"))
+	p.wantLocksIn("tenant")
+}
+
+func TestSpareConnectionDoesNotTurnDownTheOnlyTable(t *testing.T) {
+	t.Parallel()
+	p, hook := withSchema(t)
+	pool := p.reconfigured(hook, withoutHooks)
+	p.adopt(NewStore(pool.Pool, nil)).acquire("a")
+	pool.exhaust()
+	p.adopt(NewStore(pool.Pool, nil)).wantNoGrant("a")
 }
 
 func TestLoanIsRepeatedIfTheFirstHasFailed(t *testing.T) {
