@@ -70,7 +70,7 @@ func (s *Store) classify(c *conn, err error) error {
 	case needsAuthScheme(err) && s.user == "":
 		return fmt.Errorf("%w: the server requires authentication; give a user and a password (SASL is not supported)", driver.ErrRefused)
 	case needsAuthScheme(err):
-		return fmt.Errorf("%w: the server requires another scheme than a password, such as SASL, which is not supported; add digest to its enforce.auth.schemes", driver.ErrRefused)
+		return fmt.Errorf("%w: the server requires another scheme than a password, such as SASL, which is not supported; add digest to its enforce.auth.schemes, and remove any sessionRequireClientSASLAuth", driver.ErrRefused)
 	case err == zk.ErrNoChildrenForEphemerals:
 		return fmt.Errorf("%w: its path has an ephemeral node; use another name", driver.ErrKind)
 	case isOverQuota(err):
