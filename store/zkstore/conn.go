@@ -170,7 +170,8 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 		return nil, errNotZooKeeper
 	}
 	// Some servers, such as ClickHouse Keeper, start a new session instead. It would not keep the old one's nodes alive.
-	if f.ID == 0 || f.TimeoutMillis <= 0 || resume.id != 0 && f.ID != resume.id {
+	replaced := resume.id != 0 && f.ID != resume.id
+	if f.ID == 0 || f.TimeoutMillis <= 0 || replaced {
 		return nil, zk.ErrSessionExpired
 	}
 	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond

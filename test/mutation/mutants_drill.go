@@ -11,7 +11,7 @@ var drillMutants = []mutant{
 		{drill + "ledger.go", "case a.suspect != fingerprint:", "case false:"},
 	}},
 	{"a drill overlooks the requests that hang at its end", test{drill, "TestStoreOnWhichOnlyNewClientsHangHasNotRecovered"}, []edit{
-		{drill + "ledger.go", "l.openAtStop && isFailure(err)", "false && isFailure(err)"},
+		{drill + "ledger.go", "l.openAtStop && failed", "false && failed"},
 	}},
 	{"a drill's stall excuses a long outage", test{drill, "TestStallDoesNotExcuseTheLeasesThatALongOutageEnded"}, []edit{
 		{drill + "health.go", "stalled && !longOutage", "stalled && (true || !longOutage)"},

@@ -54,10 +54,10 @@ var sqlMutants = []mutant{
 		{postgres + "target.go", "own.database != spare.database", "false"},
 	}},
 	{"a spare connection may have any search path", test{postgres, "TestSparePoolOfAReusedConfigGrantsNoHeldLock"}, []edit{
-		{postgres + "borrow.go", "own.path != spare.path", "false"},
+		{postgres + "borrow.go", "own.path == spare.path", "true"},
 	}},
 	{"a spare connection may choose among lock tables", test{postgres, "TestOnlyTheApplicationsConnectionChoosesAmongTables"}, []edit{
-		{postgres + "borrow.go", "own == nil || own.path", "own != nil && own.path"},
+		{postgres + "borrow.go", "own != nil && (own.path", "own == nil || (own.path"},
 	}},
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},

@@ -115,7 +115,10 @@ func (l *ledger) call(ctx context.Context, timed bool, f func() error) error {
 		delete(l.health.inFlight, r)
 	} else {
 		l.health.receive(r, err)
-		l.unfinished = l.unfinished || l.openAtStop && isFailure(err) && !errors.Is(err, driver.ErrQuarantine)
+		failed := isFailure(err) && !errors.Is(err, driver.ErrQuarantine)
+		if l.openAtStop && failed {
+			l.unfinished = true
+		}
 	}
 	return err
 }
