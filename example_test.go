@@ -89,11 +89,13 @@ func ExampleMutex_Do() {
 	defer locks.Close(context.WithoutCancel(ctx))
 
 	invoice := locks.Mutex("lock:invoice:42", &holdfast.MutexOptions{Wait: 5 * time.Second})
+	started := false
 	err = invoice.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		started = true
 		return charge(ctx, lease.Token())
 	})
 	switch {
-	case errors.Is(err, holdfast.ErrHeld):
+	case !started && errors.Is(err, holdfast.ErrHeld): // The work may return the ErrHeld of another lock.
 		fmt.Println("the invoice is busy")
 	case errors.Is(err, holdfast.ErrLost):
 		fmt.Println("another holder may have charged it too")

@@ -53,10 +53,12 @@ func importBefore(ctx context.Context, locker *redislock.Client) error {
 }
 
 func importAfter(ctx context.Context, locks *holdfast.Client) error {
+	started := false
 	err := locks.Mutex("import", nil).TryDo(ctx, func(ctx context.Context, _ *holdfast.Lease) error {
+		started = true
 		return runImport(ctx)
 	})
-	if errors.Is(err, holdfast.ErrHeld) {
+	if !started && errors.Is(err, holdfast.ErrHeld) {
 		return nil // another process is importing
 	}
 	return err

@@ -22,6 +22,7 @@ type backend struct {
 	runs     atomic.Int64 // how often the work has started
 	blocked  atomic.Bool  // keeps the work from ending
 	failNext atomic.Bool
+	inner    atomic.Value // the name of a lock that the work asks for, if any
 
 	closed     atomic.Int64 // how many answers have ended
 	closedLate atomic.Int64 // how many of them had no lock by then
@@ -43,6 +44,8 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		b.value.Store(value)
 	case "work":
 		b.work(r)
+	case "inner":
+		reply, _ = b.inner.Load().(string)
 	case "build":
 		reply = b.build(r)
 	case "build-if-missing":

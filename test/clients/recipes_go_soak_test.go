@@ -29,13 +29,15 @@ func addCredit(ctx context.Context, locks *holdfast.Client, email string, amount
 }
 
 func submit(ctx context.Context, locks *holdfast.Client, cart int) (status int, err error) {
+	started := false
 	err = locks.TryDo(ctx, fmt.Sprint("lock:submit:", cart), func(ctx context.Context, _ *holdfast.Lease) error {
+		started = true
 		return placeOrder(ctx, cart)
 	})
 	switch {
 	case err == nil:
 		return http.StatusCreated, nil
-	case errors.Is(err, holdfast.ErrHeld):
+	case !started && errors.Is(err, holdfast.ErrHeld): // The work may return the ErrHeld of another lock.
 		return http.StatusConflict, nil
 	default:
 		return http.StatusInternalServerError, err
@@ -44,10 +46,12 @@ func submit(ctx context.Context, locks *holdfast.Client, cart int) (status int, 
 
 func importUnlessRunning(ctx context.Context, locks *holdfast.Client) error {
 	mutex := locks.Mutex("lock:import", &holdfast.MutexOptions{MaxHold: time.Hour})
+	started := false
 	err := mutex.TryDo(ctx, func(ctx context.Context, _ *holdfast.Lease) error {
+		started = true
 		return importOrders(ctx)
 	})
-	if held, ok := errors.AsType[*holdfast.HeldError](err); ok && held.Name == mutex.Name() {
+	if !started && errors.Is(err, holdfast.ErrHeld) {
 		return nil // An earlier run has this lock.
 	}
 	return err

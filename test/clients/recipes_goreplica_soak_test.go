@@ -21,11 +21,15 @@ import (
 // goReplicaVariable makes TestRecipesWorkInSeveralProcesses run that service.
 const goReplicaVariable = "HOLDFAST_TEST_REPLICA"
 
+// replicaLocks is the client of that service, for work that takes a lock itself.
+var replicaLocks *holdfast.Client
+
 func serveGoRecipes() error {
 	locks, err := holdfast.Open(context.Background(), os.Getenv("HOLDFAST_STORE"), &holdfast.Options{NoPing: true})
 	if err != nil {
 		return err
 	}
+	replicaLocks = locks
 	mux := http.NewServeMux()
 	for path, limit := range map[string]time.Duration{"/chats": 5 * time.Minute, "/brief/chats": briefHold} {
 		mux.HandleFunc(path+"/{id}", func(w http.ResponseWriter, r *http.Request) {
@@ -88,13 +92,25 @@ func tellBackend(path string) error {
 	return err
 }
 
+// workWithInnerLock does the work, and then asks for the lock that the backend names.
+func workWithInnerLock(ctx context.Context) error {
+	if err := tellBackend("/work"); err != nil {
+		return err
+	}
+	_, name, err := fetch(os.Getenv("BACKEND") + "/inner")
+	if name == "" {
+		return err
+	}
+	return replicaLocks.TryDo(ctx, name, func(context.Context, *holdfast.Lease) error { return nil })
+}
+
 func readCredit(context.Context, string) (int, error) { return askBackend("/read") }
 func writeCredit(_ context.Context, _ string, credit int) error {
 	return tellBackend(fmt.Sprint("/write/", credit))
 }
-func placeOrder(context.Context, int) error        { return tellBackend("/work") }
-func importOrders(context.Context) error           { return tellBackend("/work") }
-func pollFeed(context.Context) error               { return tellBackend("/work") }
+func placeOrder(ctx context.Context, _ int) error  { return workWithInnerLock(ctx) }
+func importOrders(ctx context.Context) error       { return workWithInnerLock(ctx) }
+func pollFeed(ctx context.Context) error           { return workWithInnerLock(ctx) }
 func applyPendingMigrations(context.Context) error { return tellBackend("/build-if-missing") }
 func renderIfMissing(context.Context, int) error   { return tellBackend("/build-if-missing") }
 

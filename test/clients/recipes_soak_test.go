@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
@@ -204,6 +206,40 @@ func workIsDoneOnce(path string) func(*recipeService, *backend) error {
 		}
 		b.blocked.Store(false)
 		return errors.Join(early, first.wantReplies(replyCounts{"done": 1}), others.wantReplies(replyCounts{"done": recipeReplicas}), b.wantRuns(1, 1))
+	}
+}
+
+func TestRecipesPassOnARefusalInsideTheirWork(t *testing.T) {
+	const busy, notDue = "lock:inner", "lock:inner-period" // The replicas know the second name.
+	for _, language := range recipeLanguages {
+		t.Run(language, func(t *testing.T) {
+			s := newRecipeService(t, "redis")
+			s.startReplicas(language, func() string { return s.url })
+			lease, err := s.locks.Mutex(busy, nil).Lock(t.Context())
+			servertest.Check(t, err)
+			defer lease.Unlock()
+			_, err = s.locks.Once(notDue, time.Hour, nil).Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil })
+			servertest.Check(t, err)
+
+			for path, own := range map[string]string{"/submit": "lock:submit:7", "/import": "lock:import", "/poll": "lock:poll"} {
+				names := []string{busy, own}
+				if language != "go" { // In Go, a run that is not due is no error.
+					names = append(names, notDue)
+				}
+				for _, name := range names {
+					b := s.newBackend()
+					b.inner.Store(name)
+					var reply string
+					testutil.Eventually(t, "the work is due at "+path, func() bool {
+						reply = s.request(s.addrs[0], path)
+						return b.runs.Load() > 0
+					})
+					if !strings.Contains(reply, name) {
+						t.Errorf("%s: got %q, want the refusal of %s", path, reply, name)
+					}
+				}
+			}
+		})
 	}
 }
 

@@ -60,7 +60,7 @@ func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
 			fmt.Fprintln(w, "sold")
 		case err == nil:
 			http.Error(w, "sold out", http.StatusConflict)
-		case errors.Is(err, holdfast.ErrHeld):
+		case !started && errors.Is(err, holdfast.ErrHeld):
 			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
 		case !started: // an outage, a deadline, a missing permission or an invalid name
 			slog.Error("lock", "error", err)

@@ -11,6 +11,7 @@ import * as brief from "./brief_page.mjs";
 import * as page from "./page.mjs";
 
 const endlessChat = 0;
+const innerPeriod = "lock:inner-period";
 const { BACKEND, EMAIL, HOLDFAST_STORE, PERIOD, PORT } = process.env;
 const locks = holdfast.connect(HOLDFAST_STORE);
 
@@ -18,6 +19,13 @@ async function backend(request) {
   const body = await (await fetch(BACKEND + request)).text();
   if (body === "failed") throw new Error(body);
   return Number(body);
+}
+
+async function work() {
+  await backend("/work");
+  const name = await (await fetch(`${BACKEND}/inner`)).text();
+  if (name === innerPeriod) await locks.withOnce(name, 3_600_000, () => {}, { waitMs: 0 });
+  else if (name) await locks.withLock(name, () => {}, { waitMs: 0 });
 }
 
 async function* answer(id) {
@@ -41,9 +49,9 @@ Object.assign(globalThis, {
   answer,
   readCredit: () => backend("/read"),
   writeCredit: (_, credit) => backend(`/write/${credit}`),
-  placeOrder: () => backend("/work"),
-  importOrders: () => backend("/work"),
-  pollFeed: () => backend("/work"),
+  placeOrder: work,
+  importOrders: work,
+  pollFeed: work,
   applyPendingMigrations: () => backend("/build-if-missing"),
   renderIfMissing: () => backend("/build-if-missing"),
 });

@@ -20,6 +20,7 @@ from fastapi.responses import PlainTextResponse
 import holdfast
 
 ENDLESS_CHAT = 0
+INNER_PERIOD = "lock:inner-period"
 
 logging.basicConfig()
 locks = holdfast.connect(os.environ["HOLDFAST_STORE"])
@@ -65,6 +66,11 @@ def load(file: str, function: str, **own: object) -> Callable[..., Any]:
 
 def work(*_: object) -> None:
     backend("/work")
+    with opener.open(os.environ["BACKEND"] + "/inner") as reply:
+        name = reply.read().decode()
+    if name:
+        with locks.once(name, every=3600, wait=0) if name == INNER_PERIOD else locks.lock(name, wait=0):
+            pass
 
 
 def build_if_missing(*_: object) -> None:
