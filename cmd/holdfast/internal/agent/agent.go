@@ -187,18 +187,21 @@ func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 	case len(a.live) >= maxLive:
 		return nil, errFull
 	}
-	c := a.startCall(a.contextLocked(s.Name, o), strings.Clone(id), s, o) // The ID would keep its request in memory.
+	c := a.startCall(a.contextLocked(s, o), strings.Clone(id), s, o) // The ID would keep its request in memory.
 	a.live[c.id] = c
 	return c, nil
 }
 
 // contextLocked returns a context that carries the enclosing leases, so that the library finds
-// deadlocks. A lease on the name itself is left out, or the call would count as reentrant.
-func (a *Agent) contextLocked(name string, o origin) context.Context {
+// deadlocks. A lease on the name itself is left out, or the call would count as reentrant. A call
+// for permits never does, and its holders can wait for each other.
+func (a *Agent) contextLocked(s spec, o origin) context.Context {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel() // Only the values are needed, and a lease forgets a context that has ended.
 	for _, id := range o.within {
-		if outer := a.live[id]; outer != nil && outer.spec.Name != name && isClosed(outer.decided) && outer.lease != nil {
+		outer := a.live[id]
+		granted := outer != nil && isClosed(outer.decided) && outer.lease != nil
+		if granted && (outer.spec.Name != s.Name || s.Kind == kindPermit) {
 			ctx = outer.lease.Bind(ctx)
 		}
 	}

@@ -225,6 +225,37 @@ func TestDeadlockOfTwoCallersIsFound(t *testing.T) {
 	})
 }
 
+func TestHoldersThatWaitForEachOthersPermitsAreADeadlock(t *testing.T) {
+	// With a limit of 3, a third caller has the last permit, and its release would end the waits.
+	for limit, want := range map[int]int{2: 1, 3: 0} {
+		inBubble(t, func(r *rig) {
+			permit := fmt.Sprintf(`{"name": "k", "kind": "permit", "limit": %d}`, limit)
+			a, b := r.caller(1), r.caller(2)
+			a.send("200", acquire(1, permit))
+			b.send("200", acquire(2, permit))
+			if limit == 3 {
+				r.want("200", r.put(5, permit))
+			}
+			a.send("202", acquire(3, permit, 1))
+			b.send("202", acquire(4, permit, 2))
+			for range 10 {
+				go a.poll()
+				b.poll()
+				synctest.Wait()
+			}
+			found, err := r.lab.Client(nil).Deadlocks(r.Context())
+			if err != nil || len(found) != want {
+				t.Fatalf("limit %d: got %v, %v; want %d deadlocks", limit, found, err, want)
+			}
+			for _, d := range found {
+				if len(d.Members) != 2 || d.Members[0].PID+d.Members[1].PID != 3 {
+					t.Errorf("got %v, want a deadlock of the processes 1 and 2", d)
+				}
+			}
+		})
+	}
+}
+
 func TestLastGrantBeforeMaxHoldIsFinal(t *testing.T) {
 	for _, body := range []string{`{"name": "k", "max_hold": 40}`, `{"name": "k", "max_hold": 40, "kind": "once", "schedule": "@yearly"}`} {
 		inBubble(t, func(r *rig) {
