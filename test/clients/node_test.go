@@ -46,7 +46,7 @@ func TestNodeClientFollowsTheProtocol(t *testing.T) {
 }
 
 func TestNodeClientWithoutAWrapper(t *testing.T) {
-	for _, name := range []string{"private", "api", "arguments", "stuck", "escape"} {
+	for _, name := range []string{"private", "api", "arguments", "stuck", "escape", "nested"} {
 		t.Run(name, func(t *testing.T) { newSite(t, "sqlite").run("node " + nodeTests + "/" + name + ".test.mjs") })
 	}
 }

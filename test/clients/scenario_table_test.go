@@ -6,6 +6,8 @@ import "slices"
 
 var scenarios = slices.Concat(mutexScenarios, lossScenarios, kindScenarios, runScenarios, handleScenarios, exitScenarios)
 
+var deadlockIsNotHeld = []difference{{"python node", "held deadlock", "deadlock", "a handler of HeldError would take the mistake for a busy lock"}}
+
 var mutexScenarios = []scenario{
 	{name: "a try fails until the holder has ended", steps: `
 		a1 lock $k         => granted $first
@@ -31,7 +33,7 @@ var mutexScenarios = []scenario{
 		a1 lock $k  => granted
 		a1 again    => held deadlock
 		a1 check    => valid`,
-		differences: []difference{{"python node", "held deadlock", "deadlock", "a handler of HeldError would take the mistake for a busy lock"}},
+		differences: deadlockIsNotHeld,
 	},
 	{name: "a block cannot try its own lock", steps: `
 		a1 lock $k wait=0  => granted
@@ -192,6 +194,26 @@ var kindScenarios = []scenario{
 		b4 permit $k limit=4 wait=0            => kind
 		a1 end                                 => ok
 		b5 permit $k limit=3 permits=2         => granted`},
+	{name: "a block gets another permit if it leaves enough", steps: `
+		a1 permit $k limit=2  => granted
+		a1 again              => ok
+		a1 end                => ok`},
+	{
+		name: "a block cannot wait for its own permits", steps: `
+		a1 permit $k limit=3 permits=2  => granted
+		a1 again                        => held deadlock
+		a1 check                        => valid`,
+		differences: deadlockIsNotHeld,
+	},
+	{name: "holders that wait for each other's permits are a deadlock", needs: realTime | ownActor, steps: `
+		a1 permit $k limit=2 ttl=10  => granted
+		b1 permit $k limit=2         => granted
+		a1 again
+		b1 again
+		until holdfast ls --json $k  => "deadlock":
+		sh kill -KILL $pid_a
+		b1                           => ok
+		b1 end                       => ok`},
 	{name: "one candidate leads and the next follows", steps: `
 		b1 leader $k                  => nobody
 		a1 elect $k value=one         => granted $first

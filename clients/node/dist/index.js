@@ -2385,6 +2385,27 @@ function replaceSignal(value) {
   Object.defineProperty(this, "signal", { value, writable: true });
 }
 
+// src/nested.ts
+init_define_FENCE_STATEMENTS();
+function refuseNested(wanted, source, enclosing) {
+  const own = enclosing.filter((lease) => lease.name === wanted.name && lease.origin.source === source);
+  const conflict = conflictOf(wanted, own.map((lease) => lease.origin.spec));
+  if (!conflict) return;
+  const type = wanted.wait === 0 ? HeldError : HoldfastError;
+  throw new type(conflict, "deadlock");
+}
+function conflictOf(wanted, held) {
+  if (held.length === 0) return void 0;
+  const name = JSON.stringify(wanted.name);
+  const onlyPermits = [wanted, ...held].every(({ kind }) => kind === "permit");
+  if (!onlyPermits) return `this code already runs under ${name}, and would wait for itself`;
+  const { permits = 1, limit = 0 } = wanted;
+  const sameLimit = held.filter((each) => each.limit === limit);
+  const taken = sameLimit.reduce((sum, each) => sum + (each.permits ?? 1), 0);
+  if (taken === 0 || taken + permits <= limit) return void 0;
+  return `this code already runs under ${taken} of the ${limit} permits of ${name}, and would wait for itself to get ${permits} more; ask for all of them in one call, or raise the limit`;
+}
+
 // src/stuck.ts
 init_define_FENCE_STATEMENTS();
 var longWait = 10;
@@ -2430,10 +2451,7 @@ async function acquire(spec, call) {
   const stopWatching = watchWait(spec, call.source);
   call.source.enter();
   try {
-    if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
-      const type = spec.wait === 0 ? HeldError : HoldfastError;
-      throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
-    }
+    if (call.held.length > 0) refuseNested(spec, call.source, call.held);
     return await waitForGrant(limitWait(spec, call.source.maxWait), call, start);
   } catch (error) {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);

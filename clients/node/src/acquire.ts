@@ -4,10 +4,11 @@ import { randomUUID } from "node:crypto";
 
 import type { Agent } from "./agent";
 import { type Instant, now, since } from "./clock";
-import { HeldError, HoldfastError, LostError, UnavailableError } from "./errors";
+import { HoldfastError, LostError, UnavailableError } from "./errors";
 import { emit } from "./events";
 import { unfencedAdopters } from "./fence";
 import { RenewedLease } from "./lease";
+import { refuseNested } from "./nested";
 import { type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, type Spec } from "./protocol";
 import { withdraw } from "./release";
 import { startWorker } from "./renewal";
@@ -36,10 +37,7 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
   const stopWatching = watchWait(spec, call.source);
   call.source.enter();
   try {
-    if (call.held.some((lease) => lease.name === spec.name && lease.origin.source === call.source)) {
-      const type = spec.wait === 0 ? HeldError : HoldfastError;
-      throw new type(`this code already runs under ${JSON.stringify(spec.name)}, and would wait for itself`, "deadlock");
-    }
+    if (call.held.length > 0) refuseNested(spec, call.source, call.held);
     return await waitForGrant(limitWait(spec, call.source.maxWait), call, start);
   } catch (error) {
     emit({ type: "failed", name: spec.name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);

@@ -8,7 +8,7 @@ import functools
 import itertools
 import threading
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._errors import Error, HeldError, LostError
 from ._fence import fencing_tasks
@@ -35,6 +35,13 @@ def _after_fork() -> None:
 
 
 at_fork(_after_fork)
+
+
+class Permits(NamedTuple):
+    """The part of a semaphore that a lease has or wants."""
+
+    number: int
+    limit: int
 
 
 class Block:
@@ -160,15 +167,39 @@ def within(store: Store) -> list[str]:
     return list(itertools.islice(ids, MAX_WITHIN))
 
 
-def refuse_nested(store: Store, name: str, tries_once: bool, stalled: Loop) -> None:
-    """Raise an error if the wait cannot end. stalled is an event loop that cannot run during the wait."""
-    if not (holders := _holders.get((store, name))):
-        return
-    if any(block in holders for block in _waiting_blocks(store)):
-        remedy = ""
-    elif stalled and any(block.loop is stalled and block.lease.remaining() for block in holders.copy()):
-        remedy = "; in a coroutine, use async with"
-    else:
+def refuse_nested(lease: "Lease", name: str, tries_once: bool, stalled: Loop) -> None:
+    """Raise an error if the wait for a name of the lease would keep its holders from ending.
+
+    stalled is an event loop that cannot run during the wait.
+    """
+    if not (holders := _holders.get((lease._store, name))):
         return
     kind = HeldError if tries_once else Error
-    raise kind(f"this code already runs under {name!r}, and would wait for itself{remedy}", "deadlock")
+    own = [block for block in _waiting_blocks(lease._store) if block in holders]
+    if conflict := _conflict(lease, name, [block.lease for block in own]):
+        raise kind(conflict, "deadlock")
+    if not stalled or (lease._permits and tries_once):
+        return
+    # Free permits are no excuse. Event loops could stall each other, and no deadlock would be reported.
+    if any(block.loop is stalled and block.lease.remaining() for block in holders.difference(own)):
+        raise kind(f"{_waits_for_itself(name)}; in a coroutine, use async with", "deadlock")
+
+
+def _conflict(lease: "Lease", name: str, outer: list["Lease"]) -> str | None:
+    """Return why the lease cannot get a name while the outer leases hold it, or None if it can."""
+    if not outer:
+        return None
+    wanted, held = lease._permits, [each._permits for each in outer if each._permits]
+    if not wanted or not held:
+        return _waits_for_itself(name)
+    taken = sum(each.number for each in held if each.limit == wanted.limit)  # The store reports a mismatch.
+    if not taken or taken + wanted.number <= wanted.limit:
+        return None
+    return (
+        f"this code already runs under {taken} of the {wanted.limit} permits of {name!r}, and would wait "
+        f"for itself to get {wanted.number} more; ask for all of them in one call, or raise the limit"
+    )
+
+
+def _waits_for_itself(name: str) -> str:
+    return f"this code already runs under {name!r}, and would wait for itself"

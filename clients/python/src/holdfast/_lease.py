@@ -7,7 +7,7 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from ._agent import PATIENCE, Reply
-from ._block import Block, enclosing
+from ._block import Block, Permits, enclosing
 from ._call import Call
 from ._clock import now
 from ._ended import Ended
@@ -43,8 +43,10 @@ class Lease:
     ended: threading.Event
     """Set when the lease is lost or released. Use ``ended.wait(seconds)`` in place of a sleep."""
 
-    def __init__(self, store: Store, kind: str, adopted: bool = False) -> None:
-        self._store, self._kind = store, kind
+    def __init__(
+        self, store: Store, kind: str, adopted: bool = False, permits: Permits | None = None
+    ) -> None:
+        self._store, self._kind, self._permits = store, kind, permits
         self._adoption = Adoption() if adopted else None
         self._clear()
         self._interrupted = False

@@ -24,7 +24,7 @@ from ._arguments import (
     check_spec,
     sorted_names,
 )
-from ._block import Block, enclosing, refuse_nested, within
+from ._block import Block, Permits, enclosing, refuse_nested, within
 from ._clock import now
 from ._errors import Error, HeldError
 from ._escape import warn_of_stream
@@ -174,12 +174,14 @@ class Lock:
     def _new_lease(self) -> Lease:
         if self._namer:
             raise TypeError("only a decorator takes a function as its name; " + NAME_NEEDED)
-        return Lease(self._store(), self._spec["kind"], adopted="handle" in self._spec)
+        spec = self._spec
+        permits = Permits(spec["permits"] or 1, spec["limit"]) if spec["kind"] == "permit" else None
+        return Lease(self._store(), spec["kind"], "handle" in spec, permits)
 
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         check_spec(spec)
         for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
-            refuse_nested(lease._store, name, spec.get("wait") == 0, None if loop else running_loop())
+            refuse_nested(lease, name, spec.get("wait") == 0, None if loop else running_loop())
         own = own_holds(lease._store, self._names)
         for hold in own:
             hold.warn_at = now() + LONG_WAIT

@@ -1,0 +1,71 @@
+"""Calls for a name that an enclosing block holds."""
+
+import asyncio
+import contextlib
+import unittest
+
+import holdfast
+import holdfast.testing
+
+
+class WithAStore(unittest.IsolatedAsyncioTestCase):
+    def setUp(self) -> None:
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        self.locks = stack.enter_context(holdfast.testing.store(max_wait=30))
+
+    def refusal(self, lock: holdfast.Lock) -> holdfast.Error:
+        with self.assertRaises(holdfast.Error) as caught, lock:
+            pass
+        return caught.exception
+
+
+class Permits(WithAStore):
+    async def test_tasks_of_a_holder_get_the_free_permits(self) -> None:
+        @holdfast.semaphore("crawl", 10)
+        async def crawl(depth: int) -> int:
+            children = [crawl(depth - 1) for _ in range(3 if depth else 0)]
+            return 1 + sum(await asyncio.gather(*children))
+
+        self.assertEqual(await crawl(1), 4)
+
+    def test_call_is_refused_once_the_enclosing_blocks_leave_too_few(self) -> None:
+        with holdfast.semaphore("k", 5, permits=2), holdfast.semaphore("k", 5):
+            with holdfast.semaphore("k", 5, permits=2):
+                self.assertIsNone(holdfast.semaphore("k", 5).try_acquire())
+            error = self.refusal(holdfast.semaphore("k", 5, permits=3))
+        self.assertEqual((type(error), error.code), (holdfast.Error, "deadlock"))
+        self.assertIn("3 of the 5 permits of 'k', and would wait for itself to get 3 more", str(error))
+
+    def test_permits_of_another_name_do_not_count(self) -> None:
+        with holdfast.semaphore("other", 2, permits=2), holdfast.semaphore("k", 2):
+            holdfast.semaphore("k", 2).acquire().release()
+
+    def test_nested_call_with_another_limit_is_told_so(self) -> None:
+        with holdfast.semaphore("k", 5, permits=3):
+            self.assertEqual(self.refusal(holdfast.semaphore("k", 2)).code, "kind")
+
+    def test_nested_call_of_another_kind_is_refused(self) -> None:
+        mutex, permit = holdfast.lock("k"), holdfast.semaphore("k", 5)
+        for outer, inner in ((mutex, permit), (permit, mutex)):
+            with outer:
+                self.assertEqual(self.refusal(inner).code, "deadlock")
+
+    async def test_plain_wait_may_stall_only_the_blocks_that_enclose_it(self) -> None:
+        permit, entered, done = holdfast.semaphore("k", 3), asyncio.Event(), asyncio.Event()
+        async with permit:
+            permit.acquire().release()
+
+        async def hold() -> None:
+            async with permit:
+                entered.set()
+                await done.wait()
+
+        holder = asyncio.create_task(hold())
+        await entered.wait()
+        error = self.refusal(permit)
+        self.assertEqual(error.code, "deadlock")
+        self.assertIn("use async with", str(error))
+        permit.acquire(wait=0).release()
+        done.set()
+        await holder
