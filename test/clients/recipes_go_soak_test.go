@@ -122,10 +122,11 @@ func chat(w http.ResponseWriter, r *http.Request, locks *holdfast.Client, id int
 func preview(ctx context.Context, locks *holdfast.Client, id int) error {
 	options := &holdfast.MutexOptions{Wait: 2 * time.Second, Patience: 2 * time.Second}
 	lease, err := locks.Mutex(fmt.Sprint("lock:preview:", id), options).Lock(ctx)
+	outage := errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, holdfast.ErrRefused) || errors.Is(err, holdfast.ErrNotReplicated)
 	switch {
 	case err == nil:
 		defer lease.Unlock() // A lost lock does not matter here.
-	case errors.Is(err, holdfast.ErrHeld), errors.Is(err, holdfast.ErrUnavailable), errors.Is(err, holdfast.ErrRefused):
+	case outage, errors.Is(err, holdfast.ErrHeld):
 		slog.Warn("going on without the lock", "error", err)
 	default:
 		return err

@@ -319,6 +319,21 @@ func TestRecipesInAnOutage(t *testing.T) {
 	})
 }
 
+func TestRecipeGoesOnWithoutTheStoreIfReplicasAreMissing(t *testing.T) {
+	for _, language := range recipeLanguages {
+		t.Run(language, func(t *testing.T) {
+			s := newRecipeService(t, "redis")
+			s.startReplicas(language, func() string { return stores.WithParam(s.url, "replicas=1") })
+			b := s.newBackend()
+			s.wantEach(map[string]string{"/preview": "done"})
+			servertest.Check(t, b.wantRuns(1, 1))
+			if log := s.run("cat 0.log"); !strings.Contains(log, "going on without the lock") {
+				t.Errorf("want a warning in:\n%s", log)
+			}
+		})
+	}
+}
+
 func TestRecipeForACacheKeepsItsWaitersThroughAnOutage(t *testing.T) {
 	eachRecipeService(t, recipeLanguages, func(s *recipeService, language string) {
 		direct, err := url.Parse(s.url)
