@@ -1,5 +1,7 @@
 """Greenlets and threads that share locks. The arguments are a library, its patch, and when to apply that."""
 
+import contextlib
+import contextvars
 import os
 import sys
 
@@ -18,7 +20,10 @@ if when == "first":
 import holdfast  # noqa: E402
 
 with holdfast.lock("first"):
-    pass
+    if when == "first":
+        green.sleep(0)  # This may create the thread's hub, and the caller remains the same.
+    with holdfast.lock("first", reentrant=True):
+        pass
 if when == "late":
     eval(patch)
 
@@ -68,6 +73,52 @@ def give_up_a_wait():
     holdfast.lock("busy", wait=15).acquire().release()
 
 
+reentrant = holdfast.lock("reentrant", reentrant=True, wait=60)
+
+
+def keep_the_lock_after_an_inner_block():
+    with reentrant as outer:
+        with green.Timeout(0.01, False), reentrant as inner:
+            green.sleep(60)
+        with contextlib.suppress(KeyError), reentrant:
+            raise KeyError
+        assert inner is outer and holdfast.holders("reentrant")
+        outer.check()
+    assert not holdfast.holders("reentrant")
+
+
+def share_no_lease_with_a_child():
+    def outcome():
+        try:
+            with holdfast.lock("reentrant", reentrant=True, wait=0):
+                return "shared"
+        except holdfast.HeldError:
+            return "refused"
+
+    with reentrant:
+        children = [green.spawn(contextvars.copy_context().run, outcome) for _ in range(10)]
+        assert results(children) == ["refused"] * 10
+
+
+def count_recursively_in_children():
+    total = 0
+
+    @reentrant
+    def add(depth):
+        nonlocal total
+        if depth:
+            add(depth - 1)
+        before = total
+        green.sleep(0.001)
+        total = before + 1
+
+    with reentrant:
+        children = [green.spawn(add, 2) for _ in range(10)]
+        add(2)
+    results(children)
+    assert total == 33, total
+
+
 def start_and_stop_an_agent():
     with holdfast.connect(f"sqlite:{os.getcwd()}/other") as locks, locks.lock("k"):
         pass
@@ -78,4 +129,7 @@ count_in_a_real_thread_too()
 assert count == 20, count
 wait_for_a_leader_and_for_an_end()
 give_up_a_wait()
+for check in (keep_the_lock_after_an_inner_block, share_no_lease_with_a_child, count_recursively_in_children):
+    check()
+    results([green.spawn(check)])
 results([green.spawn(start_and_stop_an_agent)])

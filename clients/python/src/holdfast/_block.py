@@ -7,12 +7,14 @@ import contextvars
 import functools
 import itertools
 import threading
+import weakref
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._errors import Error, HeldError, LostError
 from ._fence import fencing_tasks
 from ._fork import at_fork
+from ._green import child_greenlet
 from ._session import Loop, post, running_loop
 from ._store import Store
 from ._threads import locking
@@ -51,6 +53,7 @@ class Block:
         self.lease, self.running = lease, False
         self.outer: Block | None = None
         self.thread, self.loop = threading.get_ident(), running_loop()
+        self.task = _current_task(self.loop)
         self._canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
         self._spared: asyncio.Task[Any] | None = None  # the same, once a fence has delayed that
         self._keys: list[tuple[Store, str]] = []
@@ -101,6 +104,57 @@ class Block:
                     _holders.pop(key, None)
 
 
+class InnerBlock(Block):
+    """A reentrant block. It shares the lease of an enclosing block, which alone releases it."""
+
+    def enter(self, loop: Loop) -> None:
+        self.lease.check()
+        self.outer = next(enclosing(), None)
+        self.running = True
+        _innermost.set(self)
+
+    async def exit(self, error: BaseException | None, loop: Loop) -> None:
+        self.discard(loop)
+        _raise_loss(self.lease._loss(), error)
+
+    def discard(self, loop: Loop) -> None:
+        self.running, self.loop = False, None
+
+
+def _current_task(loop: Loop) -> "weakref.ref[Any] | None":
+    """Return the task, event loop or greenlet that runs this code, or None if the thread itself does.
+
+    The reference is weak, because the collection of an abandoned greenlet ends its blocks.
+    """
+    if loop:
+        return weakref.ref(asyncio.current_task(loop) or loop)
+    greenlet = child_greenlet()
+    return None if greenlet is None else weakref.ref(greenlet)
+
+
+def shareable_lease(store: Store, names: list[str]) -> "Lease | None":
+    """Return the lease with which a block of this very thread, greenlet or task excludes all others.
+
+    The context does not tell, because child tasks inherit it and run beside each other.
+    """
+    caller = threading.get_ident(), _current_task(running_loop())
+    for block in enclosing():
+        if not _owns_lease(block, store):
+            continue
+        lease = block.lease
+        same_caller = (block.thread, block.task) == caller and not lease._inherited()
+        exclusive = lease._kind not in ("read", "permit")
+        if same_caller and exclusive and lease.tokens.keys() >= set(names):
+            return lease
+    return None
+
+
+def refuse_to_end_shared(lease: "Lease") -> None:
+    """Raise an error in an inner block, because the outer one still relies on the lease."""
+    if any(isinstance(block, InnerBlock) and block.lease is lease for block in enclosing()):
+        raise Error("an enclosing block shares this lease, so an inner block cannot end it", "invalid")
+
+
 def _uncancel(task: "asyncio.Task[Any]") -> int:
     return task.uncancel() if hasattr(task, "uncancel") else 0  # Python 3.10 does not count cancellations.
 
@@ -125,6 +179,11 @@ def enclosing() -> Iterator[Block]:
         elif inner:  # Blocks may end in any order, and the chain must not grow.
             inner.outer = block.outer
         block = block.outer
+
+
+def _owns_lease(block: Block, store: Store) -> bool:
+    """Report whether the block has a lease of the store, and will release it."""
+    return block.lease._store is store and not isinstance(block, InnerBlock)
 
 
 @contextlib.contextmanager
@@ -156,7 +215,7 @@ def _waiting_blocks(store: Store) -> Iterator[Block]:
     """
     thread = threading.get_ident()
     for block in enclosing():
-        if block.lease._store is store and block.lease.remaining():
+        if _owns_lease(block, store) and block.lease.remaining():
             if block.thread == thread or (block.loop or running_loop()) and not _inherited_context():
                 yield block
 

@@ -66,7 +66,9 @@ class Client:
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
         self.close()
 
-    def lock(self, name: Names, *, fair: bool = False, **options: Unpack[Options]) -> Lock:
+    def lock(
+        self, name: Names, *, fair: bool = False, reentrant: bool = False, **options: Unpack[Options]
+    ) -> Lock:
         """Return a mutex. With ``fair``, callers get it in the order of their arrival.
 
         A list of names takes all or none. For a decorator, the name can be a function of the arguments.
@@ -75,8 +77,24 @@ class Client:
         ttl: how long the lock outlasts a holder that has crashed. The default is 30.
         wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
         max_hold: when the lease ends even if it is renewed. The default is never.
+
+        With ``reentrant``, a block or decorated function shares the lease of an enclosing block of the same
+        thread, greenlet or asyncio task, if that holds all of its names exclusively. Only the outermost block
+        releases the lease. If it is lost, an inner block raises LostError.
+
+        * Other threads and child tasks never share it. That includes asyncio.gather, to_thread and, before
+          Python 3.12, wait_for. The tasks of other libraries, such as Trio, count as their thread.
+        * Explicit calls of acquire never share it, and an inner block cannot release or detach it.
+        * An inner block has no events, and its options have no effect. A loss cancels it only if the
+          outermost block uses ``async with``. If that block has several names, use ``lease.tokens``.
+        * A generator's inner block that outlasts the outer one runs without the lock, and raises LostError
+          at its end.
+        * Fence an inner block on the outer block's connection. Another one would wait forever for the outer
+          block's transaction.
         """
-        return self._lock(name, {"kind": "mutex", "fair": fair}, options)
+        if not isinstance(reentrant, bool):
+            raise TypeError("reentrant must be True or False")
+        return Lock(self._store, name, {"kind": "mutex", "fair": fair} | self._common, options, reentrant)
 
     def read_lock(self, name: Names, **options: Unpack[Options]) -> Lock:
         """Return a lock that readers share, and that excludes writers and the mutex of this name."""

@@ -108,6 +108,17 @@ def current_greenlet() -> Any:
     return sys.modules["greenlet"].getcurrent()
 
 
+def child_greenlet() -> Any:
+    """Return the current greenlet, or None for a thread's main one, which also runs before the import."""
+    if "greenlet" not in sys.modules:
+        return None
+    try:
+        greenlet = current_greenlet()
+        return None if greenlet.parent is None else greenlet
+    except (AttributeError, RuntimeError):  # Another thread is importing the module, or the program exits.
+        return None
+
+
 def current_hub() -> Hub | None:
     """Return the hub of this thread. Without one it has no other greenlets, and may block."""
     if "greenlet" not in sys.modules or sys.is_finalizing():

@@ -7,7 +7,7 @@ import threading
 from typing import TYPE_CHECKING, Any
 
 from ._agent import PATIENCE, Reply
-from ._block import Block, Permits, enclosing
+from ._block import Block, Permits, enclosing, refuse_to_end_shared
 from ._call import Call
 from ._clock import now
 from ._ended import Ended
@@ -135,6 +135,8 @@ class Lease:
     async def _release_explicitly(self, loop: Loop) -> None:
         if self._in_block:
             raise Error("this lease belongs to a block, whose end releases it", "invalid")
+        if self._block and self._open:
+            refuse_to_end_shared(self)
         if self._open and (loss := await self._release(self._stop(), None, loop)):
             raise loss
 
@@ -154,6 +156,7 @@ class Lease:
         if self._handle:
             return self._handle
         self.check()
+        refuse_to_end_shared(self)
         session, hold = self._sessions[0], self._holds[0]
         if self._kind != "mutex" or len(self._holds) > 1:
             raise Error("only the lease of a mutex with one name can be detached", "invalid")

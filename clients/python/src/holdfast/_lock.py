@@ -24,7 +24,7 @@ from ._arguments import (
     check_spec,
     sorted_names,
 )
-from ._block import Block, Permits, enclosing, refuse_nested, within
+from ._block import Block, InnerBlock, Permits, enclosing, refuse_nested, shareable_lease, within
 from ._clock import now
 from ._errors import Error, HeldError
 from ._escape import warn_of_stream
@@ -57,11 +57,17 @@ class Lock:
     """
 
     def __init__(
-        self, store: Callable[[], Store], name: Names, spec: dict[str, Any], options: Mapping[str, object]
+        self,
+        store: Callable[[], Store],
+        name: Names,
+        spec: dict[str, Any],
+        options: Mapping[str, object],
+        reentrant: bool = False,
     ) -> None:
         self._known = LEASE_OPTIONS if "handle" in spec else OPTIONS
         check_options(options, self._known)
         self._store, self._spec = store, {**spec, **options}
+        self._reentrant = reentrant
         self._namer = name if callable(name) else None
         self._names = [] if self._namer else self._sorted(name)
         self._frames: dict[FrameType, list[Block]] = {}  # the open blocks, by the code that has entered them
@@ -105,7 +111,7 @@ class Lock:
         raise TypeError("call release on the lease that acquire has returned, and not on the lock")
 
     def __enter__(self) -> Lease:
-        block = Block(self._new_lease())
+        block = self._new_block()
         try:
             return complete(self._enter(block, sys._getframe(1), None))
         except BaseException:  # An interrupt may come after the grant, and nothing would call __exit__.
@@ -124,7 +130,7 @@ class Lock:
             raise
 
     async def __aenter__(self) -> Lease:
-        block, loop = Block(self._new_lease()), asyncio.get_running_loop()
+        block, loop = self._new_block(), asyncio.get_running_loop()
         try:
             return await self._enter(block, sys._getframe(1), loop)
         except BaseException:
@@ -143,7 +149,7 @@ class Lock:
         self._warn_of_template(inner)
 
         def lock(args: Any, kwargs: Any) -> Lock:
-            return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {})
+            return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {}, self._reentrant)
 
         async def locked_coroutine(*args: _P.args, **kwargs: _P.kwargs) -> Any:
             async with lock(args, kwargs):
@@ -170,6 +176,12 @@ class Lock:
                     warn_once(
                         f"all calls share the literal name {name!r}; pass a function that returns the name"
                     )
+
+    def _new_block(self) -> Block:
+        may_share = self._reentrant and not self._namer
+        if may_share and (lease := shareable_lease(self._store(), self._names)):
+            return InnerBlock(lease)
+        return Block(self._new_lease())
 
     def _new_lease(self) -> Lease:
         if self._namer:
@@ -211,8 +223,9 @@ class Lock:
             return None
 
     async def _enter(self, block: Block, frame: FrameType, loop: Loop) -> Lease:
-        await self._fill(block.lease, self._spec, loop)
-        block.lease._in_block = True
+        if not isinstance(block, InnerBlock):
+            await self._fill(block.lease, self._spec, loop)
+            block.lease._in_block = True
         block.enter(loop)
         self._blocks[block] = frame
         self._frames.setdefault(frame, []).append(block)
