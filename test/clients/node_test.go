@@ -103,8 +103,12 @@ func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	examples := slices.DeleteFunc(s.nodeExamples("docs/guides/node.md"), needsFramework)
 	servertest.WriteFile(t, s.dir, "guide.mjs", append(examples, usesOfTheNodeGuide)...)
 	servertest.WriteFile(t, s.dir, "readme.mjs", s.nodeExamples("clients/node/README.md")...)
-	if out := s.run("node guide.mjs; node readme.mjs"); strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
+	out := s.run("node guide.mjs; node readme.mjs")
+	if strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
 		t.Errorf("want three tokens and an event in:\n%s", out)
+	}
+	if want := "added sock\norder confirmed\nreceipt sent"; !strings.Contains(out, want) {
+		t.Errorf("want %q in:\n%s", want, out)
 	}
 	if got := pgtest.Exec(t, database, "SELECT count(*) FROM invoices, holdfast_fence WHERE paid AND name = 'lock:invoice:42'"); got != "1" {
 		t.Errorf("got %s fenced invoices, want 1", got)

@@ -2387,18 +2387,24 @@ function replaceSignal(value) {
 
 // src/nested.ts
 init_define_FENCE_STATEMENTS();
+var sharingRemedy = "; pass the lease to an inner function that does not lock";
+var backgroundRemedy = "; start a task that the function does not await through an AsyncLocalStorage.snapshot() from outside any lock";
 function refuseNested(wanted, source, enclosing) {
   const own = enclosing.filter((lease) => lease.name === wanted.name && lease.origin.source === source);
   const conflict = conflictOf(wanted, own.map((lease) => lease.origin.spec));
   if (!conflict) return;
   const type = wanted.wait === 0 ? HeldError : HoldfastError;
-  throw new type(conflict, "deadlock");
+  throw new type(conflict + backgroundRemedy, "deadlock");
 }
 function conflictOf(wanted, held) {
   if (held.length === 0) return void 0;
   const name = JSON.stringify(wanted.name);
   const onlyPermits = [wanted, ...held].every(({ kind }) => kind === "permit");
-  if (!onlyPermits) return `this code already runs under ${name}, and would wait for itself`;
+  if (!onlyPermits) {
+    const exclusive = held.some(({ kind }) => kind !== "read" && kind !== "permit");
+    const sufficient = exclusive || wanted.kind === "read";
+    return `this code already runs under ${name}, and would wait for itself${sufficient ? sharingRemedy : ""}`;
+  }
   const { permits = 1, limit = 0 } = wanted;
   const sameLimit = held.filter((each) => each.limit === limit);
   const taken = sameLimit.reduce((sum, each) => sum + (each.permits ?? 1), 0);

@@ -1,6 +1,7 @@
 // These tests need the command on the PATH. test/clients runs them.
 
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { afterEach, beforeEach, test } from "node:test";
 
 import * as holdfast from "../dist/index.js";
@@ -41,3 +42,19 @@ test("a nested call of another kind is refused", async () => {
   await withLock("k", () => assert.rejects(withSemaphore("k", 5, nothing), { code: "deadlock" }));
   await withSemaphore("k", 5, () => assert.rejects(withLock("k", nothing), { code: "deadlock" }));
 });
+
+test("a refused call is told of an inner function, and how to start outside the lock", async () => {
+  const outside = AsyncLocalStorage.snapshot();
+  const token = (lease) => lease.token;
+  let task;
+  const first = await withLock("k", async (lease) => {
+    await assert.rejects(withLock("k", token), /pass the lease to an inner function.*AsyncLocalStorage\.snapshot\(\)/);
+    task = outside(() => withLock("k", token));
+    return lease.token;
+  });
+  assert.ok((await task) > first);
+  await withSemaphore("s", 1, () => assert.rejects(withSemaphore("s", 1, nothing), /raise the limit.*AsyncLocalStorage\.snapshot\(\)/));
+});
+
+test("a reader is not told to write under its lease", () =>
+  holdfast.withReadLock("k", () => assert.rejects(withLock("k", nothing), ({ message }) => !message.includes("inner function"))));

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import unittest
 
 import holdfast
@@ -69,3 +70,34 @@ class Permits(WithAStore):
         permit.acquire(wait=0).release()
         done.set()
         await holder
+
+
+class Remedies(WithAStore):
+    def test_reentry_is_advised_only_where_it_would_help(self) -> None:
+        mutex = holdfast.lock("k")
+        for outer, inner, helps in (
+            (mutex, mutex, True),
+            (holdfast.write_lock("k"), mutex, True),
+            (holdfast.read_lock("k"), mutex, False),
+            (mutex, holdfast.read_lock("k"), False),
+            (mutex, holdfast.lock(["k", "m"]), False),
+            (holdfast.semaphore("s", 1), holdfast.semaphore("s", 1), False),
+        ):
+            with outer:
+                message = str(self.refusal(inner))
+            self.assertEqual("reentrant=True" in message, helps, message)
+            self.assertIn("contextvars.Context()", message)
+
+    async def test_child_task_is_told_how_to_start_outside_the_lock(self) -> None:
+        @holdfast.lock("k")
+        async def work() -> int:
+            return holdfast.current_lease().token
+
+        async with holdfast.lock("k") as lease:
+            with self.assertRaises(holdfast.Error) as caught:
+                await asyncio.create_task(work())
+            task = contextvars.Context().run(asyncio.create_task, work())
+            await asyncio.sleep(0)  # The task asks while the lock is held.
+        self.assertGreater(await task, lease.token)
+        self.assertIn("contextvars.Context().run(asyncio.create_task, ", str(caught.exception))
+        self.assertNotIn("reentrant", str(caught.exception))

@@ -24,6 +24,10 @@ if TYPE_CHECKING:
 
 MAX_WITHIN = 100
 _FENCE_GRACE = 5  # for how many seconds a running fence delays the cancellation of a lost block
+_REENTRY_REMEDY = "; to share the lease, use a block or decorator with reentrant=True"
+_BACKGROUND_REMEDY = (
+    "; start a task that the block does not await with contextvars.Context().run(asyncio.create_task, work())"
+)
 
 _innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
 _probe: contextvars.ContextVar[object] = contextvars.ContextVar("holdfast probe")
@@ -226,8 +230,8 @@ def within(store: Store) -> list[str]:
     return list(itertools.islice(ids, MAX_WITHIN))
 
 
-def refuse_nested(lease: "Lease", name: str, tries_once: bool, stalled: Loop) -> None:
-    """Raise an error if the wait for a name of the lease would keep its holders from ending.
+def refuse_nested(lease: "Lease", name: str, names: list[str], tries_once: bool, stalled: Loop) -> None:
+    """Raise an error if the wait for name, one of the lease's names, would keep its holders from ending.
 
     stalled is an event loop that cannot run during the wait.
     """
@@ -236,7 +240,8 @@ def refuse_nested(lease: "Lease", name: str, tries_once: bool, stalled: Loop) ->
     kind = HeldError if tries_once else Error
     own = [block for block in _waiting_blocks(lease._store) if block in holders]
     if conflict := _conflict(lease, name, [block.lease for block in own]):
-        raise kind(conflict, "deadlock")
+        could_share = lease._kind == "mutex" and shareable_lease(lease._store, names)
+        raise kind(conflict + (_REENTRY_REMEDY if could_share else "") + _BACKGROUND_REMEDY, "deadlock")
     if not stalled or (lease._permits and tries_once):
         return
     # Free permits are no excuse. Event loops could stall each other, and no deadlock would be reported.

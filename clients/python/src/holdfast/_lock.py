@@ -193,7 +193,7 @@ class Lock:
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         check_spec(spec)
         for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
-            refuse_nested(lease, name, spec.get("wait") == 0, None if loop else running_loop())
+            refuse_nested(lease, name, self._names, spec.get("wait") == 0, None if loop else running_loop())
         own = own_holds(lease._store, self._names)
         for hold in own:
             hold.warn_at = now() + LONG_WAIT
