@@ -39,6 +39,11 @@ class StreamedResponses(unittest.TestCase):
             self.assertIs(view(), result)
         return self.warning.call_count
 
+    def test_warning_advises_no_lock_in_a_generator_that_asgi_may_abandon(self):
+        self.warnings_of(starlette.responses.StreamingResponse(rows()))
+        self.assertIn("hold the lock while the response is sent", str(self.warning.call_args))
+        self.assertNotIn("inside the generator", str(self.warning.call_args))
+
     def test_unstarted_generator_gets_one_warning(self):
         for response in (
             starlette.responses.StreamingResponse(rows()),

@@ -29,8 +29,8 @@ def warn_of_stream(function: object, result: object) -> None:
     if _is_unstarted(_body(result)):
         warn_once(
             f"{getattr(function, '__qualname__', 'a locked function')} returned a stream that will run "
-            "without the lock; lock inside the generator, or if the data is ready, make the response "
-            "outside the locked function; see "
+            "without the lock; hold the lock while the response is sent, or if the data is ready, make the "
+            "response outside the locked function; see "
             "https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/python.md#stream-an-answer"
         )
 
