@@ -88,11 +88,19 @@ func TestNodeFence(t *testing.T) {
 // usesOfTheNodeGuide supplies and calls the functions of the guide's examples.
 const usesOfTheNodeGuide = `
 const done = [];
-const sendInvoices = () => done.push("invoices");
+let sendInvoices = () => done.push("invoices");
 await task.execute();
 await task.execute();
-await task.destroy();
-assert.deepEqual(done, ["invoices"]);`
+assert.deepEqual(done, ["invoices"]);
+for (const Refusal of [holdfast.HeldError, holdfast.NotDueError]) { // of another lock, inside the work
+  const [empty, logged] = [holdfast.testStore(), []];
+  console.error = (text) => logged.push(text);
+  sendInvoices = () => Promise.reject(new Refusal());
+  await task.execute();
+  await empty.close();
+  assert.deepEqual(logged, ["billing has failed:"]);
+}
+await task.destroy();`
 
 func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	s, database := newSite(t, "redis"), pgtest.Shared(t).DatabaseURL(t)

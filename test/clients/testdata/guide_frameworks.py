@@ -56,6 +56,12 @@ class Scheduler(unittest.TestCase):
             self.assertIsNone(events.get(timeout=60).exception)
         jobs.send_report.assert_called_once()
 
+    def test_refusal_of_another_lock_reaches_the_scheduler(self):
+        for error in (holdfast.HeldError, holdfast.NotDueError):
+            jobs.send_report = mock.Mock(side_effect=error)
+            with holdfast.testing.store():
+                self.assertRaises(error, jobs.report)
+
 
 class Exports(unittest.TestCase):
     def test_lock_lasts_until_the_task_ends_and_no_log_has_its_handle(self):
@@ -82,6 +88,11 @@ class Exports(unittest.TestCase):
             export.apply_async.side_effect = OSError
             self.assertRaises(OSError, exports.start_export, None)
         self.assertEqual(exports.locks.holders("lock:export"), [])
+
+    def test_refusal_of_another_lock_is_not_taken_for_a_running_export(self):
+        with mock.patch.object(exports, "export") as export:
+            export.apply_async.side_effect = holdfast.HeldError
+            self.assertRaises(holdfast.HeldError, exports.start_export, None)
 
     def test_lock_is_released_if_the_retry_cannot_be_queued(self):
         exports.write_export = mock.Mock(side_effect=ConnectionError)
