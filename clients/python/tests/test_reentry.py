@@ -131,12 +131,17 @@ class PlainBlocks(Case):
             self.assertRaisesRegex(holdfast.Error, "wait for itself", LOCK.acquire)
 
     def test_inner_block_raises_a_loss_and_takes_no_new_lease(self) -> None:
-        with self.assertRaises(holdfast.LostError), LOCK:
+        outer, work = contextlib.ExitStack(), mock.Mock()
+        outer.enter_context(LOCK)
+        try:
             with self.assertRaises(holdfast.LostError), LOCK:
                 self.locks.lose("k")
             with self.assertRaises(holdfast.LostError), LOCK:
-                self.fail("the block has run after the loss")
+                work()
+            work.assert_not_called()
             self.assert_free()
+        finally:  # As a with statement, this would replace a failed assertion by its LostError.
+            self.assertRaises(holdfast.LostError, outer.close)
 
     def test_inner_block_cannot_end_the_lease(self) -> None:
         with LOCK.acquire() as lease:
