@@ -47,6 +47,15 @@ func (k *keeping) recordMove(name string, distance int) {
 	})
 }
 
+// recordAdvance notes that the client has moved up in a queue, and may reach the front after wait.
+func (k *keeping) recordAdvance(name string, distance int, wait time.Duration) {
+	if distance <= keepTurns || wait < keepTime {
+		k.recordMove(name, distance)
+	} else {
+		k.recordDistance(name, distance)
+	}
+}
+
 // recordDistance notes any other place, as when the client has gone to the end after its turn.
 func (k *keeping) recordDistance(name string, distance int) {
 	k.update(func() {
@@ -97,14 +106,4 @@ func (k *keeping) active() (yes bool, began <-chan struct{}) {
 		k.began = make(chan struct{})
 	}
 	return k.activeLocked(), k.began
-}
-
-// nearsFront reports whether a waiter has moved up since before, and is among the first.
-func (p *progress) nearsFront(before progress) bool {
-	turns := before.distance - p.distance
-	if turns <= 0 {
-		return false
-	}
-	wait := p.moved.Sub(before.moved) * time.Duration(p.distance) / time.Duration(turns)
-	return p.distance <= keepTurns || wait < keepTime
 }

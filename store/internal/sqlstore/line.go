@@ -192,3 +192,12 @@ func (p *progress) view(now time.Time) view {
 		row: p.row, unchanged: now.Sub(p.changed),
 	}
 }
+
+// timeToFront estimates the rest of the wait, if the waiter has moved up since before.
+func (p *progress) timeToFront(before progress) (wait time.Duration, movedUp bool) {
+	turns := before.distance - p.distance
+	if turns <= 0 {
+		return 0, false
+	}
+	return p.moved.Sub(before.moved) * time.Duration(p.distance) / time.Duration(turns), true
+}

@@ -21,7 +21,7 @@ func (p *poller) recordQuickLine(name string) {
 
 // wantsListener reports false if connections are short, or if all recent waits were in quick lines.
 func (p *poller) wantsListener() bool {
-	if p.store.scarcity.crowded.Load() {
+	if p.store.scarcity.isCrowded() {
 		return false
 	}
 	p.mu.Lock()
@@ -61,7 +61,7 @@ func (p *poller) listenerSwitch(ctx context.Context) func(on bool) {
 func (p *poller) listen(ctx context.Context, l Listener) {
 	for failures := 1; ctx.Err() == nil; failures++ {
 		// The application needs the last connections more than a waiter, which can poll.
-		if p.store.scarcity.count(); p.store.scarcity.crowded.Load() {
+		if p.store.scarcity.count(); p.store.scarcity.isCrowded() {
 			backoff.Sleep(ctx, countInterval) // The poller ends ctx, unless that passes first.
 			continue
 		}

@@ -76,8 +76,8 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 		default:
 			before := q.progress
 			v := q.recordPlace(places[i], now)
-			if q.progress.nearsFront(before) {
-				p.store.scarcity.keeping.recordMove(q.name, v.distance)
+			if wait, movedUp := q.progress.timeToFront(before); movedUp {
+				p.store.scarcity.keeping.recordAdvance(q.name, v.distance, wait)
 			} else {
 				p.store.scarcity.keeping.recordDistance(q.name, v.distance)
 			}

@@ -125,7 +125,7 @@ func (p *poller) run() {
 	setListening := p.listenerSwitch(ctx)
 	defer setListening(false)
 	if !p.store.scarcity.isScarce() {
-		p.store.scarcity.crowded.Store(false) // until the next count
+		p.store.scarcity.forgetCrowding()
 		setListening(p.wantsListener())
 	}
 	var polledValues time.Time

@@ -10,60 +10,19 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
-// Connections is the use of the limit that has the fewest connections left: that of the server,
-// the database or the account.
-type Connections struct {
-	Used, Limit int    // both 0 if unknown, as behind a pooler
-	Setting     string // names the server setting that imposes the limit
-}
-
-// Tightest returns the limit that has the fewest connections left. It ignores those below 1.
-func Tightest(limits ...Connections) (tightest Connections) {
-	for _, c := range limits {
-		if c.Limit > 0 && (tightest.Limit == 0 || c.Limit-c.Used < tightest.Limit-tightest.Used) {
-			tightest = c
-		}
-	}
-	return tightest
-}
-
-// Crowded reports whether a waiter should do without a listener.
-func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
-
 // scarce reports whether a waiter should also do without its other connections.
-func (c Connections) scarce() bool { return c.Crowded() && c.Limit-c.Used < max(reserve, c.Limit/10) }
+func scarce(c Connections) bool { return c.Crowded() && c.Limit-c.Used < max(reserve, c.Limit/10) }
 
 // eased reports whether a waiter may keep its connection again. Those that return raise the count,
 // which keeps the others away.
-func (c Connections) eased() bool { return !c.Crowded() && c.Limit-c.Used >= reserve }
+func eased(c Connections) bool { return !c.Crowded() && c.Limit-c.Used >= reserve }
 
 // ample reports whether a client may open connections for signals. That is stricter than for a
 // listener, because holders open them too.
-func (c Connections) ample() bool { return 4*c.Used <= c.Limit && c.Limit-c.Used >= reserve }
-
-// A Pool has the connections of a backend.
-type Pool interface {
-	// Connections counts the connections that are in use on the server. It may return zero if
-	// the backend has none that it could give up.
-	Connections(ctx context.Context) (Connections, error)
-
-	// OwnsPool reports whether the connections are the backend's, and not the application's.
-	OwnsPool() bool
-
-	// IdleConns returns the number of the pool's connections that are not in use.
-	IdleConns() int
-
-	// Full reports whether all connections that the pool may have are in use.
-	Full() bool
-
-	// PoolSize returns the most connections that the pool may have, or 0 if there is no limit.
-	PoolSize() int
-
-	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
-	CloseIdle(keep int)
-}
+func ample(c Connections) bool { return 4*c.Used <= c.Limit && c.Limit-c.Used >= reserve }
 
 const (
 	// reserve is the number of connections that are left to holders and to the application.
@@ -74,6 +33,8 @@ const (
 	firstCount    = 150 * time.Millisecond
 	countInterval = 2 * time.Second
 
+	// roomAge is how long a count that has found ample connections is valid.
+	roomAge = 10 * time.Second
 	// minScarcity is how long connections count as scarce, unless a count finds that they have eased.
 	minScarcity = time.Minute
 	// A client without a connection polls at the ticks of scarcePoll, and skips some after refusals.
@@ -83,17 +44,33 @@ const (
 	idleDelay = 20 * time.Millisecond
 )
 
+// A requester sends the client's requests.
+type requester interface {
+	// background sends a request that has no caller.
+	background(f func(context.Context) error) error
+	// busy reports whether a request is running.
+	busy() bool
+}
+
 // scarcity makes a client that only waits leave the last connections to holders and to the
 // application. It then connects for each poll.
 type scarcity struct {
-	store    *Store
+	pool   Pool
+	tasks  *task.Group
+	sender requester
+
+	holds   holdSet
+	keeping keeping
+
 	declared atomic.Bool  // until has been set
 	crowded  atomic.Bool  // from a count that is Crowded until one that is ample
 	trying   atomic.Int32 // calls of Try, which may be about to record a hold
 
-	countPause failurePause // for hasRoom
-	keeping    keeping
+	countPause failurePause  // for hasRoom
 	turn       chan struct{} // see takeTurn
+
+	frugal     atomic.Bool   // recordLeft has found few left
+	frugalTurn chan struct{} // held, after a slot, by the one call that may run then
 
 	mu       sync.Mutex // guards the fields below
 	waits    int
@@ -109,13 +86,34 @@ type scarcity struct {
 	roomUntil time.Time // when that must be counted again
 }
 
+// newScarcity returns the scarcity of a client whose sender uses pool.
+func newScarcity(pool Pool, tasks *task.Group, sender requester) *scarcity {
+	return &scarcity{
+		pool: pool, tasks: tasks, sender: sender,
+		holds: holdSet{expiries: make(map[holdKey]time.Time)},
+		turn:  make(chan struct{}, 1), frugalTurn: make(chan struct{}, 1),
+	}
+}
+
+// beginTry notes a call of Try, until endTry.
+func (c *scarcity) beginTry() { c.trying.Add(1) }
+
+// endTry follows beginTry.
+func (c *scarcity) endTry() { c.trying.Add(-1) }
+
+// isCrowded reports whether the client should do without a listener.
+func (c *scarcity) isCrowded() bool { return c.crowded.Load() }
+
+// forgetCrowding makes isCrowded false until the next count.
+func (c *scarcity) forgetCrowding() { c.crowded.Store(false) }
+
 // wait counts connections now and then until stop is called.
 func (c *scarcity) wait() (stop func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.waits++; !c.counting {
 		c.counting = true
-		c.store.tasks.Go(c.run)
+		c.tasks.Go(c.run)
 	}
 	return func() {
 		c.mu.Lock()
@@ -125,7 +123,7 @@ func (c *scarcity) wait() (stop func()) {
 }
 
 func (c *scarcity) run() {
-	ctx := c.store.tasks.Context()
+	ctx := c.tasks.Context()
 	for backoff.Sleep(ctx, firstCount); ctx.Err() == nil && c.keepCounting(); backoff.Sleep(ctx, countInterval) {
 		if !c.disconnects() { // Otherwise disconnect counts.
 			c.count()
@@ -148,20 +146,20 @@ func (c *scarcity) count() {
 		defer c.mu.Unlock()
 		c.counted = time.Now()
 	}()
-	_ = c.store.background(func(ctx context.Context) (err error) { // A failure leaves all as it is.
-		n, err = c.store.backend.Connections(ctx)
+	_ = c.sender.background(func(ctx context.Context) (err error) { // A failure leaves all as it is.
+		n, err = c.pool.Connections(ctx)
 		if err != nil {
 			return err
 		}
-		if n.scarce() {
+		if scarce(n) {
 			c.declare()
-		} else if n.eased() {
+		} else if eased(n) {
 			c.end()
 		}
-		if n.Crowded() || n.ample() {
+		if n.Crowded() || ample(n) {
 			c.crowded.Store(n.Crowded())
 		}
-		c.recordRoom(n.ample())
+		c.recordRoom(ample(n))
 		return nil
 	})
 }
@@ -179,12 +177,12 @@ func (c *scarcity) hasRoom() bool {
 		return room
 	}
 	var n Connections
-	err := c.store.background(func(ctx context.Context) (err error) {
-		n, err = c.store.backend.Connections(ctx)
+	err := c.sender.background(func(ctx context.Context) (err error) {
+		n, err = c.pool.Connections(ctx)
 		return err
 	})
 	c.countPause.record(err != nil)
-	return err == nil && c.recordRoom(n.ample())
+	return err == nil && c.recordRoom(ample(n))
 }
 
 // recordRoom notes a count, and returns whether there is room. A lack lasts for minScarcity.
@@ -194,7 +192,7 @@ func (c *scarcity) recordRoom(ample bool) bool {
 	if now := time.Now(); !ample {
 		c.room, c.roomUntil = false, now.Add(minScarcity)
 	} else if c.room || !now.Before(c.roomUntil) {
-		c.room, c.roomUntil = true, now.Add(maxSignalAge)
+		c.room, c.roomUntil = true, now.Add(roomAge)
 	}
 	return c.room
 }
@@ -229,7 +227,7 @@ func (c *scarcity) isScarce() bool {
 }
 
 // disconnects reports whether the client gives up its connections while it only waits.
-func (c *scarcity) disconnects() bool { return c.isScarce() && c.store.backend.OwnsPool() }
+func (c *scarcity) disconnects() bool { return c.isScarce() && c.pool.OwnsPool() }
 
 // recordRequest notes the result of a request, and closes its connection unless another follows.
 func (c *scarcity) recordRequest(err error) {
@@ -249,13 +247,13 @@ func (c *scarcity) recordRequest(err error) {
 		c.skipped /= 2
 	}
 	if c.idle == nil {
-		c.idle = time.AfterFunc(idleDelay, func() { c.store.tasks.Go(c.disconnect) })
+		c.idle = time.AfterFunc(idleDelay, func() { c.tasks.Go(c.disconnect) })
 	}
 	c.idle.Reset(idleDelay)
 }
 
 func (c *scarcity) disconnect() {
-	if len(c.store.slots) > 0 { // That request starts the timer again.
+	if c.sender.busy() { // That request starts the timer again.
 		return
 	}
 	if c.trying.Load() > 0 {
@@ -267,13 +265,13 @@ func (c *scarcity) disconnect() {
 		return
 	}
 	keep := 0
-	if c.store.holds.any() {
+	if c.holds.any() {
 		keep = 1
 	} else if keeps, _ := c.keeping.active(); keeps {
 		keep = 1
 		c.disconnectIn(keepCountAge / 2) // No further request may come.
 	}
-	c.store.backend.CloseIdle(keep)
+	c.pool.CloseIdle(keep)
 }
 
 func (c *scarcity) disconnectIn(d time.Duration) {
@@ -291,11 +289,11 @@ func (c *scarcity) recountDue() bool {
 // pace delays a periodic request until the next tick, if it would need a new connection. One
 // that is optional also skips ticks after a refusal.
 func (c *scarcity) pace(optional bool) {
-	if !c.disconnects() || c.store.holds.any() {
+	if !c.disconnects() || c.holds.any() {
 		return
 	}
-	if c.keeping.needsCount() && c.store.backend.IdleConns() > 0 {
-		c.store.backend.CloseIdle(1)
+	if c.keeping.needsCount() && c.pool.IdleConns() > 0 {
+		c.pool.CloseIdle(1)
 		c.count()
 	}
 	keeps, began := c.keeping.active()
@@ -305,11 +303,11 @@ func (c *scarcity) pace(optional bool) {
 	c.mu.Lock()
 	delay, skipped := scarcePoll-time.Since(c.origin)%scarcePoll, c.skipped
 	c.mu.Unlock()
-	if slept, _ := c.store.tasks.SleepOrWake(context.Background(), delay, began); !slept {
+	if slept, _ := c.tasks.SleepOrWake(context.Background(), delay, began); !slept {
 		return
 	}
 	for ; optional && skipped > 0 && c.isScarce(); skipped-- {
-		backoff.Sleep(c.store.tasks.Context(), scarcePoll)
+		backoff.Sleep(c.tasks.Context(), scarcePoll)
 	}
 }
 

@@ -149,7 +149,7 @@ func TestSignalsPauseAfterAFailure(t *testing.T) {
 }
 
 func TestSignalsNeedAmpleConnections(t *testing.T) {
-	if (Connections{Used: 1, Limit: 10}).ample() {
+	if ample(Connections{Used: 1, Limit: 10}) {
 		t.Error("a limit of ten leaves room for signals")
 	}
 	runSignaling(t, func(t *testing.T, s *Store, f *signaling) {

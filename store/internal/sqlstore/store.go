@@ -42,14 +42,10 @@ type Store struct {
 	sweeper  sweeper
 	waits    *announce.Set
 
-	holds     holdSet
 	sightings sightings
 	looks     batcher // at the rows of sightings
 	pins      pinSet
-	scarcity  scarcity
-
-	frugal     atomic.Bool   // Connections has found few left
-	frugalTurn chan struct{} // held, after a slot, by the one call that may run then
+	scarcity  *scarcity
 
 	// These serve mutexes without Fair; see line.go.
 	contended  contendedSet
@@ -100,8 +96,8 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, maxPoll
 	p.Batches = true
 	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
-	s.tasks, s.frugalTurn = task.NewGroup(), make(chan struct{}, 1)
-	s.extraSlot, s.scarcity.turn = make(chan struct{}, 1), make(chan struct{}, 1)
+	s.tasks, s.extraSlot = task.NewGroup(), make(chan struct{}, 1)
+	s.scarcity = newScarcity(b, s.tasks, s)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = batcher{store: s, statement: s.acquire("")}
 	s.releases = batcher{store: s, statement: s.update(b.Release)}
@@ -112,8 +108,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.signals = signalSender{holds: make(map[holdKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
 	s.signals.line.init(s)
 	s.sweeper.renewals, s.sweeper.closing = make(chan time.Duration), make(chan struct{}, 1)
-	s.sweeper.store, s.scarcity.store = s, s
-	s.holds.expiries, s.sightings.byName = make(map[holdKey]time.Time), make(map[string]*sighting)
+	s.sweeper.store = s
+	s.sightings.byName = make(map[string]*sighting)
 	s.pins = pinSet{store: s, pins: make(map[string]pinWrite)}
 	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
 	s.noteReads = batcher{store: s, statement: statement{run: s.readNotes, sharedNames: true}}
@@ -128,8 +124,8 @@ func New(b Backend, p driver.Profile) *Store {
 	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
 	s.admissions = batcher{store: s, statement: statement{run: s.admitBatch, repeat: undecidedPermits}}
 	s.permitReleases = batcher{store: s, statement: s.update(s.backend.ReleasePermits)}
-	s.gets = batcher{store: s, statement: statement{run: s.spared(s.getBatch), sharedNames: true}}
-	s.puts = batcher{store: s, statement: statement{run: s.spared(s.putBatch), size: b.MaxPuts()}}
+	s.gets = batcher{store: s, statement: statement{run: s.scarcity.spared(s.getBatch), sharedNames: true}}
+	s.puts = batcher{store: s, statement: statement{run: s.scarcity.spared(s.putBatch), size: b.MaxPuts()}}
 	return s
 }
 
@@ -160,10 +156,13 @@ func (s *Store) request(ctx context.Context, f func(context.Context) error) erro
 	if err := take(ctx, s.slots); err != nil {
 		return s.orClosed(err)
 	}
-	err = s.sparingly(ctx, f)
+	err = s.scarcity.sparingly(ctx, f)
 	s.freeSlot(s.slots, err)
 	return s.orClosed(err)
 }
+
+// busy reports whether a request is running.
+func (s *Store) busy() bool { return len(s.slots) > 0 }
 
 // freeSlot ends a call of the backend that has returned err.
 func (s *Store) freeSlot(slots <-chan struct{}, err error) {
@@ -214,8 +213,8 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if r.NotAfter.IsZero() {
 		r.NotAfter = sent.Add(Retention)
 	}
-	s.scarcity.trying.Add(1)
-	defer s.scarcity.trying.Add(-1)
+	s.scarcity.beginTry()
+	defer s.scarcity.endTry()
 	return s.tryUnlessVanished(ctx, r, func() (driver.Grant, error) {
 		if r.Fair || r.Kind == driver.Permit {
 			return s.tryFair(ctx, r, sent)
@@ -258,7 +257,7 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 
 // granted records and returns the grant of the hold in row.
 func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) driver.Grant {
-	s.holds.record(r.Name, r.Owner, sent.Add(max(row.Left, r.TTL)))
+	s.scarcity.holds.record(r.Name, r.Owner, sent.Add(max(row.Left, r.TTL)))
 	s.sweeper.recordUse()
 	return driver.Grant{
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
@@ -304,7 +303,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		case err != nil:
 		case c.Applied:
 			v = driver.Validity{Sent: sent, TTL: max(c.Row.Left, hs[c.index].TTL)}
-			s.holds.record(c.Name, c.Owner, sent.Add(v.TTL))
+			s.scarcity.holds.record(c.Name, c.Owner, sent.Add(v.TTL))
 		default:
 			lost = append(lost, c)
 			return
@@ -332,7 +331,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	}
 	vanished := s.vanished(ctx, lost)
 	for _, c := range lost {
-		s.holds.remove(c.Name, c.Owner)
+		s.scarcity.holds.remove(c.Name, c.Owner)
 		if err := c.loss(); err == driver.ErrGone && vanished[c.Name] {
 			done(c.index, driver.Validity{}, lockerr.Matching(errVanished, err))
 		} else {
@@ -367,7 +366,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Rel
 		released, err = s.releaseShared(ctx, h)
 	}
 	if err == nil {
-		s.holds.remove(h.Name, h.Owner)
+		s.scarcity.holds.remove(h.Name, h.Owner)
 	}
 	if err == nil && !released.Freed && h.Token != 0 && released.Token == 0 && s.vanished(ctx, []*call{{Op: Op{Name: h.Name}}})[h.Name] {
 		released.Cause = errVanished
@@ -406,4 +405,18 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 // roundUp rounds d up to the servers' resolution, or down if that would overflow.
 func roundUp(d time.Duration) time.Duration {
 	return max(d, d+time.Microsecond-1).Truncate(time.Microsecond)
+}
+
+// Connections implements driver.ConnectionCounter.
+func (s *Store) Connections(ctx context.Context) (driver.Connections, error) {
+	var n Connections
+	err := s.requestPatiently(ctx, 0, func(ctx context.Context) (err error) {
+		n, err = s.backend.Connections(ctx)
+		return err
+	})
+	if err != nil || n.Limit == 0 {
+		return driver.Connections{}, err
+	}
+	s.scarcity.recordLeft(n.Limit - n.Used)
+	return driver.Connections{Used: n.Used, Limit: n.Limit, PerHolder: 1}, nil
 }

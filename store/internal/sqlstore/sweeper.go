@@ -52,7 +52,7 @@ func (w *sweeper) recordUse() {
 func (w *sweeper) scheduleNext() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.store.holds.any() {
+	if !w.store.scarcity.holds.any() {
 		w.passes--
 	}
 	if w.passes > 0 && !w.store.tasks.Stopped() {
@@ -86,7 +86,7 @@ func (w *sweeper) pass() {
 // server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
 // Its requests just after the grant would also need a second connection beside the pass.
 func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
-	if !w.store.holds.any() {
+	if !w.store.scarcity.holds.any() {
 		return true
 	}
 	select {

@@ -40,8 +40,8 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return driver.Grant{}, c.loss()
 	}
 	g := s.granted(driver.Request{Name: t.From.Name, Kind: driver.Mutex, Owner: t.To, TTL: t.TTL}, c.Row, 0, sent)
-	if s.holds.remove(c.Name, t.From.Owner); t.Detached {
-		s.holds.remove(c.Name, t.To)
+	if s.scarcity.holds.remove(c.Name, t.From.Owner); t.Detached {
+		s.scarcity.holds.remove(c.Name, t.To)
 	}
 	return g, nil
 }
