@@ -9,6 +9,7 @@ package sqlstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -245,11 +246,8 @@ type Op struct {
 	Row     Row // Name, Age and Client are not needed
 	Waiters int // see driver.Released
 
-	ticket    *Ticket       // to enqueue or dequeue
-	note      *Place        // for readNotes
-	place     *place        // for readQueues
-	admission *admission    // for admitBatch
-	value     *driver.Value // for getBatch
+	// Extra has the further arguments and results of a batch method of the store. A Backend ignores it.
+	Extra any
 }
 
 // State is the stored state of a row. An expired row is free in any state.
@@ -316,4 +314,19 @@ func (r Row) refusal(wanted driver.Kind, seen any) error {
 		return &driver.KindError{InUse: driver.Permit, Wanted: wanted}
 	}
 	return &driver.Busy{Owner: r.Owner, Kind: r.kind(), Left: r.Left, Resting: r.State == Resting, Seen: seen}
+}
+
+// notSent returns err as the error of a request that was never sent.
+func notSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailable, err) }
+
+func ignoreNoTable(err error) error {
+	if errors.Is(err, ErrNoTable) {
+		return nil
+	}
+	return err
+}
+
+// roundUp rounds d up to the servers' resolution, or down if that would overflow.
+func roundUp(d time.Duration) time.Duration {
+	return max(d, d+time.Microsecond-1).Truncate(time.Microsecond)
 }

@@ -19,7 +19,7 @@ const slowBatch = 25 * time.Millisecond
 // A batcher combines concurrent calls of one statement. When it is idle, a caller sends
 // its own operation at once. Calls that arrive in the meantime form the next batch.
 type batcher struct {
-	store     *Store
+	sender    *sender
 	statement statement
 
 	mu     sync.Mutex // guards the fields below
@@ -29,6 +29,9 @@ type batcher struct {
 	// and the first would take a statement for itself while the others wait.
 	concurrent bool
 }
+
+// newBatcher returns a batcher for st.
+func (s *sender) newBatcher(st statement) *batcher { return &batcher{sender: s, statement: st} }
 
 // A flight is one batch being sent. Calls that arrive during it wait for the next batch.
 // It is guarded by batcher.mu.
@@ -46,7 +49,7 @@ type batch struct {
 
 // do runs c. Its result may be read only if the error is nil.
 func (b *batcher) do(ctx context.Context, c *call) (err error) {
-	s := b.store
+	s := b.sender
 	if err := ctx.Err(); err != nil || s.tasks.Stopped() {
 		return s.orClosed(notSent(err))
 	}
@@ -72,7 +75,7 @@ func (b *batcher) do(ctx context.Context, c *call) (err error) {
 
 // blamePool names the application's full pool in the timeout of a call that has left its batch, and
 // so misses the backend's error.
-func (s *Store) blamePool(err error) error {
+func (s *sender) blamePool(err error) error {
 	if err != context.DeadlineExceeded || s.backend.OwnsPool() || !s.backend.Full() {
 		return err
 	}
@@ -87,13 +90,13 @@ func (b *batcher) enqueue(c *call, due time.Time) *flight {
 		b.flight = &flight{}
 		if !b.concurrent {
 			select {
-			case b.store.slots <- struct{}{}:
+			case b.sender.slots <- struct{}{}:
 				b.flight.sending = true
 				return b.flight
 			default:
 			}
 		}
-		b.store.tasks.Go(b.sendQueue)
+		b.sender.tasks.Go(b.sendQueue)
 	} else if f.sending && f.limit == nil {
 		f.limit = time.AfterFunc(slowBatch, func() { b.end(f) })
 	}
@@ -120,7 +123,7 @@ func (b *batcher) leave(c *call) bool {
 func (b *batcher) sendQueue() {
 	stack.Grow()
 	runtime.Gosched() // lets callers that are ready to run join the batch
-	if take(b.store.tasks.Context(), b.store.slots) != nil {
+	if take(b.sender.tasks.Context(), b.sender.slots) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -136,7 +139,7 @@ func (b *batcher) sendQueue() {
 		due = lockerr.FirstDue(due, c.due)
 	}
 	b.mu.Unlock()
-	b.store.send(lockerr.WithDue(ctx, due), b.statement, calls, true, func(c *call, err error) { c.reply <- err })
+	b.sender.send(lockerr.WithDue(ctx, due), b.statement, calls, true, func(c *call, err error) { c.reply <- err })
 }
 
 // end lets the next batch start, unless f has already ended.
@@ -151,6 +154,6 @@ func (b *batcher) end(f *flight) {
 	}
 	if b.flight = nil; len(b.queue) > 0 {
 		b.flight = &flight{}
-		b.store.tasks.Go(b.sendQueue)
+		b.sender.tasks.Go(b.sendQueue)
 	}
 }

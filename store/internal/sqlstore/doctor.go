@@ -13,10 +13,10 @@ import (
 
 // Diagnose implements driver.Doctor.
 func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err error) {
-	err = s.administer(ctx, func(ctx context.Context) error {
-		s.checked.Store(false)
+	err = s.sender.administer(ctx, func(ctx context.Context) error {
+		s.sender.forgetCheck()
 		schema := driver.Finding{Check: "schema", Severity: driver.Fine, Found: fmt.Sprintf("the tables have schema version %d", Version)}
-		switch err := s.checkTables(ctx, createNothing); {
+		switch err := s.sender.checkTables(ctx, createNothing); {
 		case errors.Is(err, ErrNoTable):
 			schema.Found = "the tables do not exist yet; the first lock or holdfast init creates them"
 			probe, err := storeutil.NewStoreFinding("the tables", s.backend.CheckCreate(ctx))

@@ -37,7 +37,7 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 			_ = s.dequeue(ctx, t.ID)                 // Release tries again.
 		}
 		if enqueueFirst {
-			err = s.afterWrite(err) // Only ErrUnknown makes the engine release the new ticket.
+			err = s.sender.afterWrite(err) // Only ErrUnknown makes the engine release the new ticket.
 		}
 		return g, err
 	}
@@ -74,11 +74,13 @@ type place struct {
 	behind  bool  // an earlier ticket conflicts with the request
 }
 
+func placeOf(op *Op) *place { return op.Extra.(*place) }
+
 // tryIfFirst tries to acquire the lock unless an earlier ticket conflicts with the request.
 // It also returns the front of the queue.
 func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, []Ticket, error) {
 	p := &place{reader: r.Kind == driver.Read, queued: r.Queue}
-	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, ID: ticketID(r.Name, r.Owner), NotAfter: r.NotAfter, place: p}}
+	c := &call{Op: Op{Name: r.Name, Owner: r.Owner, ID: ticketID(r.Name, r.Owner), NotAfter: r.NotAfter, Extra: p}}
 	if err := s.queueReads.do(ctx, c); err != nil {
 		return driver.Grant{}, nil, beforeRequest(err)
 	}
@@ -108,11 +110,11 @@ func firstExclusive(front []Ticket) int64 {
 
 // readQueues sets the place of each operation, and the row of those that are behind.
 func (s *Store) readQueues(ctx context.Context, ops []*Op) error {
-	return s.withQueue(ctx, func() error {
+	return s.sender.withQueue(ctx, func() error {
 		if err := s.findPlaces(ctx, ops); err != nil {
 			return err
 		}
-		behind := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !op.place.behind })
+		behind := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !placeOf(op).behind })
 		if len(behind) == 0 {
 			return nil
 		}
@@ -128,7 +130,7 @@ func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
 	}
 	var ids []int64
 	for _, op := range ops {
-		p := op.place
+		p := placeOf(op)
 		if p.front = fronts[op.Name]; p.reader && p.queued && firstExclusive(p.front) > 0 {
 			ids = append(ids, op.ID)
 		}
@@ -140,7 +142,7 @@ func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
 		}
 	}
 	for _, op := range ops {
-		if p := op.place; p.reader {
+		if p := placeOf(op); p.reader {
 			exclusive := firstExclusive(p.front)
 			p.arrival = cmp.Or(arrivals[op.ID], exclusive)
 			p.behind = exclusive > 0 && exclusive <= p.arrival
@@ -155,7 +157,7 @@ func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
 // and otherwise to the lock's row.
 func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
 	rows, err := s.pollRows(ctx, distinctNames(ops))
-	readers := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !op.place.reader || rows[op.Name].State != Shared })
+	readers := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !placeOf(op).reader || rows[op.Name].State != Shared })
 	if err == nil && len(readers) > 0 {
 		err = s.backend.FindShared(ctx, readers)
 	}
@@ -165,14 +167,6 @@ func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
 		}
 	}
 	return err
-}
-
-func distinctNames(sorted []*Op) []string {
-	names := make([]string, len(sorted))
-	for i, op := range sorted {
-		names[i] = op.Name
-	}
-	return slices.Compact(names)
 }
 
 // fronts returns the first tickets of each name. They include the first one that holds back
@@ -203,7 +197,7 @@ func (s *Store) fronts(ctx context.Context, names []string) (map[string][]Ticket
 }
 
 func (s *Store) enqueue(ctx context.Context, t Ticket, notAfter time.Time) error {
-	err := s.enqueues.do(ctx, &call{Op: Op{NotAfter: notAfter, ticket: &t}})
+	err := s.enqueues.do(ctx, &call{Op: Op{NotAfter: notAfter, Extra: &t}})
 	s.tickets.recordEnqueue(t.ID, notAfter, err)
 	if err != nil {
 		s.tickets.retire(t.ID)
@@ -215,17 +209,17 @@ func (s *Store) enqueueBatch(ctx context.Context, ops []*Op) error {
 	var tickets []Ticket
 	seen := make(map[int64]bool)
 	for _, op := range ops {
-		if t := *op.ticket; !seen[t.ID] {
+		if t := *op.Extra.(*Ticket); !seen[t.ID] {
 			tickets, seen[t.ID] = append(tickets, t), true
 		}
 	}
-	return s.withQueue(ctx, func() error { return s.backend.Enqueue(ctx, s.client, tickets) })
+	return s.sender.withQueue(ctx, func() error { return s.backend.Enqueue(ctx, s.sender.client, tickets) })
 }
 
 // dequeue deletes a retired ticket.
 func (s *Store) dequeue(ctx context.Context, id int64) error {
 	sent := time.Now()
-	err := s.dequeues.do(ctx, &call{Op: Op{ticket: &Ticket{ID: id}}})
+	err := s.dequeues.do(ctx, &call{Op: Op{Extra: &Ticket{ID: id}}})
 	if err == nil {
 		s.queuePoller.pollNow(s.tickets.recordDequeue(id, sent))
 	}
@@ -235,7 +229,7 @@ func (s *Store) dequeue(ctx context.Context, id int64) error {
 func (s *Store) dequeueBatch(ctx context.Context, ops []*Op) error {
 	ids := make([]int64, len(ops))
 	for i, op := range ops {
-		ids[i] = op.ticket.ID
+		ids[i] = op.Extra.(*Ticket).ID
 	}
-	return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return s.backend.Dequeue(ctx, ids) }))
+	return ignoreNoTable(s.sender.withTables(ctx, createNothing, func() error { return s.backend.Dequeue(ctx, ids) }))
 }

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/url"
 	"slices"
 	"strconv"
@@ -11,14 +10,12 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/backoff"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Attach implements driver.Host. Each grant stores the client's description as a query
 // string, which is ASCII and so valid in a database of any encoding.
 func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
-	s.client = url.Values{
+	s.sender.client = url.Values{
 		"host": {info.Host}, "pid": {strconv.Itoa(info.PID)}, "program": {info.Program},
 		"label": {info.Label}, "started": {strconv.FormatInt(info.Started.UnixMilli(), 10)},
 	}.Encode() + NotesField
@@ -39,38 +36,10 @@ func clientInfo(owner, description string) (info driver.ClientInfo) {
 	return info
 }
 
-// requestRows calls f unless the tables are missing, and repeats it as requestPatiently does.
-func (s *Store) requestRows(ctx context.Context, f func(context.Context) error) error {
-	return s.requestPatiently(ctx, maxRefusals, s.ifTablesExist(f))
-}
-
-func (s *Store) ifTablesExist(f func(context.Context) error) func(context.Context) error {
-	return func(ctx context.Context) error {
-		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx) }))
-	}
-}
-
-// maxRefusals lets an operator's request outlast a moment in which no connection is left.
-const maxRefusals = 4
-
-// requestPatiently is like request, but repeats f after a conflict, and after the given number
-// of refused connections.
-func (s *Store) requestPatiently(ctx context.Context, refusals int, f func(context.Context) error) error {
-	for failures := 1; ; failures++ {
-		err := s.request(ctx, f)
-		if !errors.Is(err, ErrConflict) && (failures > refusals || !errors.Is(err, lockerr.ErrNoConnection)) {
-			return err
-		}
-		if backoff.Sleep(ctx, backoff.Delay(failures)); ctx.Err() != nil {
-			return err
-		}
-	}
-}
-
 // Inspect implements driver.Inspector. The list of all holds is complete.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	var holdings []driver.Holding
-	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
+	err := s.sender.requestRows(ctx, func(ctx context.Context) (err error) {
 		if holdings, err = s.holdings(ctx, name); len(holdings) > 0 {
 			s.countWaiters(ctx, name, holdings)
 		}
@@ -133,7 +102,7 @@ func (r Row) holding(kind driver.Kind, now time.Time) driver.Holding {
 // Break implements driver.Breaker. The holder finds out at its next renewal.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	found := false
-	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
+	err := s.sender.requestRows(ctx, func(ctx context.Context) (err error) {
 		found, err = s.backend.Break(ctx, name, owner, token, now)
 		return err
 	})

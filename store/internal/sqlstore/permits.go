@@ -17,33 +17,37 @@ type admission struct {
 	front   []Ticket
 }
 
+// admissionOf returns the admission of a request for permits.
+func admissionOf(op *Op) *admission { return op.Extra.(*admission) }
+
 // tryPermits is like tryIfFirst for a semaphore.
 func (s *Store) tryPermits(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, []Ticket, error) {
 	c := &call{Op: Op{
 		Name: r.Name, Owner: r.Owner, ID: ticketID(r.Name, r.Owner), TTL: roundUp(r.TTL), Floor: r.Floor, NotAfter: r.NotAfter,
 		Permits: r.Permits, Capacity: r.Capacity,
 	}}
-	c.admission = &admission{abandoned: &c.abandoned}
+	a := &admission{abandoned: &c.abandoned}
+	c.Extra = a
 	if err := s.admissions.do(ctx, c); err != nil {
 		return driver.Grant{}, nil, err
 	}
 	if !c.Applied {
-		return driver.Grant{}, c.admission.front, c.admission.refusal
+		return driver.Grant{}, a.front, a.refusal
 	}
 	return s.granted(r, c.Row, 0, sent), nil, nil
 }
 
 // undecidedPermits reports whether a request for permits was neither granted nor refused.
-func undecidedPermits(op *Op) bool { return !op.Applied && op.admission.refusal == nil }
+func undecidedPermits(op *Op) bool { return !op.Applied && admissionOf(op).refusal == nil }
 
 func (s *Store) admitBatch(ctx context.Context, ops []*Op) error {
-	return s.withQueue(ctx, func() error {
+	return s.sender.withQueue(ctx, func() error {
 		admitted, unsure, err := s.decide(ctx, ops)
 		if err != nil {
 			return beforeRequest(err)
 		}
 		if len(admitted) > 0 {
-			if err := s.backend.GrantPermits(ctx, s.client, admitted); err != nil {
+			if err := s.backend.GrantPermits(ctx, s.sender.client, admitted); err != nil {
 				return err
 			}
 		}
@@ -53,7 +57,7 @@ func (s *Store) admitBatch(ctx context.Context, ops []*Op) error {
 			return err
 		}
 		for _, op := range unsure { // The failure must not hide the grants.
-			op.Applied, op.admission.refusal = false, nil
+			op.Applied, admissionOf(op).refusal = false, nil
 		}
 		return nil
 	})
@@ -75,12 +79,14 @@ func (s *Store) decide(ctx context.Context, ops []*Op) (admitted, unsure []*Op, 
 		}
 		admitted, unsure = append(admitted, fitting...), append(unsure, fitting...)
 		for _, op := range requests {
-			*op.admission = admission{abandoned: op.admission.abandoned, front: m.front}
+			a := admissionOf(op)
+			a.refusal, a.front = nil, m.front
 			if len(fitting) > 0 {
 				continue // The others are repeated, so that their replies reflect these grants.
 			}
-			if op.admission.refusal = m.conflict(op.Capacity); op.admission.refusal == nil && !m.fits(op.Owner, op.Permits, op.Capacity) {
-				op.admission.refusal, unsure = m.busy(op.Owner), append(unsure, op)
+			a.refusal = m.conflict(op.Capacity)
+			if a.refusal == nil && !m.fits(op.Owner, op.Permits, op.Capacity) {
+				a.refusal, unsure = m.busy(op.Owner), append(unsure, op)
 			}
 		}
 	}
@@ -99,7 +105,7 @@ func (m *semaphore) admit(requests []*Op) (fitting []*Op) {
 		if !hasTicket {
 			permits += passing
 		}
-		if op.admission.abandoned.Load() || m.conflict(op.Capacity) != nil || !m.fits(op.Owner, permits, op.Capacity) ||
+		if admissionOf(op).abandoned.Load() || m.conflict(op.Capacity) != nil || !m.fits(op.Owner, permits, op.Capacity) ||
 			len(fitting) > 0 && op.Capacity != fitting[0].Capacity {
 			continue
 		}
@@ -136,9 +142,9 @@ func (s *Store) findResent(ctx context.Context, ops []*Op) error {
 	var held []*Op
 	for _, op := range ops {
 		if row := op.Row; row.heldBy(op.Owner) {
-			op.Token, op.admission.refusal, held = row.Token, nil, append(held, op)
+			op.Token, admissionOf(op).refusal, held = row.Token, nil, append(held, op)
 		} else if row.live() { // It was revoked.
-			op.admission.refusal = &driver.Busy{Owner: row.Owner, Kind: driver.Permit, Left: row.Left, Seen: observation{at: time.Now()}}
+			admissionOf(op).refusal = &driver.Busy{Owner: row.Owner, Kind: driver.Permit, Left: row.Left, Seen: observation{at: time.Now()}}
 		}
 	}
 	if held == nil {

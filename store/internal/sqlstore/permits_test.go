@@ -21,10 +21,10 @@ func tenPermits(used int, tickets ...int) *semaphore {
 
 func TestAdmit(t *testing.T) {
 	op := func(owner string, permits int) *Op {
-		return &Op{Owner: owner, Permits: permits, Capacity: 10, admission: &admission{abandoned: new(atomic.Bool)}}
+		return &Op{Owner: owner, Permits: permits, Capacity: 10, Extra: &admission{abandoned: new(atomic.Bool)}}
 	}
 	left, other := op("left", 1), op("other", 1)
-	left.admission.abandoned.Store(true)
+	admissionOf(left).abandoned.Store(true)
 	other.Capacity = 11
 	for name, c := range map[string]struct {
 		semaphore *semaphore

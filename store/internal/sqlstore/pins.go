@@ -85,7 +85,7 @@ func (ps *pinSet) write(names []string, expiries map[string]time.Time) error {
 		return nil
 	}
 	slices.SortFunc(ops, func(a, b *Op) int { return strings.Compare(a.Name, b.Name) })
-	return ps.store.background(func(ctx context.Context) error { return ps.store.backend.Pin(ctx, ops) })
+	return ps.store.sender.background(func(ctx context.Context) error { return ps.store.backend.Pin(ctx, ops) })
 }
 
 func (ps *pinSet) forget(names []string) {

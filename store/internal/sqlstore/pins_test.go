@@ -41,7 +41,7 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 		defer s.Close(t.Context())
 		s.sightings.watch("a", &driver.Busy{Left: time.Second})
 		test(t, l, s, func() {
-			_ = s.background(s.lookAt([]string{"a"}))
+			_ = s.sender.background(s.lookAt([]string{"a"}))
 			time.Sleep(time.Second)
 			synctest.Wait()
 		})

@@ -48,7 +48,7 @@ func (p *queuePoller) watchNote(c *contender, wake func()) (stop func()) {
 func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 	var places []*Place
 	read := false // The error would not show that a table is missing.
-	_ = p.store.background(func(ctx context.Context) error {
+	_ = p.store.sender.background(func(ctx context.Context) error {
 		err := p.orderWaiters(ctx, queues)
 		if err == nil {
 			places = p.firstPlaces(queues)

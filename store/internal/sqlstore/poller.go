@@ -185,7 +185,7 @@ func (p *poller) poll(all bool) int {
 	}
 	slices.Sort(names)
 	var rows map[string]Row
-	err := p.store.background(func(ctx context.Context) (err error) {
+	err := p.store.sender.background(func(ctx context.Context) (err error) {
 		rows, err = p.store.pollRows(ctx, names)
 		return err
 	})

@@ -43,3 +43,15 @@ type Pool interface {
 	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
 	CloseIdle(keep int)
 }
+
+// take acquires a semaphore.
+func take(ctx context.Context, semaphore chan<- struct{}) error {
+	if ctx.Err() == nil {
+		select {
+		case semaphore <- struct{}{}:
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return notSent(ctx.Err())
+}

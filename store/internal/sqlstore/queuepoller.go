@@ -119,7 +119,7 @@ func (p *queuePoller) run() {
 		p.store.scarcity.pace(true)
 		if near > 0 && time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
 			lookedAt = time.Now()
-			_ = p.store.background(p.store.lookAt(p.nearNames()))
+			_ = p.store.sender.background(p.store.lookAt(p.nearNames()))
 		}
 		slices.Sort(due.locks)
 		for batch := range slices.Chunk(due.locks, MaxBatch) {
@@ -189,7 +189,7 @@ func (p *queuePoller) due() (due duePolls, delay time.Duration, ok bool) {
 // poll reads the state of names and updates their queues. After a failure, each state is zero.
 func poll[T any](p *queuePoller, names []string, read func(context.Context, []string) (map[string]T, error), update func(*watchedQueue, T, time.Time)) {
 	var states map[string]T
-	err := p.store.background(func(ctx context.Context) (err error) {
+	err := p.store.sender.background(func(ctx context.Context) (err error) {
 		states, err = read(ctx, names)
 		return err
 	})

@@ -2,8 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +29,7 @@ func (s *Store) share(ctx context.Context, ops []*Op) error {
 			op.Spare = int64(len(readers) - 1 - i)
 		}
 	}
-	return s.withQueue(ctx, func() error { return s.backend.Share(ctx, s.client, ops) })
+	return s.sender.withQueue(ctx, func() error { return s.backend.Share(ctx, s.sender.client, ops) })
 }
 
 // undecidedReader is like undecided. Other readers are no reason for a refusal.
@@ -42,9 +40,9 @@ func undecidedReader(op *Op) bool {
 // releaseShared deletes a shared hold and then shortens its cover. It does the latter even
 // if it finds no hold, because an earlier attempt may have ended in between.
 func (s *Store) releaseShared(ctx context.Context, h driver.Hold) (driver.Released, error) {
-	c, requests := &call{Op: sharedOp(h)}, &s.readerReleases
+	c, requests := &call{Op: sharedOp(h)}, s.readerReleases
 	if h.Kind == driver.Permit {
-		requests = &s.permitReleases
+		requests = s.permitReleases
 	}
 	if err := requests.do(ctx, c); err != nil {
 		return driver.Released{}, err
@@ -55,20 +53,12 @@ func (s *Store) releaseShared(ctx context.Context, h driver.Hold) (driver.Releas
 	row, err := s.settle(ctx, h.Name)
 	if c.Applied {
 		s.sweeper.recordUse()
-		err = s.afterWrite(err)
+		err = s.sender.afterWrite(err)
 	}
 	if err := ignoreNoTable(err); err != nil {
 		return driver.Released{}, err
 	}
 	return driver.Released{Freed: c.Applied, Token: row.Token}, nil
-}
-
-// afterWrite returns the error of a step that follows a successful write.
-func (s *Store) afterWrite(err error) error {
-	if err == nil || errors.Is(err, driver.ErrUnknown) {
-		return err
-	}
-	return s.orClosed(fmt.Errorf("%w: %v", driver.ErrUnknown, err))
 }
 
 // settle makes the cover of name end with its last reader, and returns the lock's row. If
@@ -85,7 +75,7 @@ func (s *Store) settle(ctx context.Context, name string) (Row, error) {
 // after it was read.
 func (s *Store) settleBatch(ctx context.Context, ops []*Op) error {
 	var covers []Cover
-	err := s.withTables(ctx, createNothing, func() (err error) {
+	err := s.sender.withTables(ctx, createNothing, func() (err error) {
 		covers, err = s.backend.Covers(ctx, distinctNames(ops))
 		return err
 	})
@@ -141,7 +131,7 @@ func (s *Store) holder(ctx context.Context, name string, row Row) Row {
 // breakShared is Break for a shared hold.
 func (s *Store) breakShared(ctx context.Context, h driver.Hold, now bool) (found bool, err error) {
 	op := sharedOp(h)
-	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
+	err = s.sender.requestRows(ctx, func(ctx context.Context) (err error) {
 		if found, err = s.backend.BreakShared(ctx, &op, now); now && !found && err == nil {
 			found, err = s.breakPermits(ctx, &op)
 		}
@@ -149,7 +139,7 @@ func (s *Store) breakShared(ctx context.Context, h driver.Hold, now bool) (found
 	})
 	if found && now && err == nil {
 		_, err = s.settle(ctx, h.Name)
-		err = s.afterWrite(err)
+		err = s.sender.afterWrite(err)
 	}
 	return found, err
 }
@@ -159,8 +149,8 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	lower := s.signals.remove(h.Name, h.Owner)
 	defer lower(true)
 	op := sharedOp(h)
-	err := s.requestRows(ctx, func(ctx context.Context) error {
-		return s.withQueue(ctx, func() error { return s.downgrade(ctx, &op) })
+	err := s.sender.requestRows(ctx, func(ctx context.Context) error {
+		return s.sender.withQueue(ctx, func() error { return s.downgrade(ctx, &op) })
 	})
 	switch {
 	case err != nil:
@@ -174,7 +164,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 
 // downgrade sets op.Applied if the owner is now a reader, and otherwise op.Row.
 func (s *Store) downgrade(ctx context.Context, op *Op) error {
-	if err := s.backend.Downgrade(ctx, s.client, op); err != nil || op.Applied {
+	if err := s.backend.Downgrade(ctx, s.sender.client, op); err != nil || op.Applied {
 		return err
 	}
 	rows, err := s.backend.Inspect(ctx, op.Name)

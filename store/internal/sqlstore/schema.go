@@ -1,36 +1,13 @@
 package sqlstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
-
-// Init implements driver.Initializer. It creates the tables if they are missing.
-func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
-	if o.NewQuorum {
-		return lockerr.Invalid("the %s store is not a quorum; initialize it without that option", s.profile.Name)
-	}
-	s.checked.Store(false)
-	return s.administer(ctx, func(ctx context.Context) error {
-		if err := s.checkTables(ctx, createAll); err != nil {
-			return beforeRequest(err)
-		}
-		return s.withQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)) })
-	})
-}
-
-// administer is like request, for work of many statements whose context may have no deadline.
-func (s *Store) administer(ctx context.Context, f func(context.Context) error) error {
-	limit := lockerr.Limit{Duration: time.Minute, Setting: "the fixed limit for creating or checking the tables"}
-	return limit.Do(ctx, func(ctx context.Context) error { return s.request(ctx, f) })
-}
 
 // A creation says what to do about missing tables.
 type creation int
@@ -43,7 +20,7 @@ const (
 
 // withTables calls f once the tables are known to exist, and once more if they have been
 // dropped or moved since. The caller has a slot.
-func (s *Store) withTables(ctx context.Context, create creation, f func() error) (err error) {
+func (s *sender) withTables(ctx context.Context, create creation, f func() error) (err error) {
 	for range 2 {
 		if err := s.checkTables(ctx, create); err != nil {
 			return beforeRequest(err)
@@ -67,7 +44,7 @@ func beforeRequest(err error) error {
 
 // withQueue is like withTables, but also creates the tables of tickets, shared holds and
 // values if f misses one.
-func (s *Store) withQueue(ctx context.Context, f func() error) error {
+func (s *sender) withQueue(ctx context.Context, f func() error) error {
 	return s.withTables(ctx, createTables, func() error {
 		if err := f(); !errors.Is(err, ErrNoTable) {
 			return err
@@ -79,24 +56,10 @@ func (s *Store) withQueue(ctx context.Context, f func() error) error {
 	})
 }
 
-// checkQueue reads the table of tickets.
-func (s *Store) checkQueue(ctx context.Context) error {
-	_, err := s.backend.Front(ctx, []string{"\x00"})
-	return err
-}
+// forgetCheck makes the next request check the tables again.
+func (s *sender) forgetCheck() { s.checked.Store(false) }
 
-// checkShared reads the table of shared holds.
-func (s *Store) checkShared(ctx context.Context) error {
-	return s.backend.FindShared(ctx, []*Op{{ID: -1}})
-}
-
-// checkValues reads the table of values.
-func (s *Store) checkValues(ctx context.Context) error {
-	_, err := s.backend.GetValues(ctx, []string{"\x00"})
-	return err
-}
-
-func (s *Store) checkTables(ctx context.Context, create creation) error {
+func (s *sender) checkTables(ctx context.Context, create creation) error {
 	if s.checked.Load() {
 		return nil
 	}
@@ -109,7 +72,7 @@ func (s *Store) checkTables(ctx context.Context, create creation) error {
 	}
 	version, err := s.backend.Check(ctx)
 	if errors.Is(err, ErrNoTable) {
-		s.sightings.holdOffAll()
+		s.tablesMissing()
 	}
 	if create != createNothing && errors.Is(err, ErrNoTable) {
 		// A failure does not matter if another process has created the tables.
@@ -131,4 +94,17 @@ func (s *Store) checkTables(ctx context.Context, create creation) error {
 	}
 	s.checked.Store(true)
 	return nil
+}
+
+func (s *sender) ifTablesExist(f func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx) }))
+	}
+}
+
+// update returns a statement that finds no rows if the tables are missing.
+func (s *sender) update(f func(context.Context, []*Op) error) statement {
+	return statement{run: func(ctx context.Context, ops []*Op) error {
+		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx, ops) }))
+	}}
 }

@@ -58,7 +58,7 @@ func (blockedError) Error() string {
 
 // send runs calls in as few batches as possible, and calls done once for each. It repeats
 // only operations that had no effect. If hasSlot is set, it takes over the caller's slot.
-func (s *Store) send(ctx context.Context, st statement, calls []*call, hasSlot bool, done func(*call, error)) {
+func (s *sender) send(ctx context.Context, st statement, calls []*call, hasSlot bool, done func(*call, error)) {
 	defer func() {
 		if hasSlot {
 			<-s.slots

@@ -3,6 +3,7 @@ package sqlstore
 import (
 	"context"
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -85,4 +86,12 @@ func ByName(ops []*Op) iter.Seq[[]*Op] {
 			ops = ops[n:]
 		}
 	}
+}
+
+func distinctNames(sorted []*Op) []string {
+	names := make([]string, len(sorted))
+	for i, op := range sorted {
+		names[i] = op.Name
+	}
+	return slices.Compact(names)
 }

@@ -13,7 +13,7 @@ import (
 // cost a renewal a whole timeout, and a lease has time for only a few.
 
 // renewal returns the statement for a batch method that renews holds.
-func (s *Store) renewal(renew func(context.Context, []*Op) error) statement {
+func (s *sender) renewal(renew func(context.Context, []*Op) error) statement {
 	st := s.update(func(ctx context.Context, ops []*Op) error {
 		if lockerr.IsPatient(ctx) {
 			s.patient.Add(1)
@@ -47,7 +47,7 @@ const maxSilence = 2500 * time.Millisecond
 
 // slotsFor returns the semaphore for a statement. Calls on dead connections can keep all slots until
 // a lease has ended, so one renewal at a time may pass them while nothing gets a reply.
-func (s *Store) slotsFor(ctx context.Context, st statement) chan struct{} {
+func (s *sender) slotsFor(ctx context.Context, st statement) chan struct{} {
 	urgent := st.renews && !lockerr.IsPatient(ctx)
 	full := len(s.slots) == cap(s.slots)
 	if !urgent || !full || !s.backend.OwnsPool() {
@@ -72,3 +72,6 @@ func (e idlePoolError) Error() string {
 	return fmt.Sprintf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
 		"if the server is healthy, open the store from a URL", e.idle)
 }
+
+// recordRenewal notes the start of a renewal, from which a silence counts.
+func (s *sender) recordRenewal(sent time.Time) { s.silentSince.CompareAndSwap(nil, &sent) }

@@ -3,7 +3,6 @@ package sqlstore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -20,51 +19,40 @@ import (
 type Store struct {
 	backend Backend
 	profile driver.Profile
-	client  string // set by Attach
+	sender  *sender
 
-	stall time.Duration // zero outside tests; see AllowStalls
-
-	slots    chan struct{} // has one element for each call of the backend
-	checking chan struct{} // held, after a slot, while the schema is checked or created
-	checked  atomic.Bool   // the tables exist and have the right version
-
-	// These get renewals past dead connections; see silence.go.
-	patient     atomic.Int32              // statements of patient renewals that are running
-	silentSince atomic.Pointer[time.Time] // the start of the first renewal after the latest reply, or nil
-	extraSlot   chan struct{}
-
-	acquires, releases batcher
+	acquires, releases *batcher
 	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
 	// cannot always tell which operations of a mixed batch did.
-	abandons batcher
+	abandons *batcher
 	poller   poller
 	signals  signalSender
 	sweeper  sweeper
 	waits    *announce.Set
 
 	sightings sightings
-	looks     batcher // at the rows of sightings
+	looks     *batcher // at the rows of sightings
 	pins      pinSet
 	scarcity  *scarcity
 
 	// These serve mutexes without Fair; see line.go.
 	contended  contendedSet
-	noteReads  batcher
+	noteReads  *batcher
 	notesPause failurePause
 
 	// These serve fair requests.
-	queueReads, enqueues, dequeues batcher
+	queueReads, enqueues, dequeues *batcher
 	tickets                        ticketSet
 	queuePoller                    queuePoller
 
 	// These serve read-write locks.
-	writes, shares, readerReleases, settles batcher
+	writes, shares, readerReleases, settles *batcher
 
 	// These serve semaphores, which also use settles.
-	admissions, permitReleases batcher
+	admissions, permitReleases *batcher
 
 	// These serve values.
-	gets, puts  batcher
+	gets, puts  *batcher
 	putsInDoubt atomic.Bool // see confirmed
 
 	tasks        *task.Group
@@ -95,13 +83,13 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
 	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, maxPoll
 	p.Batches = true
-	s := &Store{backend: b, profile: p, slots: make(chan struct{}, MaxCalls), checking: make(chan struct{}, 1)}
-	s.tasks, s.extraSlot = task.NewGroup(), make(chan struct{}, 1)
-	s.scarcity = newScarcity(b, s.tasks, s)
+	s := &Store{backend: b, profile: p, tasks: task.NewGroup()}
+	s.sender, s.scarcity = newSender(b, s.tasks)
+	s.sender.onMissingTables(s.sightings.holdOffAll)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
-	s.acquires = batcher{store: s, statement: s.acquire("")}
-	s.releases = batcher{store: s, statement: s.update(b.Release)}
-	s.abandons = batcher{store: s, statement: s.update(b.Release)}
+	s.acquires = s.sender.newBatcher(s.acquire(""))
+	s.releases = s.sender.newBatcher(s.sender.update(b.Release))
+	s.abandons = s.sender.newBatcher(s.sender.update(b.Release))
 	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
 	s.poller.receiver.next = make(chan *waiter, 1)
 	s.poller.receiver.line.init(s)
@@ -111,27 +99,27 @@ func New(b Backend, p driver.Profile) *Store {
 	s.sweeper.store = s
 	s.sightings.byName = make(map[string]*sighting)
 	s.pins = pinSet{store: s, pins: make(map[string]pinWrite)}
-	s.looks = batcher{store: s, statement: statement{run: s.lookBatch, sharedNames: true}}
-	s.noteReads = batcher{store: s, statement: statement{run: s.readNotes, sharedNames: true}}
-	s.queueReads = batcher{store: s, statement: statement{run: s.readQueues, sharedNames: true}}
-	s.enqueues = batcher{store: s, statement: statement{run: s.enqueueBatch, sharedNames: true}}
-	s.dequeues = batcher{store: s, statement: statement{run: s.dequeueBatch, sharedNames: true}}
+	s.looks = s.sender.newBatcher(statement{run: s.lookBatch, sharedNames: true})
+	s.noteReads = s.sender.newBatcher(statement{run: s.readNotes, sharedNames: true})
+	s.queueReads = s.sender.newBatcher(statement{run: s.readQueues, sharedNames: true})
+	s.enqueues = s.sender.newBatcher(statement{run: s.enqueueBatch, sharedNames: true})
+	s.dequeues = s.sender.newBatcher(statement{run: s.dequeueBatch, sharedNames: true})
 	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int)}
 	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
-	s.writes = batcher{store: s, statement: s.acquire(WritePrefix)}
-	s.shares = batcher{store: s, statement: statement{run: s.share, repeat: undecidedReader}}
-	s.readerReleases = batcher{store: s, statement: s.update(s.backend.ReleaseShared)}
-	s.settles = batcher{store: s, statement: statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true}}
-	s.admissions = batcher{store: s, statement: statement{run: s.admitBatch, repeat: undecidedPermits}}
-	s.permitReleases = batcher{store: s, statement: s.update(s.backend.ReleasePermits)}
-	s.gets = batcher{store: s, statement: statement{run: s.scarcity.spared(s.getBatch), sharedNames: true}}
-	s.puts = batcher{store: s, statement: statement{run: s.scarcity.spared(s.putBatch), size: b.MaxPuts()}}
+	s.writes = s.sender.newBatcher(s.acquire(WritePrefix))
+	s.shares = s.sender.newBatcher(statement{run: s.share, repeat: undecidedReader})
+	s.readerReleases = s.sender.newBatcher(s.sender.update(s.backend.ReleaseShared))
+	s.settles = s.sender.newBatcher(statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true})
+	s.admissions = s.sender.newBatcher(statement{run: s.admitBatch, repeat: undecidedPermits})
+	s.permitReleases = s.sender.newBatcher(s.sender.update(s.backend.ReleasePermits))
+	s.gets = s.sender.newBatcher(statement{run: s.scarcity.spared(s.getBatch), sharedNames: true})
+	s.puts = s.sender.newBatcher(statement{run: s.scarcity.spared(s.putBatch), size: b.MaxPuts()})
 	return s
 }
 
 // AllowStalls lets tickets and background requests last d longer, for tests on a busy machine.
 // The lock's TTL still limits a ticket. It must be called before the first request.
-func (s *Store) AllowStalls(d time.Duration) { s.stall = d }
+func (s *Store) AllowStalls(d time.Duration) { s.sender.stall = d }
 
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile { return s.profile }
@@ -146,59 +134,9 @@ func (s *Store) Close(ctx context.Context) error {
 	return nil
 }
 
-// request calls f with a slot.
-func (s *Store) request(ctx context.Context, f func(context.Context) error) error {
-	ctx, leave, err := s.tasks.Enter(ctx)
-	if err != nil {
-		return err
-	}
-	defer leave()
-	if err := take(ctx, s.slots); err != nil {
-		return s.orClosed(err)
-	}
-	err = s.scarcity.sparingly(ctx, f)
-	s.freeSlot(s.slots, err)
-	return s.orClosed(err)
-}
-
-// busy reports whether a request is running.
-func (s *Store) busy() bool { return len(s.slots) > 0 }
-
-// freeSlot ends a call of the backend that has returned err.
-func (s *Store) freeSlot(slots <-chan struct{}, err error) {
-	<-slots
-	if err == nil || errors.Is(err, ErrConflict) {
-		s.silentSince.Store(nil)
-	}
-	s.scarcity.recordRequest(err)
-}
-
-// take acquires a semaphore.
-func take(ctx context.Context, semaphore chan<- struct{}) error {
-	if ctx.Err() == nil {
-		select {
-		case semaphore <- struct{}{}:
-			return nil
-		case <-ctx.Done():
-		}
-	}
-	return notSent(ctx.Err())
-}
-
-// notSent returns err as the error of a request that was never sent.
-func notSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailable, err) }
-
-// orClosed replaces the error of a call that Close interrupted.
-func (s *Store) orClosed(err error) error {
-	if err != nil && s.tasks.Stopped() {
-		return driver.ErrClosed
-	}
-	return err
-}
-
 // Ping implements driver.Pinger. It accepts a database without the tables.
 func (s *Store) Ping(ctx context.Context) error {
-	return s.requestPatiently(ctx, maxRefusals, s.backend.Ping)
+	return s.sender.requestPatiently(ctx, maxRefusals, s.backend.Ping)
 }
 
 // Try implements driver.Store.
@@ -231,12 +169,12 @@ const maxBlock = 64
 func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
 	spare := int64(min(max(r.Block, 1), maxBlock) - 1)
 	op := Op{Name: r.Name, Owner: r.Owner, TTL: roundUp(r.TTL), Floor: r.Floor, Spare: spare, NotAfter: r.NotAfter}
-	requests := &s.acquires
+	requests := s.acquires
 	switch r.Kind {
 	case driver.Read:
-		requests, spare, op.ID = &s.shares, 0, ticketID(r.Name, r.Owner)
+		requests, spare, op.ID = s.shares, 0, ticketID(r.Name, r.Owner)
 	case driver.Write:
-		requests = &s.writes
+		requests = s.writes
 	}
 	for {
 		c := &call{Op: op}
@@ -269,7 +207,7 @@ func (s *Store) granted(r driver.Request, row Row, spare int64, sent time.Time) 
 // acquire returns the statement that grants exclusive holds. The prefix tells their kind.
 func (s *Store) acquire(prefix string) statement {
 	return statement{exclusive: true, repeat: undecided, run: func(ctx context.Context, ops []*Op) error {
-		return s.withTables(ctx, createTables, func() error { return s.backend.Acquire(ctx, prefix+s.client, ops) })
+		return s.sender.withTables(ctx, createTables, func() error { return s.backend.Acquire(ctx, prefix+s.sender.client, ops) })
 	}}
 }
 
@@ -277,24 +215,10 @@ func (s *Store) acquire(prefix string) statement {
 // the row changed during the statement.
 func undecided(op *Op) bool { return !op.Applied && !op.Row.live() }
 
-// update returns a statement that finds no rows if the tables are missing.
-func (s *Store) update(f func(context.Context, []*Op) error) statement {
-	return statement{run: func(ctx context.Context, ops []*Op) error {
-		return ignoreNoTable(s.withTables(ctx, createNothing, func() error { return f(ctx, ops) }))
-	}}
-}
-
-func ignoreNoTable(err error) error {
-	if errors.Is(err, ErrNoTable) {
-		return nil
-	}
-	return err
-}
-
 // Renew implements driver.Store.
 func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	s.silentSince.CompareAndSwap(nil, &sent)
+	s.sender.recordRenewal(sent)
 	defer s.sweeper.recordRenewal(sent)
 	var lost []*call
 	finish := func(c *call, err error) {
@@ -319,7 +243,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 			exclusive = append(exclusive, &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(h.TTL)}, index: i})
 		}
 	}
-	s.send(ctx, s.renewal(s.backend.Renew), exclusive, false, func(c *call, err error) {
+	s.sender.send(ctx, s.sender.renewal(s.backend.Renew), exclusive, false, func(c *call, err error) {
 		if h := hs[c.index]; err == nil && !c.Applied && h.Kind == driver.Write && c.Row.Owner != h.Owner {
 			shared = append(shared, &call{Op: sharedOp(h), index: c.index}) // It may have been downgraded.
 		} else {
@@ -327,7 +251,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		}
 	})
 	if len(shared) > 0 {
-		s.send(ctx, s.renewal(s.backend.RenewShared), shared, false, finish)
+		s.sender.send(ctx, s.sender.renewal(s.backend.RenewShared), shared, false, finish)
 	}
 	vanished := s.vanished(ctx, lost)
 	for _, c := range lost {
@@ -382,9 +306,9 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Rel
 
 func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	c := &call{Op: Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: roundUp(max(h.Rest, 0))}}
-	requests := &s.releases
+	requests := s.releases
 	if h.Token == 0 {
-		requests = &s.abandons
+		requests = s.abandons
 	}
 	sent := time.Now()
 	if err := requests.do(ctx, c); err != nil {
@@ -402,15 +326,10 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 	return driver.Released{Freed: c.Applied, Token: c.Row.Token, Waiters: c.Waiters}, nil
 }
 
-// roundUp rounds d up to the servers' resolution, or down if that would overflow.
-func roundUp(d time.Duration) time.Duration {
-	return max(d, d+time.Microsecond-1).Truncate(time.Microsecond)
-}
-
 // Connections implements driver.ConnectionCounter.
 func (s *Store) Connections(ctx context.Context) (driver.Connections, error) {
 	var n Connections
-	err := s.requestPatiently(ctx, 0, func(ctx context.Context) (err error) {
+	err := s.sender.requestPatiently(ctx, 0, func(ctx context.Context) (err error) {
 		n, err = s.backend.Connections(ctx)
 		return err
 	})

@@ -9,8 +9,6 @@ import (
 )
 
 const (
-	// backgroundTimeout limits a request that has no caller.
-	backgroundTimeout = 3 * time.Second
 	// sweepGrace is how long Close waits for the first pass. Without it, a table that
 	// only short-lived processes use would never be cleaned up.
 	sweepGrace = 250 * time.Millisecond
@@ -72,7 +70,7 @@ func (w *sweeper) startNext() {
 // pass goes through the table once. After a failure, the next pass finds the same rows.
 func (w *sweeper) pass() {
 	for after := ""; ; {
-		err := w.store.background(func(ctx context.Context) (err error) {
+		err := w.store.sender.background(func(ctx context.Context) (err error) {
 			after, err = w.store.backend.Sweep(ctx, after)
 			return err
 		})
@@ -115,12 +113,4 @@ func (w *sweeper) finish(ctx context.Context) {
 	w.mu.Unlock()
 	signal(w.closing)
 	task.AwaitBriefly(ctx, first, sweepGrace)
-}
-
-// background sends a request that has no caller.
-func (s *Store) background(f func(context.Context) error) error {
-	defer s.scarcity.takeTurn(s.tasks.Context())()
-	ctx, cancel := context.WithTimeout(s.tasks.Context(), backgroundTimeout+s.stall)
-	defer cancel()
-	return s.requestPatiently(ctx, 0, s.ifTablesExist(f))
 }

@@ -62,7 +62,7 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.perName[r.Name]++
 	}
 	// Each TTL needs a statement of its own in a refresh, so there are only two.
-	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL+ts.store.stall), time.Now().Add(r.TTL), false
+	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL+ts.store.sender.stall), time.Now().Add(r.TTL), false
 	if !ts.running {
 		ts.running = true
 		ts.store.tasks.Go(ts.run)
@@ -173,7 +173,7 @@ func (ts *ticketSet) due() (map[time.Duration][]int64, bool) {
 // refresh extends tickets. If any is missing, their waiters enqueue them again.
 func (ts *ticketSet) refresh(ids []int64, ttl time.Duration) {
 	found := 0
-	err := ts.store.background(func(ctx context.Context) (err error) {
+	err := ts.store.sender.background(func(ctx context.Context) (err error) {
 		found, err = ts.store.backend.Refresh(ctx, ids, ttl)
 		return err
 	})

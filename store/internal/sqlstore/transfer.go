@@ -20,16 +20,16 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	}
 	lower := s.signals.remove(t.From.Name, t.From.Owner)
 	defer lower(false)
-	client := s.client
+	client := s.sender.client
 	if t.Detached {
 		client = detachedPrefix + client
 	}
-	st := s.update(func(ctx context.Context, ops []*Op) error { return s.backend.Transfer(ctx, client, ops[0], t.To) })
+	st := s.sender.update(func(ctx context.Context, ops []*Op) error { return s.backend.Transfer(ctx, client, ops[0], t.To) })
 	// A duplicate may apply between the write and the read of the row.
 	st.repeat = func(op *Op) bool { return !op.Applied && op.Row.heldBy(t.To) }
 	c := &call{Op: Op{Name: t.From.Name, Owner: t.From.Owner, TTL: roundUp(t.TTL)}}
 	var err error
-	s.send(ctx, st, []*call{c}, false, func(_ *call, e error) { err = e })
+	s.sender.send(ctx, st, []*call{c}, false, func(_ *call, e error) { err = e })
 	if err != nil {
 		return driver.Grant{}, err
 	}

@@ -98,7 +98,7 @@ func (s *Store) readNote(ctx context.Context, r driver.Request) *Place {
 		return nil
 	}
 	sent, place := time.Now(), notePlace(r.Name, r.Owner)
-	err := s.noteReads.do(ctx, &call{Op: Op{Name: r.Name, NotAfter: r.NotAfter, note: place}})
+	err := s.noteReads.do(ctx, &call{Op: Op{Name: r.Name, NotAfter: r.NotAfter, Extra: place}})
 	slow := time.Since(sent) > slowNotes
 	if slow || ctx.Err() == nil { // A caller that gives up shows nothing.
 		s.notesPause.record(slow || err != nil)
@@ -112,7 +112,7 @@ func (s *Store) readNote(ctx context.Context, r driver.Request) *Place {
 func (s *Store) readNotes(ctx context.Context, ops []*Op) error {
 	places := make([]*Place, len(ops))
 	for i, op := range ops {
-		places[i] = op.note
+		places[i] = op.Extra.(*Place)
 	}
 	return s.readPlaces(ctx, places)
 }
@@ -125,7 +125,7 @@ func (s *Store) leaveLine(c *contender) {
 		return
 	}
 	s.tasks.Go(func() {
-		_ = s.background(func(ctx context.Context) error { // The next one to pass them tries again.
+		_ = s.sender.background(func(ctx context.Context) error { // The next one to pass them tries again.
 			ids, err := s.backend.Earlier(ctx, place)
 			if err == nil && len(ids) > 0 {
 				slices.Sort(ids)

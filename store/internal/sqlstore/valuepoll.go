@@ -62,7 +62,7 @@ func (p *poller) pollValues() int {
 		return 0
 	}
 	var versions map[string]int64
-	err := p.store.background(func(ctx context.Context) (err error) {
+	err := p.store.sender.background(func(ctx context.Context) (err error) {
 		versions, err = p.store.backend.PollValues(ctx, slices.Sorted(maps.Keys(due)))
 		return ignoreNoTable(err) // This table is optional, so the others need no new check.
 	})

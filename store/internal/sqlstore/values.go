@@ -43,14 +43,14 @@ type ValueTable interface {
 // Get implements driver.ValueStore.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
 	v := &driver.Value{Name: name}
-	if err := s.gets.do(ctx, &call{Op: Op{Name: name, value: v}}); err != nil {
+	if err := s.gets.do(ctx, &call{Op: Op{Name: name, Extra: v}}); err != nil {
 		return driver.Value{}, err
 	}
 	return *v, nil
 }
 
 func (s *Store) getBatch(ctx context.Context, ops []*Op) error {
-	return ignoreNoTable(s.withTables(ctx, createNothing, func() error {
+	return ignoreNoTable(s.sender.withTables(ctx, createNothing, func() error {
 		values, err := s.backend.GetValues(ctx, distinctNames(ops))
 		if err != nil {
 			return err
@@ -62,7 +62,7 @@ func (s *Store) getBatch(ctx context.Context, ops []*Op) error {
 		for _, op := range ops {
 			if v, ok := byName[op.Name]; ok {
 				v.Data = bytes.Clone(v.Data) // Several callers may read one name.
-				*op.value = v
+				*op.Extra.(*driver.Value) = v
 			}
 		}
 		return nil
@@ -101,14 +101,14 @@ func (s *Store) confirmed(ctx context.Context, v driver.Value) (driver.Value, er
 	if !s.putsInDoubt.Load() {
 		return v, nil
 	}
-	if err := s.requestRows(ctx, func(ctx context.Context) error { return s.backend.ConfirmValue(ctx, v.Name) }); err != nil {
+	if err := s.sender.requestRows(ctx, func(ctx context.Context) error { return s.backend.ConfirmValue(ctx, v.Name) }); err != nil {
 		return driver.Value{}, err
 	}
 	return v, nil
 }
 
 func (s *Store) putBatch(ctx context.Context, ops []*Op) error {
-	return s.withQueue(ctx, func() error { return s.backend.PutValues(ctx, ops) })
+	return s.sender.withQueue(ctx, func() error { return s.backend.PutValues(ctx, ops) })
 }
 
 // WaitValue implements driver.ValueStore. It finds a change that preceded the call with the
@@ -130,7 +130,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 
 // Values implements driver.ValueStore.
 func (s *Store) Values(ctx context.Context) (values []driver.Value, err error) {
-	err = s.requestRows(ctx, func(ctx context.Context) (err error) {
+	err = s.sender.requestRows(ctx, func(ctx context.Context) (err error) {
 		values, err = s.backend.ListValues(ctx)
 		return err
 	})
@@ -143,7 +143,7 @@ func (s *Store) Values(ctx context.Context) (values []driver.Value, err error) {
 
 // Now implements driver.TimeSource.
 func (s *Store) Now(ctx context.Context, _ string) (now time.Time, err error) {
-	err = s.requestPatiently(ctx, maxRefusals, func(ctx context.Context) (err error) {
+	err = s.sender.requestPatiently(ctx, maxRefusals, func(ctx context.Context) (err error) {
 		now, err = s.backend.Now(ctx)
 		return err
 	})

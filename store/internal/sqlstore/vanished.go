@@ -282,7 +282,7 @@ func (s *Store) lookAt(names []string) func(context.Context) error {
 }
 
 func (s *Store) lookBatch(ctx context.Context, ops []*Op) error {
-	return s.ifTablesExist(s.lookAt(distinctNames(ops)))(ctx)
+	return s.sender.ifTablesExist(s.lookAt(distinctNames(ops)))(ctx)
 }
 
 // tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
@@ -305,7 +305,7 @@ func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try fun
 	}
 	if refusal := s.sightings.refusal(r.Name); refusal != nil { // The request has met missing tables.
 		if _, err := s.Release(ctx, g.Hold); err != nil {
-			return driver.Grant{}, s.afterWrite(err)
+			return driver.Grant{}, s.sender.afterWrite(err)
 		}
 		return driver.Grant{}, refusal
 	}
@@ -328,7 +328,7 @@ func (s *Store) vanished(ctx context.Context, lost []*call) map[string]bool {
 	if len(missing) == 0 {
 		return nil
 	}
-	err := s.requestRows(ctx, func(ctx context.Context) error {
+	err := s.sender.requestRows(ctx, func(ctx context.Context) error {
 		rows, err := s.backend.Poll(ctx, slices.Sorted(maps.Keys(missing)))
 		for _, row := range rows {
 			delete(missing, row.Name)

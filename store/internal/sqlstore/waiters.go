@@ -49,7 +49,7 @@ func (n waitNotes) Delete(waits []announce.Wait) {
 // inBatches calls f for each batch until it fails.
 func (n waitNotes) inBatches(waits []announce.Wait, f func(context.Context, []announce.Wait) error) {
 	for batch := range slices.Chunk(waits, MaxBatch) {
-		if n.store.background(func(ctx context.Context) error { return ignoreNoTable(f(ctx, batch)) }) != nil {
+		if n.store.sender.background(func(ctx context.Context) error { return ignoreNoTable(f(ctx, batch)) }) != nil {
 			return
 		}
 	}
@@ -67,7 +67,7 @@ func (n waitNotes) insert(ctx context.Context, waits []announce.Wait) error {
 	if len(notes) == 0 {
 		return nil
 	}
-	return n.store.backend.Enqueue(ctx, n.store.client, notes)
+	return n.store.backend.Enqueue(ctx, n.store.sender.client, notes)
 }
 
 func noteID(w announce.Wait) int64 { return ticketID(notesName(w.Name), w.Owner) }
@@ -100,7 +100,7 @@ func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	var queue, notes []driver.Ticket
 	var holdings []driver.Holding
-	err := s.requestRows(ctx, func(ctx context.Context) (err error) {
+	err := s.sender.requestRows(ctx, func(ctx context.Context) (err error) {
 		if queue, err = s.listTickets(ctx, name); err == nil {
 			notes, err = s.listTickets(ctx, notesName(name))
 		}
