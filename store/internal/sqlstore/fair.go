@@ -58,13 +58,6 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 	return driver.Grant{}, busy
 }
 
-// behindTicket is the value of driver.Busy.Seen if another owner's ticket is in the way.
-type behindTicket struct {
-	arrival int64 // see place
-	token   int64 // of the lock's row, if that is live
-	far     bool  // see isFar
-}
-
 // A place is the position of a request in its lock's queue.
 type place struct {
 	reader, queued bool // describe the request
@@ -156,7 +149,7 @@ func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
 // findHolders sets the row of each operation to the owner's shared hold, if that is Held,
 // and otherwise to the lock's row.
 func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
-	rows, err := s.pollRows(ctx, distinctNames(ops))
+	rows, err := s.guard.pollRows(ctx, distinctNames(ops))
 	readers := slices.DeleteFunc(slices.Clone(ops), func(op *Op) bool { return !placeOf(op).reader || rows[op.Name].State != Shared })
 	if err == nil && len(readers) > 0 {
 		err = s.backend.FindShared(ctx, readers)

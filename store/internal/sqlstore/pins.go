@@ -2,8 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,18 +9,25 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A waiter that was paused or cut off cannot tell a row that was cleaned up from one that was
 // erased. That matters if the hold could last beyond Retention, so the waiter then writes a pin: a
 // free row of the lock table that keeps the cleanup from the lock's row until it expires.
 
-// PinName returns the name of a lock's pin. No lock can have that name.
-func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
+const (
+	// The pins that are added during these pauses share a statement.
+	pinPause       = 100 * time.Millisecond
+	failedPinPause = time.Second
+)
 
 // A pinSet writes pins in the background, at most once in Retention for each name.
 type pinSet struct {
-	store *Store
+	backend   Backend
+	tasks     *task.Group
+	sender    *sender
+	sightings *sightings
 
 	mu      sync.Mutex           // guards the fields below; comes after sightings.mu
 	pins    map[string]pinWrite  // by the lock's name
@@ -45,7 +50,7 @@ func (ps *pinSet) add(name string, expiry, now time.Time) {
 	}
 	if ps.pending == nil {
 		ps.pending = make(map[string]time.Time)
-		ps.store.tasks.Go(ps.run)
+		ps.tasks.Go(ps.run)
 	}
 	expiry = expiry.Add(Retention)
 	ps.pins[name], ps.pending[name] = pinWrite{now, expiry}, expiry
@@ -53,14 +58,14 @@ func (ps *pinSet) add(name string, expiry, now time.Time) {
 
 func (ps *pinSet) run() {
 	for due := ps.take(); len(due) > 0; due = ps.take() {
-		pause := maxPoll
+		pause := pinPause
 		for names := range slices.Chunk(slices.Collect(maps.Keys(due)), MaxBatch) {
 			if ps.write(names, due) != nil {
 				ps.forget(names) // The next poll adds them again.
-				pause = watchedPoll
+				pause = failedPinPause
 			}
 		}
-		backoff.Sleep(ps.store.tasks.Context(), pause)
+		backoff.Sleep(ps.tasks.Context(), pause)
 	}
 }
 
@@ -77,7 +82,7 @@ func (ps *pinSet) take() (due map[string]time.Time) {
 func (ps *pinSet) write(names []string, expiries map[string]time.Time) error {
 	var ops []*Op
 	for _, name := range names {
-		if !ps.store.sightings.holdsOff(name) { // A migration may still be filling the table.
+		if !ps.sightings.holdsOff(name) { // A migration may still be filling the table.
 			ops = append(ops, &Op{Name: PinName(name), TTL: roundUp(max(time.Until(expiries[name]), 0))})
 		}
 	}
@@ -85,7 +90,7 @@ func (ps *pinSet) write(names []string, expiries map[string]time.Time) error {
 		return nil
 	}
 	slices.SortFunc(ops, func(a, b *Op) int { return strings.Compare(a.Name, b.Name) })
-	return ps.store.sender.background(func(ctx context.Context) error { return ps.store.backend.Pin(ctx, ops) })
+	return ps.sender.background(func(ctx context.Context) error { return ps.backend.Pin(ctx, ops) })
 }
 
 func (ps *pinSet) forget(names []string) {
@@ -94,53 +99,4 @@ func (ps *pinSet) forget(names []string) {
 	for _, name := range names {
 		delete(ps.pins, name)
 	}
-}
-
-// pinLongHolds pins the rows whose absence would make a waiter stay out.
-func (s *Store) pinLongHolds(rows []Row) {
-	for _, row := range rows {
-		if row.Left > Retention {
-			s.sightings.update(row.Name, func(g *sighting, now time.Time) {
-				if g.until.IsZero() {
-					s.pins.add(row.Name, g.expiry, now)
-				}
-			})
-		}
-	}
-}
-
-// findSwept finishes the sightings whose rows were cleaned up by a client that ignores pins, as
-// those up to v0.4.0 do. The evidence is the hold's own token in the table's floor, and a pin that
-// shows that the table was not restored. A higher floor proves nothing: any name may have raised it.
-func (s *Store) findSwept(ctx context.Context, names []string, rows map[string]Row) error {
-	missing := make(map[string]peak)
-	for _, name := range names {
-		if rows[name].State == "" {
-			s.sightings.update(name, func(g *sighting, now time.Time) {
-				if g.until.IsZero() && g.wasAway(now) && now.Before(g.expiry) {
-					missing[name] = g.peak
-				}
-			})
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	floor, err := s.backend.Floor(ctx)
-	if err != nil {
-		return err
-	}
-	for name, seen := range missing {
-		if seen.token != floor {
-			continue
-		}
-		pin, err := s.backend.Poll(ctx, []string{PinName(name)})
-		if err != nil {
-			return err
-		}
-		if len(pin) == 1 && pin[0].Table == seen.table && pin[0].Left >= time.Until(seen.expiry) {
-			s.sightings.update(name, func(g *sighting, _ time.Time) { g.finish(floor) })
-		}
-	}
-	return nil
 }

@@ -39,9 +39,9 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 		l := &sweptLock{oneLock: held}
 		s := New(l, driver.Profile{})
 		defer s.Close(t.Context())
-		s.sightings.watch("a", &driver.Busy{Left: time.Second})
+		s.guard.watch("a", &driver.Busy{Left: time.Second}, 0)
 		test(t, l, s, func() {
-			_ = s.sender.background(s.lookAt([]string{"a"}))
+			_ = s.sender.background(s.guard.lookAt([]string{"a"}))
 			time.Sleep(time.Second)
 			synctest.Wait()
 		})
@@ -103,7 +103,7 @@ func TestOnlyLongHoldsArePinned(t *testing.T) {
 func TestLateMessagesDoNotHideAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ss, names := &sightings{byName: make(map[string]*sighting)}, []string{"k"}
-		ss.watch("k", &driver.Busy{Left: 30 * time.Second})
+		ss.watch("k", &driver.Busy{Left: 30 * time.Second}, 0)
 		reply := ss.beforeRead(names)
 		time.Sleep(2 * Retention)
 		reply(map[string]Row{"k": {State: Held, Token: 5, Left: 30 * time.Second}})

@@ -9,23 +9,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
-// readPlaces calls Queue.Places, which also counts as a look at the locks' rows.
-func (s *Store) readPlaces(ctx context.Context, places []*Place) error {
-	names := make([]string, len(places))
-	for i, p := range places {
-		names[i] = p.Name
-	}
-	_, err := s.readRows(ctx, names, func(ctx context.Context, _ []string) (rows []Row, _ error) {
-		err := s.backend.Places(ctx, places)
-		for _, p := range places {
-			p.Row.Name = p.Name
-			rows = append(rows, p.Row)
-		}
-		return rows, err
-	})
-	return err
-}
-
 // watchNote polls the place of a mutex without a ticket, until it should acquire or watch the lock.
 func (p *queuePoller) watchNote(c *contender, wake func()) (stop func()) {
 	key := "\x00" + c.owner + c.name // no lock's name
@@ -52,7 +35,7 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 		err := p.orderWaiters(ctx, queues)
 		if err == nil {
 			places = p.firstPlaces(queues)
-			err = p.store.readPlaces(ctx, places)
+			err = p.store.guard.readPlaces(ctx, places)
 		}
 		read = err == nil
 		return err
@@ -66,7 +49,7 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 	for i, q := range queues {
 		switch {
 		case p.queues[q.key] != q:
-		case !read || p.store.sightings.holdsOff(q.name):
+		case !read || p.store.guard.holdsOff(q.name):
 			if q.contender != nil {
 				q.contender.forgetLine()
 			}

@@ -23,16 +23,6 @@ const (
 	linger = 4 * time.Second
 )
 
-// An observation is the hold that a Try found. It is the value of driver.Busy.Seen.
-type observation struct {
-	token   int64
-	state   State
-	at      time.Time
-	permits int // the count of a semaphore's cover; otherwise 0
-
-	contender *contender // for a mutex without Fair
-}
-
 type waiter struct {
 	name    string
 	holder  string
@@ -112,7 +102,7 @@ func (p *poller) remove(w *waiter) {
 
 // wake is called after a release.
 func (p *poller) wake(name string) {
-	p.store.sightings.confirm(name)
+	p.store.guard.confirm(name)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range p.waiters[name] {
@@ -186,7 +176,7 @@ func (p *poller) poll(all bool) int {
 	slices.Sort(names)
 	var rows map[string]Row
 	err := p.store.sender.background(func(ctx context.Context) (err error) {
-		rows, err = p.store.pollRows(ctx, names)
+		rows, err = p.store.guard.pollRows(ctx, names)
 		return err
 	})
 	if err != nil {
@@ -207,7 +197,7 @@ func (p *poller) poll(all bool) int {
 		row := rows[w.name]
 		semaphore := w.seen.permits > 0
 		changed := row.Token != w.seen.token || row.State != w.seen.state || semaphore && row.Permits != w.seen.permits
-		if changed || !row.live() || p.store.sightings.holdsOff(w.name) {
+		if changed || !row.live() || p.store.guard.holdsOff(w.name) {
 			w.wake()
 			continue
 		}
@@ -221,27 +211,4 @@ func (p *poller) poll(all bool) int {
 	}
 	p.chooseSignal(blocked)
 	return len(names)
-}
-
-// pollRows returns the result of Backend.Poll by name.
-func (s *Store) pollRows(ctx context.Context, names []string) (map[string]Row, error) {
-	return s.readRows(ctx, names, s.backend.Poll)
-}
-
-// readRows returns the result of read by name, and compares it with the sightings.
-func (s *Store) readRows(ctx context.Context, names []string, read func(context.Context, []string) ([]Row, error)) (map[string]Row, error) {
-	compare := s.sightings.beforeRead(names)
-	found, err := read(ctx, names)
-	rows := make(map[string]Row, len(found))
-	for _, row := range found {
-		rows[row.Name] = row
-	}
-	if err == nil {
-		err = s.findSwept(ctx, names, rows)
-	}
-	if err == nil {
-		compare(rows)
-		s.pinLongHolds(found)
-	}
-	return rows, err
 }

@@ -119,7 +119,7 @@ func (p *queuePoller) run() {
 		p.store.scarcity.pace(true)
 		if near > 0 && time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
 			lookedAt = time.Now()
-			_ = p.store.sender.background(p.store.lookAt(p.nearNames()))
+			_ = p.store.sender.background(p.store.guard.lookAt(p.nearNames()))
 		}
 		slices.Sort(due.locks)
 		for batch := range slices.Chunk(due.locks, MaxBatch) {
@@ -200,7 +200,7 @@ func poll[T any](p *queuePoller, names []string, read func(context.Context, []st
 	defer p.mu.Unlock()
 	now := time.Now()
 	for _, name := range names {
-		if p.store.sightings.holdsOff(name) {
+		if p.store.guard.holdsOff(name) {
 			delete(states, name) // That wakes all its waiters.
 		}
 		if q := p.queues[name]; q != nil {

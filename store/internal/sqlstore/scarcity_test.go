@@ -86,7 +86,7 @@ func TestWaiterRecoversFromAPassingShortage(t *testing.T) {
 					shortage(s, f)
 				}
 				f.used.Store(10)
-				_ = s.sender.background(s.lookAt([]string{"k"})) // the caller's next request
+				_ = s.sender.background(s.guard.lookAt([]string{"k"})) // the caller's next request
 				time.Sleep(4 * time.Second)
 				synctest.Wait()
 				select {

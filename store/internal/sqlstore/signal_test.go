@@ -182,7 +182,7 @@ func TestLoweredSignalOnlyStartsAPoll(t *testing.T) {
 		f.drain("await", 0)
 		f.replies <- SignalLowered
 		f.want("poll", 0, 1)
-		if !s.sightings.beforeTry("k") {
+		if !s.guard.beforeTry("k") {
 			t.Error("a request would not look for a vanished row")
 		}
 		f.want("await", time.Minute)

@@ -30,10 +30,8 @@ type Store struct {
 	sweeper  sweeper
 	waits    *announce.Set
 
-	sightings sightings
-	looks     *batcher // at the rows of sightings
-	pins      pinSet
-	scarcity  *scarcity
+	guard    *guard
+	scarcity *scarcity
 
 	// These serve mutexes without Fair; see line.go.
 	contended  contendedSet
@@ -85,7 +83,7 @@ func New(b Backend, p driver.Profile) *Store {
 	p.Batches = true
 	s := &Store{backend: b, profile: p, tasks: task.NewGroup()}
 	s.sender, s.scarcity = newSender(b, s.tasks)
-	s.sender.onMissingTables(s.sightings.holdOffAll)
+	s.guard = newGuard(b, s.tasks, s.sender)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
 	s.acquires = s.sender.newBatcher(s.acquire(""))
 	s.releases = s.sender.newBatcher(s.sender.update(b.Release))
@@ -97,9 +95,6 @@ func New(b Backend, p driver.Profile) *Store {
 	s.signals.line.init(s)
 	s.sweeper.renewals, s.sweeper.closing = make(chan time.Duration), make(chan struct{}, 1)
 	s.sweeper.store = s
-	s.sightings.byName = make(map[string]*sighting)
-	s.pins = pinSet{store: s, pins: make(map[string]pinWrite)}
-	s.looks = s.sender.newBatcher(statement{run: s.lookBatch, sharedNames: true})
 	s.noteReads = s.sender.newBatcher(statement{run: s.readNotes, sharedNames: true})
 	s.queueReads = s.sender.newBatcher(statement{run: s.readQueues, sharedNames: true})
 	s.enqueues = s.sender.newBatcher(statement{run: s.enqueueBatch, sharedNames: true})
@@ -159,6 +154,34 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		}
 		return s.tryUnfair(ctx, r, sent)
 	})
+}
+
+// tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
+func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
+	if s.guard.beforeTry(r.Name) {
+		if err := s.guard.look(ctx, r.Name); err != nil {
+			return driver.Grant{}, beforeRequest(err)
+		}
+	}
+	if err := s.guard.refusal(r.Name); err != nil {
+		s.tickets.retire(ticketID(r.Name, r.Owner))
+		return driver.Grant{}, err
+	}
+	g, err := try()
+	if _, busy := err.(*driver.Busy); busy {
+		return g, cmp.Or(s.guard.refusal(r.Name), err)
+	}
+	if err != nil {
+		return g, err
+	}
+	if refusal := s.guard.refusal(r.Name); refusal != nil { // The request has met missing tables.
+		if _, err := s.Release(ctx, g.Hold); err != nil {
+			return driver.Grant{}, s.sender.afterWrite(err)
+		}
+		return driver.Grant{}, refusal
+	}
+	s.guard.recordGrant(r.Name)
+	return g, nil
 }
 
 // maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss
@@ -253,7 +276,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	if len(shared) > 0 {
 		s.sender.send(ctx, s.sender.renewal(s.backend.RenewShared), shared, false, finish)
 	}
-	vanished := s.vanished(ctx, lost)
+	vanished := s.guard.vanished(ctx, lost)
 	for _, c := range lost {
 		s.scarcity.holds.remove(c.Name, c.Owner)
 		if err := c.loss(); err == driver.ErrGone && vanished[c.Name] {
@@ -292,7 +315,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Rel
 	if err == nil {
 		s.scarcity.holds.remove(h.Name, h.Owner)
 	}
-	if err == nil && !released.Freed && h.Token != 0 && released.Token == 0 && s.vanished(ctx, []*call{{Op: Op{Name: h.Name}}})[h.Name] {
+	if err == nil && !released.Freed && h.Token != 0 && released.Token == 0 && s.guard.vanished(ctx, []*call{{Op: Op{Name: h.Name}}})[h.Name] {
 		released.Cause = errVanished
 	}
 	if err == nil && queued {

@@ -2,8 +2,6 @@ package sqlstore
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"slices"
 	"sync"
@@ -19,12 +17,6 @@ const (
 	minTicketTTL    = 3 * time.Second
 	refreshInterval = time.Second
 )
-
-// ticketID identifies an owner's ticket, and also its shared hold.
-func ticketID(name, owner string) int64 {
-	sum := sha256.Sum256([]byte(name + "\x00" + owner))
-	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
-}
 
 // A ticketState is what the client knows about one of its tickets.
 type ticketState struct {

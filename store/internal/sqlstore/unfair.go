@@ -114,7 +114,7 @@ func (s *Store) readNotes(ctx context.Context, ops []*Op) error {
 	for i, op := range ops {
 		places[i] = op.Extra.(*Place)
 	}
-	return s.readPlaces(ctx, places)
+	return s.guard.readPlaces(ctx, places)
 }
 
 // leaveLine follows a grant. It shortens the notes that the owner has passed until they no longer

@@ -1,11 +1,7 @@
 package sqlstore
 
 import (
-	"cmp"
-	"context"
 	"errors"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -89,10 +85,10 @@ func (g *sighting) ended(now time.Time) bool {
 }
 
 // precedes reports whether a row is from before m, or from another table.
-func (r Row) precedes(m peak) bool { return r.Token < m.token || m.table != 0 && r.Table != m.table }
+func precedes(r Row, m peak) bool { return r.Token < m.token || m.table != 0 && r.Table != m.table }
 
 // endsBefore reports whether a row that was read by now has the hold of m with an earlier expiry.
-func (r Row) endsBefore(m peak, now time.Time) bool {
+func endsBefore(r Row, m peak, now time.Time) bool {
 	// The wall clock must agree, because the other one stops while this machine is suspended.
 	expiry := now.Add(r.Left).Add(expirySlack)
 	return r.Token == m.token && r.State == Held && expiry.Before(m.expiry) && expiry.Round(0).Before(m.expiry)
@@ -107,8 +103,9 @@ type sightings struct {
 	sweepAt int
 }
 
-// watch records a wait behind b. The caller tells stop whether it was woken, and so will try again.
-func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) {
+// watch records a wait behind b, whose hold has the given token. The caller tells stop whether it
+// was woken, and so will try again.
+func (ss *sightings) watch(name string, b *driver.Busy, token int64) (stop func(woken bool)) {
 	ss.used.Store(true)
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -123,13 +120,6 @@ func (ss *sightings) watch(name string, b *driver.Busy) (stop func(woken bool)) 
 		}
 		g = &sighting{checked: now}
 		ss.byName[name] = g
-	}
-	var token int64
-	switch seen := b.Seen.(type) {
-	case observation:
-		token = seen.token
-	case behindTicket:
-		token = seen.token
 	}
 	g.watchers, g.holder, g.released = g.watchers+1, *b, time.Time{}
 	if b.Resting {
@@ -203,7 +193,7 @@ func (g *sighting) compare(before peak, row Row, sent, now time.Time) {
 	case missing && g.wasAway(now):
 		// A pin has kept the row from the cleanup only until the expiry.
 		g.holdOff(clock.Later(g.expiry, now))
-	case missing || row.precedes(before):
+	case missing || precedes(row, before):
 		g.holdOff(now.Add(g.ttl))
 	default:
 		g.follow(before, row, sent, now)
@@ -215,7 +205,7 @@ func (g *sighting) compare(before peak, row Row, sent, now time.Time) {
 
 // follow records a row of the same table.
 func (g *sighting) follow(before peak, row Row, sent, now time.Time) {
-	if row.endsBefore(before, now) {
+	if endsBefore(row, before, now) {
 		g.doubted = now.Add(g.ttl)
 	}
 	switch sameHold := row.Token == before.token && row.State != Free && row.State != Resting; {
@@ -270,73 +260,11 @@ func (ss *sightings) refusal(name string) (err error) {
 	return err
 }
 
-// lookAt returns a request that updates the sightings of sorted names.
-func (s *Store) lookAt(names []string) func(context.Context) error {
-	return func(ctx context.Context) error {
-		if len(names) == 0 {
-			return nil
-		}
-		_, err := s.pollRows(ctx, names)
-		return err
-	}
-}
-
-func (s *Store) lookBatch(ctx context.Context, ops []*Op) error {
-	return s.sender.ifTablesExist(s.lookAt(distinctNames(ops)))(ctx)
-}
-
-// tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
-func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
-	if s.sightings.beforeTry(r.Name) {
-		if err := s.looks.do(ctx, &call{Op: Op{Name: r.Name}}); err != nil {
-			return driver.Grant{}, beforeRequest(err)
-		}
-	}
-	if err := s.sightings.refusal(r.Name); err != nil {
-		s.tickets.retire(ticketID(r.Name, r.Owner))
-		return driver.Grant{}, err
-	}
-	g, err := try()
-	if _, busy := err.(*driver.Busy); busy {
-		return g, cmp.Or(s.sightings.refusal(r.Name), err)
-	}
-	if err != nil {
-		return g, err
-	}
-	if refusal := s.sightings.refusal(r.Name); refusal != nil { // The request has met missing tables.
-		if _, err := s.Release(ctx, g.Hold); err != nil {
-			return driver.Grant{}, s.sender.afterWrite(err)
-		}
-		return driver.Grant{}, refusal
-	}
-	s.sightings.update(r.Name, func(g *sighting, _ time.Time) {
+// recordGrant ends the sighting of name, unless another caller still waits.
+func (ss *sightings) recordGrant(name string) {
+	ss.update(name, func(g *sighting, _ time.Time) {
 		if g.watchers == 0 {
-			delete(s.sightings.byName, r.Name)
+			delete(ss.byName, name)
 		}
 	})
-	return g, nil
-}
-
-// vanished returns the names of lost holds that have no row. A hold that ends leaves one.
-func (s *Store) vanished(ctx context.Context, lost []*call) map[string]bool {
-	missing := make(map[string]bool)
-	for _, c := range lost {
-		if c.Row.State == "" {
-			missing[c.Name] = true
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	err := s.sender.requestRows(ctx, func(ctx context.Context) error {
-		rows, err := s.backend.Poll(ctx, slices.Sorted(maps.Keys(missing)))
-		for _, row := range rows {
-			delete(missing, row.Name)
-		}
-		return err
-	})
-	if err != nil {
-		return nil
-	}
-	return missing
 }

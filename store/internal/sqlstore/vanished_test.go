@@ -33,7 +33,7 @@ func TestHoldingOff(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ss := &sightings{byName: make(map[string]*sighting)}
 			names := []string{"k"}
-			stop := ss.watch("k", &driver.Busy{Left: left, Seen: observation{token: held.Token}})
+			stop := ss.watch("k", &driver.Busy{Left: left}, held.Token)
 			ss.beforeRead(names)(map[string]Row{"k": held})
 			stop(tt.woken)
 			time.Sleep(tt.gap)
@@ -55,7 +55,7 @@ func TestHoldingOff(t *testing.T) {
 func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ss := &sightings{byName: make(map[string]*sighting)}
-		wait := func() { ss.watch("k", &driver.Busy{Left: time.Hour, Seen: behindTicket{token: 5}})(true) }
+		wait := func() { ss.watch("k", &driver.Busy{Left: time.Hour}, 5)(true) }
 		poll := func(state State, left time.Duration) func() {
 			return func() { ss.beforeRead([]string{"k"})(map[string]Row{"k": {State: state, Token: 5, Left: left}}) }
 		}
@@ -85,7 +85,7 @@ func TestReleaseClearsAnEarlierExpiry(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ss := &sightings{byName: make(map[string]*sighting)}
 				read := func(r Row) { ss.beforeRead([]string{"k"})(map[string]Row{"k": r}) }
-				ss.watch("k", &driver.Busy{Left: 20 * time.Second, Seen: observation{token: 5}})
+				ss.watch("k", &driver.Busy{Left: 20 * time.Second}, 5)
 				read(Row{State: Held, Token: 5, Left: 20 * time.Second})
 				read(Row{State: Held, Token: 5, Left: 19700 * time.Millisecond})
 				if err := ss.refusal("k"); err != nil {
@@ -128,7 +128,7 @@ func TestNobodyStaysOutForAMinimumHold(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ss := &sightings{byName: make(map[string]*sighting)}
 				read := func(r Row) { ss.beforeRead([]string{"k"})(map[string]Row{"k": r}) }
-				ss.watch("k", &driver.Busy{Left: time.Hour, Resting: tt.first == Resting, Seen: observation{token: 5}})
+				ss.watch("k", &driver.Busy{Left: time.Hour, Resting: tt.first == Resting}, 5)
 				if tt.then.Left = time.Minute; tt.then.State != tt.first {
 					read(tt.then)
 				}

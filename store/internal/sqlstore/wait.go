@@ -32,7 +32,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 	if b.Resting && !r.Fair { // The next request has no After to show the contention.
 		s.contended.add(driver.Hold{Name: r.Name})
 	}
-	stopSighting, stopCounting := s.sightings.watch(r.Name, b), s.scarcity.wait()
+	stopSighting, stopCounting := s.guard.watch(r.Name, b, seenToken(b)), s.scarcity.wait()
 	var woken atomic.Bool
 	wakeCaller := wake
 	wake = func() {

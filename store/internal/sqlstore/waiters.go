@@ -3,8 +3,6 @@ package sqlstore
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -12,13 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/announce"
 )
-
-// NotesField is in the description of a client whose waiters leave notes.
-const NotesField = "&notes=1"
-
-// notesName returns the name under which the table of tickets has the notes of a lock. No lock
-// can have that name, so the notes are not taken for tickets, and need no table of their own.
-func notesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
 
 // BeginWait implements driver.WaitTracker.
 func (s *Store) BeginWait(name, owner string) (end func()) {
@@ -58,7 +49,7 @@ func (n waitNotes) inBatches(waits []announce.Wait, f func(context.Context, []an
 func (n waitNotes) insert(ctx context.Context, waits []announce.Wait) error {
 	var notes []Ticket
 	for _, w := range waits {
-		if !n.store.sightings.holdsOff(w.Name) { // A migration may still be filling the table.
+		if !n.store.guard.holdsOff(w.Name) { // A migration may still be filling the table.
 			notes = append(notes, Ticket{
 				ID: noteID(w), Name: notesName(w.Name), Owner: w.Owner, Kind: driver.Mutex, Left: announce.TTL, Age: time.Since(w.Since),
 			})
