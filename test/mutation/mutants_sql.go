@@ -63,7 +63,7 @@ var sqlMutants = []mutant{
 		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
 	}},
 	{"a line of slow turns becomes a race", test{sqlstore, "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
-		{sqlstore + "line.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), maxPoll)"},
+		{sqlstore + "progress.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), maxPoll)"},
 	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "store.go", " Spare: spare,", ""},

@@ -10,10 +10,18 @@ import (
 // noteDelay is how long a note may take to appear after the waiter has asked for it.
 const noteDelay = time.Second
 
+// contenders has what the contenders of one client share.
+type contenders struct {
+	contendedSet
+
+	disconnects func() bool             // reports whether the client connects for each poll
+	hurryNote   func(owner string) bool // has the owner's note written at once, and reports whether the owner waits
+}
+
 // A contender is one owner's wait for a mutex without Fair. Each reply passes it on to the next
 // request. Its mutex is acquired after queuePoller.mu.
 type contender struct {
-	store       *Store
+	client      *contenders
 	name, owner string
 	newcomer    bool // its client has not just had a turn
 
@@ -28,8 +36,23 @@ type contender struct {
 	unlisted bool      // that has had no effect, so it would never get to the front
 }
 
-func (s *Store) newContender(r driver.Request) *contender {
-	return &contender{store: s, name: r.Name, owner: r.Owner, newcomer: !s.contended.hadTurn(r.Name)}
+// newContender starts a wait.
+func (cs *contenders) newContender(r driver.Request) *contender {
+	return &contender{client: cs, name: r.Name, owner: r.Owner, newcomer: !cs.hadTurn(r.Name)}
+}
+
+// contenderFor returns the state of the owner's wait, which is nil before an ordinary first request.
+// The first request for a contended lock in each second must read its place.
+func (cs *contenders) contenderFor(r driver.Request, now time.Time) (c *contender, mustRead bool) {
+	if r.After == nil {
+		last, contended := cs.take(r.Name)
+		if !contended || last.Unix() == r.NotAfter.Unix() {
+			return nil, false
+		}
+	} else if seen, _ := r.After.Seen.(observation); seen.contender != nil {
+		return seen.contender, seen.contender.mustRead(now)
+	}
+	return cs.newContender(r), true
 }
 
 func (c *contender) recordRefusal(sent time.Time) {
@@ -46,15 +69,15 @@ func (c *contender) record(place *Place, now time.Time) view {
 	c.place, c.checked = place, now
 	c.length = max(c.length, place.Ahead)
 	c.progress.record(place.Ahead, place.Row, now)
-	c.store.contended.recordLine(c.name, c.length)
+	c.client.recordLine(c.name, c.length)
 
 	overdue := now.Sub(c.noted) >= noteDelay
 	c.unlisted = place.Arrival == 0 && !c.noted.IsZero() && overdue
 	v := c.viewLocked(now)
-	mayRestore := place.Arrival > 0 && !c.store.scarcity.disconnects()
+	mayRestore := place.Arrival > 0 && !c.client.disconnects()
 	needsNote := v.crowd || mayRestore
 	writeDue := needsNote && !place.Counts && overdue
-	if writeDue && c.store.waits.Hurry(c.owner) {
+	if writeDue && c.client.hurryNote(c.owner) {
 		c.noted = now
 	}
 	return v
@@ -63,7 +86,7 @@ func (c *contender) record(place *Place, now time.Time) view {
 func (c *contender) viewLocked(now time.Time) view {
 	v := c.progress.view(now)
 	// A line of clients that poll once a second would hardly move.
-	v.crowd = c.length >= crowdSize && !c.unlisted && !c.store.scarcity.disconnects()
+	v.crowd = c.length >= crowdSize && !c.unlisted && !c.client.disconnects()
 	v.junior = c.place != nil && c.place.Seniority > seniority
 	v.latency = c.latency
 	return v
@@ -74,7 +97,7 @@ func (c *contender) forgetLine() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.length = 0
-	c.store.contended.recordLine(c.name, 0)
+	c.client.recordLine(c.name, 0)
 }
 
 // mustRead reports whether a request must read the place first.
@@ -93,7 +116,7 @@ func (c *contender) standsInLine() bool {
 		return false
 	}
 	if c.place == nil {
-		return c.store.contended.crowdAt(c.name) > 0 && !c.store.scarcity.disconnects()
+		return c.client.crowdAt(c.name) > 0 && !c.client.disconnects()
 	}
 	return !c.viewLocked(time.Now()).races()
 }

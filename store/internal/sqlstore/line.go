@@ -1,6 +1,10 @@
 package sqlstore
 
-import "time"
+import (
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
 
 // A SQL server cannot wake one waiter of many. If all of them watched the lock, each grant would cost
 // statements for each client. So only the first ones watch it. The others read their place in line,
@@ -15,6 +19,9 @@ import "time"
 //   - All give way to a much earlier waiter, because a distant client loses every race.
 
 const (
+	// maxPoll is the longest pause of a waiter near the front that expects no notification.
+	maxPoll = 100 * time.Millisecond
+
 	// nearTurns is the distance up to which a waiter with a ticket reads the front of its queue.
 	nearTurns = 2
 	// racers is the number of a crowd's waiters that watch the lock. The second covers for the first.
@@ -101,6 +108,18 @@ func (v view) next() (step, time.Duration) {
 	return readPlace, min(v.pause(), v.graceLeft())
 }
 
+// beforeRequest is like next for a request that heeds only a much earlier waiter. It also returns how
+// much longer a free lock is left to that waiter.
+func (v view) beforeRequest(owner string) (_ step, pause, graceLeft time.Duration) {
+	resent := v.row.Owner == owner
+	if !v.junior || resent {
+		return sendAcquire, 0, 0
+	}
+	v.crowd = false
+	step, pause := v.next()
+	return step, pause, v.graceLeft()
+}
+
 func (v view) races() bool { return !v.crowd || v.distance < racers || v.stuck() }
 
 // quick reports whether the waiter should do without notifications. Each would wake the sessions of
@@ -147,57 +166,13 @@ func (v view) pause() time.Duration {
 	return min(expected, limit)
 }
 
-// A progress follows a waiter's place from one read to the next.
-type progress struct {
-	distance int
-	moved    time.Time // when that last fell; before, the time of the first read
-	pace     time.Duration
-	began    time.Time // the first read
-	turns    int       // that have passed since
-	bypassed time.Duration
-	read     time.Time
-
-	row     Row
-	changed time.Time // when the waiter first saw the row in that state
-}
-
-// record adds the result of a read.
-func (p *progress) record(distance int, row Row, now time.Time) {
-	if p.moved.IsZero() {
-		p.began, p.moved = now, now
-	} else if turns := p.distance - distance; turns > 0 {
-		// The estimate grows only gradually. Waiters that oversleep would otherwise keep a line slow.
-		measured := now.Sub(p.moved) / time.Duration(turns)
-		p.pace = min(measured, max(p.pace*3/2, firstPace))
-		p.moved, p.bypassed = now, 0
-		p.turns += turns
-	} else if row.Token != p.row.Token {
-		p.bypassed += min(now.Sub(p.read), giveWayPoll)
+// isFar reports whether a waiter behind these tickets needs to read only its place.
+func isFar(ahead []Ticket, freePermits int) bool {
+	turns := 0
+	for _, t := range ahead {
+		if t.Kind != driver.Read {
+			turns++
+		}
 	}
-	sameState := row.Token == p.row.Token && row.live() == p.row.live()
-	if !sameState || p.changed.IsZero() {
-		p.changed = now
-	}
-	p.distance, p.row, p.read = distance, row, now
-}
-
-func (p *progress) view(now time.Time) view {
-	var meanTurn time.Duration
-	if p.turns >= crowdSize {
-		meanTurn = now.Sub(p.began) / time.Duration(p.turns)
-	}
-	return view{
-		distance: p.distance, pace: p.pace, meanTurn: meanTurn,
-		still: now.Sub(p.moved), bypassed: p.bypassed,
-		row: p.row, unchanged: now.Sub(p.changed),
-	}
-}
-
-// timeToFront estimates the rest of the wait, if the waiter has moved up since before.
-func (p *progress) timeToFront(before progress) (wait time.Duration, movedUp bool) {
-	turns := before.distance - p.distance
-	if turns <= 0 {
-		return 0, false
-	}
-	return p.moved.Sub(before.moved) * time.Duration(p.distance) / time.Duration(turns), true
+	return turns-freePermits > nearTurns+1 // A place omits the holder's ticket.
 }

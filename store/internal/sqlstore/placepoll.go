@@ -58,7 +58,7 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 			p.stepLocked(q, q.contender.record(places[i], now), now)
 		default:
 			before := q.progress
-			v := q.recordPlace(places[i], now)
+			v := q.progress.recordTicket(places[i], q.capacity, now)
 			if wait, movedUp := q.progress.timeToFront(before); movedUp {
 				p.store.scarcity.keeping.recordAdvance(q.name, v.distance, wait)
 			} else {
@@ -131,22 +131,4 @@ func (p *queuePoller) firstPlaces(queues []*watchedQueue) []*Place {
 		places[i] = &Place{Name: q.name, Line: q.name, ID: first.id}
 	}
 	return places
-}
-
-// recordPlace adds a read of the place of the queue's first ticket.
-func (q *watchedQueue) recordPlace(place *Place, now time.Time) view {
-	distance, row := place.Turns, place.Row
-	switch {
-	case q.capacity == 0:
-	case !row.live():
-		distance -= q.capacity
-	case row.capacity() == q.capacity:
-		distance -= q.capacity - row.Permits
-	default: // The name is in use in another way, which its waiters must learn.
-		distance = 0
-	}
-	q.progress.record(max(distance, 0), row, now)
-	v := q.progress.view(now)
-	v.ticket, v.together = true, q.capacity
-	return v
 }

@@ -11,9 +11,8 @@ import (
 )
 
 const (
-	// The time between polls is half the age of the newest wait, within these limits.
+	// The time between polls is half the age of the newest wait, from minPoll to maxPoll.
 	minPoll = 2 * time.Millisecond
-	maxPoll = 100 * time.Millisecond
 	// watchedPoll is the time between polls of names whose release will be notified. It
 	// limits the delay if a notification is lost.
 	watchedPoll = time.Second

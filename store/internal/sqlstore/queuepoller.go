@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
@@ -259,17 +258,6 @@ func (q *watchedQueue) update(front []Ticket, freePermits int, now time.Time) {
 	q.far = isFar(front[:ahead], freePermits)
 	pause := max(now.Sub(q.moved)/2, time.Duration(ahead)*minPausePerTurn, minPoll)
 	q.pollAt(now.Add(min(pause, maxPoll)))
-}
-
-// isFar reports whether a waiter behind these tickets needs to read only its place.
-func isFar(ahead []Ticket, freePermits int) bool {
-	turns := 0
-	for _, t := range ahead {
-		if t.Kind != driver.Read {
-			turns++
-		}
-	}
-	return turns-freePermits > nearTurns+1 // A place omits the holder's ticket.
 }
 
 // pollAt schedules the next poll, unless one has been asked for meanwhile.

@@ -34,7 +34,7 @@ type Store struct {
 	scarcity *scarcity
 
 	// These serve mutexes without Fair; see line.go.
-	contended  contendedSet
+	contenders contenders
 	noteReads  *batcher
 	notesPause failurePause
 
@@ -85,6 +85,7 @@ func New(b Backend, p driver.Profile) *Store {
 	s.sender, s.scarcity = newSender(b, s.tasks)
 	s.guard = newGuard(b, s.tasks, s.sender)
 	s.waits = announce.NewSet(s.tasks, waitNotes{s})
+	s.contenders = contenders{disconnects: s.scarcity.disconnects, hurryNote: s.waits.Hurry}
 	s.acquires = s.sender.newBatcher(s.acquire(""))
 	s.releases = s.sender.newBatcher(s.sender.update(b.Release))
 	s.abandons = s.sender.newBatcher(s.sender.update(b.Release))
@@ -339,9 +340,9 @@ func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Rel
 	}
 	if c.Applied {
 		c.Row.Token = max(c.Row.Token, h.Token)
-		c.Waiters = cmp.Or(s.contended.recordRelease(h.Name), c.Waiters) // The row knows only of those that race.
+		c.Waiters = cmp.Or(s.contenders.recordRelease(h.Name), c.Waiters) // The row knows only of those that race.
 		if c.Waiters != 0 && time.Since(sent) < slowNotes {
-			s.contended.add(h)
+			s.contenders.add(h)
 		}
 		s.poller.wake(h.Name)
 		s.sweeper.recordUse()

@@ -23,7 +23,7 @@ const (
 // tryUnfair is Try for a mutex without Fair. It heeds only a much earlier waiter. The rest of the
 // line decides when a wait ends, and so does not delay TryLock.
 func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
-	c, mustRead := s.contenderFor(r, sent)
+	c, mustRead := s.contenders.contenderFor(r, sent)
 	if mustRead {
 		if busy := s.giveWay(ctx, r, c); busy != nil {
 			return driver.Grant{}, busy
@@ -33,7 +33,7 @@ func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time)
 	g, err := s.try(ctx, r, sent)
 	if busy, ok := errors.AsType[*driver.Busy](err); ok {
 		if c == nil {
-			c = s.newContender(r)
+			c = s.contenders.newContender(r)
 		}
 		c.recordRefusal(sent)
 		seen, _ := busy.Seen.(observation)
@@ -43,20 +43,6 @@ func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time)
 		s.leaveLine(c)
 	}
 	return g, err
-}
-
-// contenderFor returns the state of the owner's wait, which is nil before an ordinary first request.
-// The first request for a contended lock in each second must read its place.
-func (s *Store) contenderFor(r driver.Request, now time.Time) (c *contender, mustRead bool) {
-	if r.After == nil {
-		last, contended := s.contended.take(r.Name)
-		if !contended || last.Unix() == r.NotAfter.Unix() {
-			return nil, false
-		}
-	} else if seen, _ := r.After.Seen.(observation); seen.contender != nil {
-		return seen.contender, seen.contender.mustRead(now)
-	}
-	return s.newContender(r), true
 }
 
 // giveWay returns the reply to a request that should leave the lock to another waiter, or nil. An
@@ -69,19 +55,16 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, c *contender) *dr
 		if place == nil {
 			return nil
 		}
-		v := c.record(place, time.Now())
-		v.crowd = false
-		step, pause := v.next()
-		resent := v.row.Owner == r.Owner
-		if !v.junior || resent || step == sendAcquire {
+		step, pause, graceLeft := c.record(place, time.Now()).beforeRequest(r.Owner)
+		if step == sendAcquire {
 			return nil
 		}
 		if step == watchRow {
-			return c.busy(v.row)
+			return c.busy(place.Row)
 		}
-		hasTime := time.Until(r.NotAfter) > v.graceLeft()+pause+3*time.Since(sent)
+		hasTime := time.Until(r.NotAfter) > graceLeft+pause+3*time.Since(sent)
 		if r.After != nil || !hasTime || s.tasks.Sleep(ctx, pause) != nil {
-			return &driver.Busy{Owner: place.First, Kind: driver.Mutex, Left: v.graceLeft(), Reserved: true, Seen: observation{contender: c}}
+			return &driver.Busy{Owner: place.First, Kind: driver.Mutex, Left: graceLeft, Reserved: true, Seen: observation{contender: c}}
 		}
 	}
 }

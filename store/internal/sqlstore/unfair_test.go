@@ -62,7 +62,7 @@ func afterSeniorFailed(t *testing.T, test func(t *testing.T, s *Store, r driver.
 func TestSingleRequestGetsALockThatWasLeftToADeadWaiter(t *testing.T) {
 	for idle, want := range map[time.Duration]time.Duration{maxGiveWay / 4: maxGiveWay * 3 / 4, maxGiveWay * 3 / 2: 0} {
 		afterSeniorFailed(t, func(t *testing.T, s *Store, r driver.Request) {
-			s.contended.add(driver.Hold{Name: "a"})
+			s.contenders.add(driver.Hold{Name: "a"})
 			time.Sleep(idle)
 			start := time.Now()
 			g, err := s.Try(t.Context(), r)

@@ -30,7 +30,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		return func() {}
 	}
 	if b.Resting && !r.Fair { // The next request has no After to show the contention.
-		s.contended.add(driver.Hold{Name: r.Name})
+		s.contenders.add(driver.Hold{Name: r.Name})
 	}
 	stopSighting, stopCounting := s.guard.watch(r.Name, b, seenToken(b)), s.scarcity.wait()
 	var woken atomic.Bool
