@@ -25,7 +25,7 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 	// Otherwise a burst of callers would all find the queue empty, which only shared holds may.
 	enqueueFirst := follows && !isShared(r.Kind)
 	if enqueueFirst {
-		if err := s.enqueue(ctx, t, r.NotAfter); err != nil {
+		if err := s.tickets.enqueue(ctx, t, r.NotAfter); err != nil {
 			return driver.Grant{}, err
 		}
 	}
@@ -43,7 +43,7 @@ func (s *Store) tryFair(ctx context.Context, r driver.Request, sent time.Time) (
 	}
 	i := slices.IndexFunc(front, func(x Ticket) bool { return x.ID == t.ID })
 	if !enqueueFirst && (i < 0 || front[i].Left < t.Left/2) {
-		if err := s.enqueue(ctx, t, r.NotAfter); err != nil {
+		if err := s.tickets.enqueue(ctx, t, r.NotAfter); err != nil {
 			return driver.Grant{}, err
 		}
 	}
@@ -93,14 +93,6 @@ func (s *Store) tryIfFirst(ctx context.Context, r driver.Request, sent time.Time
 	return driver.Grant{}, p.front, &driver.Busy{Owner: first.Owner, Kind: first.Kind, Left: first.Left, Reserved: true, Seen: seen}
 }
 
-// firstExclusive returns the arrival of the first ticket that holds back readers, or 0.
-func firstExclusive(front []Ticket) int64 {
-	if i := slices.IndexFunc(front, func(t Ticket) bool { return t.Kind != driver.Read }); i >= 0 {
-		return front[i].Arrival
-	}
-	return 0
-}
-
 // readQueues sets the place of each operation, and the row of those that are behind.
 func (s *Store) readQueues(ctx context.Context, ops []*Op) error {
 	return s.sender.withQueue(ctx, func() error {
@@ -117,7 +109,7 @@ func (s *Store) readQueues(ctx context.Context, ops []*Op) error {
 
 // findPlaces sets the place of each operation.
 func (s *Store) findPlaces(ctx context.Context, ops []*Op) error {
-	fronts, err := s.fronts(ctx, distinctNames(ops))
+	fronts, err := readFronts(ctx, s.backend, distinctNames(ops))
 	if err != nil {
 		return err
 	}
@@ -162,67 +154,11 @@ func (s *Store) findHolders(ctx context.Context, ops []*Op) error {
 	return err
 }
 
-// fronts returns the first tickets of each name. They include the first one that holds back
-// readers, however many readers precede it.
-func (s *Store) fronts(ctx context.Context, names []string) (map[string][]Ticket, error) {
-	fronts := make(map[string][]Ticket)
-	add := func(tickets []Ticket, err error) error {
-		for _, t := range tickets {
-			fronts[t.Name] = append(fronts[t.Name], t)
-		}
-		return err
-	}
-	if err := add(s.backend.Front(ctx, names)); err != nil {
-		return nil, err
-	}
-	var long []string
-	for name, front := range fronts {
-		if len(front) == FrontSize && firstExclusive(front) == 0 {
-			long = append(long, name)
-		}
-	}
-	if long != nil {
-		if err := add(s.backend.FirstExclusive(ctx, long)); err != nil {
-			return nil, err
-		}
-	}
-	return fronts, nil
-}
-
-func (s *Store) enqueue(ctx context.Context, t Ticket, notAfter time.Time) error {
-	err := s.enqueues.do(ctx, &call{Op: Op{NotAfter: notAfter, Extra: &t}})
-	s.tickets.recordEnqueue(t.ID, notAfter, err)
-	if err != nil {
-		s.tickets.retire(t.ID)
-	}
-	return err
-}
-
-func (s *Store) enqueueBatch(ctx context.Context, ops []*Op) error {
-	var tickets []Ticket
-	seen := make(map[int64]bool)
-	for _, op := range ops {
-		if t := *op.Extra.(*Ticket); !seen[t.ID] {
-			tickets, seen[t.ID] = append(tickets, t), true
-		}
-	}
-	return s.sender.withQueue(ctx, func() error { return s.backend.Enqueue(ctx, s.sender.client, tickets) })
-}
-
-// dequeue deletes a retired ticket.
+// dequeue deletes a retired ticket, which may have held back another caller of this client.
 func (s *Store) dequeue(ctx context.Context, id int64) error {
-	sent := time.Now()
-	err := s.dequeues.do(ctx, &call{Op: Op{Extra: &Ticket{ID: id}}})
+	name, err := s.tickets.dequeue(ctx, id)
 	if err == nil {
-		s.queuePoller.pollNow(s.tickets.recordDequeue(id, sent))
+		s.queuePoller.pollNow(name)
 	}
 	return err
-}
-
-func (s *Store) dequeueBatch(ctx context.Context, ops []*Op) error {
-	ids := make([]int64, len(ops))
-	for i, op := range ops {
-		ids[i] = op.Extra.(*Ticket).ID
-	}
-	return ignoreNoTable(s.sender.withTables(ctx, createNothing, func() error { return s.backend.Dequeue(ctx, ids) }))
 }

@@ -66,7 +66,7 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 			covers[r.Name] = r
 		} else if r.live() {
 			r.Write = strings.HasPrefix(r.Client, WritePrefix)
-			holdings = append(holdings, r.holding(r.kind(), now))
+			holdings = append(holdings, holding(r, r.kind(), now))
 		}
 	}
 	if len(covers) == 0 {
@@ -79,7 +79,7 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 	for _, r := range rows {
 		// The name may have changed its kind between the two reads.
 		if cover, ok := covers[r.Name]; ok && r.live() && (r.Permits > 0) == (cover.capacity() > 0) {
-			h := r.holding(cover.kind(), now)
+			h := holding(r, cover.kind(), now)
 			h.Permits, h.Capacity = r.Permits, cover.capacity()
 			holdings = append(holdings, h)
 		}
@@ -87,7 +87,7 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 	return holdings, nil
 }
 
-func (r Row) holding(kind driver.Kind, now time.Time) driver.Holding {
+func holding(r Row, kind driver.Kind, now time.Time) driver.Holding {
 	h := driver.Holding{
 		Name: r.Name, Kind: kind, Owner: r.Owner, Client: clientInfo(r.Owner, r.Client), Token: r.Token,
 		Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == Resting, Revoked: r.State == Revoked,

@@ -9,11 +9,13 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
+const maxQuickLines = 4096
+
 // recordQuickLine notes that the client's waits for name need no listener for a while; see view.quick.
 func (p *poller) recordQuickLine(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.quickLines == nil || len(p.quickLines) >= maxContended {
+	if p.quickLines == nil || len(p.quickLines) >= maxQuickLines {
 		p.quickLines = make(map[string]time.Time)
 	}
 	p.quickLines[name] = time.Now()
@@ -21,7 +23,7 @@ func (p *poller) recordQuickLine(name string) {
 
 // wantsListener reports false if connections are short, or if all recent waits were in quick lines.
 func (p *poller) wantsListener() bool {
-	if p.store.scarcity.isCrowded() {
+	if p.scarcity.isCrowded() {
 		return false
 	}
 	p.mu.Lock()
@@ -46,10 +48,10 @@ func (p *poller) wantsListener() bool {
 func (p *poller) listenerSwitch(ctx context.Context) func(on bool) {
 	var stop context.CancelFunc
 	return func(on bool) {
-		if l, ok := p.store.backend.(Listener); ok && on && stop == nil {
+		if l, ok := p.backend.(Listener); ok && on && stop == nil {
 			var listening context.Context
 			listening, stop = context.WithCancel(ctx)
-			p.store.tasks.Go(func() { p.listen(listening, l) })
+			p.tasks.Go(func() { p.listen(listening, l) })
 		} else if !on && stop != nil {
 			stop()
 			stop = nil
@@ -61,7 +63,7 @@ func (p *poller) listenerSwitch(ctx context.Context) func(on bool) {
 func (p *poller) listen(ctx context.Context, l Listener) {
 	for failures := 1; ctx.Err() == nil; failures++ {
 		// The application needs the last connections more than a waiter, which can poll.
-		if p.store.scarcity.count(); p.store.scarcity.isCrowded() {
+		if p.scarcity.count(); p.scarcity.isCrowded() {
 			backoff.Sleep(ctx, countInterval) // The poller ends ctx, unless that passes first.
 			continue
 		}

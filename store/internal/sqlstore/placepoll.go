@@ -31,17 +31,17 @@ func (p *queuePoller) watchNote(c *contender, wake func()) (stop func()) {
 func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 	var places []*Place
 	read := false // The error would not show that a table is missing.
-	_ = p.store.sender.background(func(ctx context.Context) error {
+	_ = p.sender.background(func(ctx context.Context) error {
 		err := p.orderWaiters(ctx, queues)
 		if err == nil {
 			places = p.firstPlaces(queues)
-			err = p.store.guard.readPlaces(ctx, places)
+			err = p.guard.readPlaces(ctx, places)
 		}
 		read = err == nil
 		return err
 	})
 	if !read { // As in poller.poll, the waiters' own requests will report it.
-		backoff.Sleep(p.store.tasks.Context(), maxPoll)
+		backoff.Sleep(p.tasks.Context(), maxPoll)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -49,7 +49,7 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 	for i, q := range queues {
 		switch {
 		case p.queues[q.key] != q:
-		case !read || p.store.guard.holdsOff(q.name):
+		case !read || p.guard.holdsOff(q.name):
 			if q.contender != nil {
 				q.contender.forgetLine()
 			}
@@ -60,9 +60,9 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 			before := q.progress
 			v := q.progress.recordTicket(places[i], q.capacity, now)
 			if wait, movedUp := q.progress.timeToFront(before); movedUp {
-				p.store.scarcity.keeping.recordAdvance(q.name, v.distance, wait)
+				p.scarcity.keeping.recordAdvance(q.name, v.distance, wait)
 			} else {
-				p.store.scarcity.keeping.recordDistance(q.name, v.distance)
+				p.scarcity.keeping.recordDistance(q.name, v.distance)
 			}
 			p.stepLocked(q, v, now)
 		}
@@ -71,7 +71,7 @@ func (p *queuePoller) pollPlaces(queues []*watchedQueue) {
 
 func (p *queuePoller) stepLocked(q *watchedQueue, v view, now time.Time) {
 	if v.quick() {
-		p.store.poller.recordQuickLine(q.name)
+		p.poller.recordQuickLine(q.name)
 	}
 	switch step, pause := v.next(); step {
 	case readPlace:
@@ -80,7 +80,7 @@ func (p *queuePoller) stepLocked(q *watchedQueue, v view, now time.Time) {
 		q.far, q.due = false, time.Time{}
 	case watchRow:
 		p.removeLocked(q)
-		q.stopWatching = p.store.poller.watch(q.name, q.contender.busy(v.row), q.wakeAll)
+		q.stopWatching = p.poller.watch(q.name, q.contender.busy(v.row), q.wakeAll)
 	case sendAcquire:
 		p.removeLocked(q)
 		q.wakeAll()
@@ -100,7 +100,7 @@ func (p *queuePoller) orderWaiters(ctx context.Context, queues []*watchedQueue) 
 	}
 	p.mu.Unlock()
 	for ids := range slices.Chunk(slices.Sorted(maps.Keys(unknown)), MaxBatch) {
-		arrivals, err := p.store.backend.Arrivals(ctx, ids)
+		arrivals, err := p.backend.Arrivals(ctx, ids)
 		if err != nil {
 			return err
 		}

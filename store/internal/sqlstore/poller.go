@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -45,7 +46,12 @@ func signal(c chan<- struct{}) {
 // notifications. A waiter relies on those only after a poll that began while it and the
 // listener were both registered, so it cannot miss a release.
 type poller struct {
-	store    *Store
+	backend  Backend
+	tasks    *task.Group
+	sender   *sender
+	scarcity *scarcity
+	guard    *guard
+
 	added    chan struct{} // there is a reason to poll at once
 	receiver signalReceiver
 
@@ -60,6 +66,17 @@ type poller struct {
 
 	quickLines map[string]time.Time // when each was last seen
 	otherWait  time.Time            // when the client last waited for anything beside them
+}
+
+// newPoller returns a poller without waiters.
+func newPoller(b Backend, tasks *task.Group, sender *sender, scarcity *scarcity, guard *guard) *poller {
+	p := &poller{
+		backend: b, tasks: tasks, sender: sender, scarcity: scarcity, guard: guard,
+		added: make(chan struct{}, 1), waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter),
+	}
+	p.receiver.next = make(chan *waiter, 1)
+	p.receiver.line.init(b, scarcity.hasRoom)
+	return p
 }
 
 func (p *poller) watch(name string, b *driver.Busy, wake func()) (stop func()) {
@@ -84,7 +101,7 @@ func (p *poller) keepRunning() {
 	p.used = time.Now()
 	if !p.running {
 		p.running = true
-		p.store.tasks.Go(p.run)
+		p.tasks.Go(p.run)
 	}
 }
 
@@ -101,7 +118,7 @@ func (p *poller) remove(w *waiter) {
 
 // wake is called after a release.
 func (p *poller) wake(name string) {
-	p.store.guard.confirm(name)
+	p.guard.confirm(name)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range p.waiters[name] {
@@ -110,11 +127,11 @@ func (p *poller) wake(name string) {
 }
 
 func (p *poller) run() {
-	ctx := p.store.tasks.Context()
+	ctx := p.tasks.Context()
 	setListening := p.listenerSwitch(ctx)
 	defer setListening(false)
-	if !p.store.scarcity.isScarce() {
-		p.store.scarcity.forgetCrowding()
+	if !p.scarcity.isScarce() {
+		p.scarcity.forgetCrowding()
 		setListening(p.wantsListener())
 	}
 	var polledValues time.Time
@@ -130,7 +147,7 @@ func (p *poller) run() {
 			return
 		}
 		setListening(p.wantsListener())
-		p.store.scarcity.pace(true)
+		p.scarcity.pace(true)
 		start := time.Now()
 		all := start.Sub(polledAll) >= watchedPoll
 		if all {
@@ -174,16 +191,16 @@ func (p *poller) poll(all bool) int {
 	}
 	slices.Sort(names)
 	var rows map[string]Row
-	err := p.store.sender.background(func(ctx context.Context) (err error) {
-		rows, err = p.store.guard.pollRows(ctx, names)
+	err := p.sender.background(func(ctx context.Context) (err error) {
+		rows, err = p.guard.pollRows(ctx, names)
 		return err
 	})
 	if err != nil {
 		// The waiters' own requests will report the failure. The pause prevents a busy
 		// loop if only polls fail.
-		backoff.Sleep(p.store.tasks.Context(), maxPoll)
+		backoff.Sleep(p.tasks.Context(), maxPoll)
 	}
-	if p.store.tasks.Stopped() {
+	if p.tasks.Stopped() {
 		return 0
 	}
 	p.mu.Lock()
@@ -196,7 +213,7 @@ func (p *poller) poll(all bool) int {
 		row := rows[w.name]
 		semaphore := w.seen.permits > 0
 		changed := row.Token != w.seen.token || row.State != w.seen.state || semaphore && row.Permits != w.seen.permits
-		if changed || !row.live() || p.store.guard.holdsOff(w.name) {
+		if changed || !row.live() || p.guard.holdsOff(w.name) {
 			w.wake()
 			continue
 		}

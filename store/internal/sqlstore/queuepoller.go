@@ -7,7 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A queuePoller wakes a fair waiter when no earlier ticket conflicts with it. From then on,
@@ -15,7 +17,13 @@ import (
 // the readers at the front. It also wakes a semaphore's waiters once their permits are free.
 // Further back, and for a mutex in a crowd, it reads only a place; see line.go.
 type queuePoller struct {
-	store   *Store
+	backend  Backend
+	tasks    *task.Group
+	sender   *sender
+	scarcity *scarcity
+	guard    *guard
+	poller   *poller // takes over the waiters that watch a lock's row
+
 	changed chan struct{} // a queue is due earlier
 
 	mu      sync.Mutex // guards the fields below and each watchedQueue
@@ -50,7 +58,32 @@ type queueWaiter struct {
 	permits, capacity int // as in driver.Request
 }
 
-func (p *queuePoller) watch(name, owner string, w *queueWaiter, far bool) (stop func()) {
+// newQueuePoller returns a queuePoller without waiters.
+func newQueuePoller(b Backend, tasks *task.Group, sender *sender, scarcity *scarcity, guard *guard, poller *poller) *queuePoller {
+	return &queuePoller{
+		backend: b, tasks: tasks, sender: sender, scarcity: scarcity, guard: guard, poller: poller,
+		changed: make(chan struct{}, 1), queues: make(map[string]*watchedQueue),
+	}
+}
+
+// watch watches the waiter's line, or else the lock's row.
+func (p *queuePoller) watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	switch seen := b.Seen.(type) {
+	case behindTicket:
+		w := &queueWaiter{wake: wake, id: ticketID(r.Name, r.Owner), arrival: seen.arrival, permits: r.Permits, capacity: r.Capacity}
+		return p.watchTicket(r.Name, r.Owner, w, seen.far)
+	case observation:
+		c := seen.contender
+		givesWay := c != nil && b.Reserved
+		inLine := c != nil && seen.state == Held && c.standsInLine()
+		if givesWay || inLine {
+			return p.watchNote(c, wake)
+		}
+	}
+	return p.poller.watch(r.Name, b, wake)
+}
+
+func (p *queuePoller) watchTicket(name, owner string, w *queueWaiter, far bool) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	q := p.queues[name]
@@ -78,7 +111,7 @@ func (p *queuePoller) addLocked(q *watchedQueue) {
 	signal(p.changed)
 	if !p.running {
 		p.running = true
-		p.store.tasks.Go(p.run)
+		p.tasks.Go(p.run)
 	}
 }
 
@@ -100,7 +133,7 @@ func (p *queuePoller) pollNow(name string) {
 
 func (p *queuePoller) run() {
 	lookedAt := time.Now()
-	for ctx := p.store.tasks.Context(); ctx.Err() == nil; {
+	for ctx := p.tasks.Context(); ctx.Err() == nil; {
 		due, delay, ok := p.due()
 		if !ok {
 			return
@@ -115,18 +148,18 @@ func (p *queuePoller) run() {
 			}
 			continue
 		}
-		p.store.scarcity.pace(true)
+		p.scarcity.pace(true)
 		if near > 0 && time.Since(lookedAt) >= watchedPoll { // These waiters must also know the holders.
 			lookedAt = time.Now()
-			_ = p.store.sender.background(p.store.guard.lookAt(p.nearNames()))
+			_ = p.sender.background(p.guard.lookAt(p.nearNames()))
 		}
 		slices.Sort(due.locks)
 		for batch := range slices.Chunk(due.locks, MaxBatch) {
-			poll(p, batch, p.store.fronts, (*watchedQueue).updateLock)
+			poll(p, batch, p.fronts, (*watchedQueue).updateLock)
 		}
 		slices.Sort(due.semaphores)
 		for batch := range slices.Chunk(due.semaphores, MaxBatch) {
-			poll(p, batch, p.store.readSemaphores, (*watchedQueue).updateSemaphore)
+			poll(p, batch, p.semaphores, (*watchedQueue).updateSemaphore)
 		}
 		for batch := range slices.Chunk(due.places, MaxBatch) {
 			p.pollPlaces(batch)
@@ -185,28 +218,36 @@ func (p *queuePoller) due() (due duePolls, delay time.Duration, ok bool) {
 	return due, delay, p.running
 }
 
+func (p *queuePoller) fronts(ctx context.Context, names []string) (map[string][]Ticket, error) {
+	return readFronts(ctx, p.backend, names)
+}
+
+func (p *queuePoller) semaphores(ctx context.Context, names []string) (map[string]*semaphore, error) {
+	return readSemaphores(ctx, p.backend, names)
+}
+
 // poll reads the state of names and updates their queues. After a failure, each state is zero.
 func poll[T any](p *queuePoller, names []string, read func(context.Context, []string) (map[string]T, error), update func(*watchedQueue, T, time.Time)) {
 	var states map[string]T
-	err := p.store.sender.background(func(ctx context.Context) (err error) {
+	err := p.sender.background(func(ctx context.Context) (err error) {
 		states, err = read(ctx, names)
 		return err
 	})
 	if err != nil { // As in poller.poll, the waiters' own requests will report it.
-		backoff.Sleep(p.store.tasks.Context(), maxPoll)
+		backoff.Sleep(p.tasks.Context(), maxPoll)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
 	for _, name := range names {
-		if p.store.guard.holdsOff(name) {
+		if p.guard.holdsOff(name) {
 			delete(states, name) // That wakes all its waiters.
 		}
 		if q := p.queues[name]; q != nil {
 			first := q.first
 			update(q, states[name], now)
 			if first != 0 && first != q.first && !q.far {
-				p.store.scarcity.keeping.recordMove(name, 0)
+				p.scarcity.keeping.recordMove(name, 0)
 			}
 		}
 	}
@@ -222,7 +263,7 @@ func (q *watchedQueue) updateSemaphore(m *semaphore, now time.Time) {
 			w.wake()
 		}
 	}
-	q.update(m.front, max(m.capacity-m.used, 0), now)
+	q.update(m.front, m.free(), now)
 }
 
 func (q *watchedQueue) updateLock(front []Ticket, now time.Time) { q.update(front, 0, now) }

@@ -156,7 +156,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	case err != nil:
 		return err
 	case !op.Applied:
-		return op.loss()
+		return loss(&op)
 	}
 	s.poller.wake(h.Name)
 	return nil

@@ -67,6 +67,9 @@ func (m *semaphore) fits(owner string, permits, capacity int) bool {
 	return m.used+m.before(owner)+permits <= capacity
 }
 
+// free returns the permits that no hold has.
+func (m *semaphore) free() int { return max(m.capacity-m.used, 0) }
+
 // busy returns the reply to a request that does not fit. As with a fair mutex, only the
 // first waiter watches the lock's row.
 func (m *semaphore) busy(owner string) *driver.Busy {
@@ -83,14 +86,14 @@ func (m *semaphore) busy(owner string) *driver.Busy {
 // readSemaphores reads the tickets after the holds. A ticket that is granted in between then
 // counts as neither, which GrantPermits corrects. Counting it as both would refuse a request
 // that fits.
-func (s *Store) readSemaphores(ctx context.Context, names []string) (map[string]*semaphore, error) {
-	usages, err := s.readUsage(ctx, names)
+func readSemaphores(ctx context.Context, b Counting, names []string) (map[string]*semaphore, error) {
+	usages, err := readUsage(ctx, b, names)
 	if err != nil {
 		return nil, err
 	}
 	read, semaphores := time.Now(), make(map[string]*semaphore, len(names))
 	for limit := FrontSize; len(names) > 0; limit *= 8 {
-		tickets, err := s.backend.Waiting(ctx, names, limit)
+		tickets, err := b.Waiting(ctx, names, limit)
 		if err != nil {
 			return nil, err
 		}
@@ -111,9 +114,9 @@ func (s *Store) readSemaphores(ctx context.Context, names []string) (map[string]
 }
 
 // readUsage returns the live rows of names, after it has removed their expired holds.
-func (s *Store) readUsage(ctx context.Context, names []string) (map[string]Usage, error) {
+func readUsage(ctx context.Context, b Counting, names []string) (map[string]Usage, error) {
 	for {
-		found, err := s.backend.Usage(ctx, names)
+		found, err := b.Usage(ctx, names)
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +134,7 @@ func (s *Store) readUsage(ctx context.Context, names []string) (map[string]Usage
 			return usages, nil
 		}
 		slices.Sort(expired)
-		if err := s.backend.ReclaimPermits(ctx, expired); err != nil {
+		if err := b.ReclaimPermits(ctx, expired); err != nil {
 			return nil, err
 		}
 	}

@@ -39,7 +39,7 @@ func (p *poller) chooseSignal(waiters []*waiter) {
 	}
 	r.next <- newest
 	if !r.running {
-		r.running = p.store.tasks.Go(p.receiveSignals)
+		r.running = p.tasks.Go(p.receiveSignals)
 	}
 }
 
@@ -50,7 +50,7 @@ func (w *waiter) expectsSignal() bool {
 }
 
 func (p *poller) receiveSignals() {
-	ctx, r := p.store.tasks.Context(), &p.receiver
+	ctx, r := p.tasks.Context(), &p.receiver
 	for {
 		select {
 		case w := <-r.next:

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -17,19 +19,29 @@ const (
 // A signalSender keeps signals raised for this client's exclusive holds. No caller waits for it.
 // It sends one statement per minSignalAge at most, and one for each release that has a waiter.
 type signalSender struct {
+	tasks   *task.Group
 	line    signalLine
 	changed chan struct{} // there is something to raise or lower
 	urgent  chan struct{} // somebody waits for that
 
 	mu      sync.Mutex // guards the fields below
-	holds   map[holdKey]holdSignal
+	holds   map[signalKey]holdSignal
 	ended   []int64 // to be lowered
 	running bool
 }
 
+type signalKey struct{ name, owner string }
+
 type holdSignal struct {
 	granted time.Time
 	raised  bool
+}
+
+// newSignalSender returns a sender that does nothing unless pool is a Signaler.
+func newSignalSender(pool Pool, tasks *task.Group, hasRoom func() bool) *signalSender {
+	ss := &signalSender{tasks: tasks, holds: make(map[signalKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
+	ss.line.init(pool, hasRoom)
+	return ss
 }
 
 // add is called after a grant, which may be a repeated one.
@@ -39,14 +51,14 @@ func (ss *signalSender) add(name, owner string) {
 	}
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	key := holdKey{name, owner}
+	key := signalKey{name, owner}
 	if _, ok := ss.holds[key]; ok || len(ss.holds) >= maxSignals {
 		return
 	}
 	ss.holds[key] = holdSignal{granted: time.Now()}
 	signal(ss.changed)
 	if !ss.running {
-		ss.running = ss.line.store.tasks.Go(ss.run)
+		ss.running = ss.tasks.Go(ss.run)
 	}
 }
 
@@ -55,7 +67,7 @@ func (ss *signalSender) add(name, owner string) {
 func (ss *signalSender) remove(name, owner string) (lower func(awaited bool)) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	key := holdKey{name, owner}
+	key := signalKey{name, owner}
 	raised := ss.holds[key].raised
 	if delete(ss.holds, key); !raised {
 		return func(bool) {}
@@ -72,12 +84,11 @@ func (ss *signalSender) remove(name, owner string) (lower func(awaited bool)) {
 }
 
 func (ss *signalSender) run() {
-	tasks := ss.line.store.tasks
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	defer context.AfterFunc(tasks.Context(), func() { time.AfterFunc(closeGrace, cancel) })()
+	defer context.AfterFunc(ss.tasks.Context(), func() { time.AfterFunc(closeGrace, cancel) })()
 	for {
-		if _, err := tasks.SleepOrWake(ctx, minSignalAge, ss.urgent); err != nil {
+		if _, err := ss.tasks.SleepOrWake(ctx, minSignalAge, ss.urgent); err != nil {
 			ss.line.close()
 			return
 		}
@@ -93,7 +104,7 @@ func (ss *signalSender) run() {
 		case time.Since(ss.line.used) >= linger:
 			ss.line.close()
 		}
-		if idle, _ := tasks.SleepOrWake(ctx, time.Second, ss.changed); idle && !ss.keepRunning() {
+		if idle, _ := ss.tasks.SleepOrWake(ctx, time.Second, ss.changed); idle && !ss.keepRunning() {
 			return
 		}
 	}

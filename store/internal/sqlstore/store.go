@@ -19,29 +19,32 @@ import (
 type Store struct {
 	backend Backend
 	profile driver.Profile
-	sender  *sender
+
+	sender   *sender
+	scarcity *scarcity
+	guard    *guard
+	sweeper  sweeper
+
+	// These wake waiters.
+	poller      *poller
+	queuePoller *queuePoller
+	signals     *signalSender
 
 	acquires, releases *batcher
 	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
 	// cannot always tell which operations of a mixed batch did.
 	abandons *batcher
-	poller   poller
-	signals  signalSender
-	sweeper  sweeper
-	waits    *announce.Set
 
-	guard    *guard
-	scarcity *scarcity
-
-	// These serve mutexes without Fair; see line.go.
+	// These serve mutexes without Fair.
 	contenders contenders
+	notes      *waitNotes
+	waits      *announce.Set // decides when to write the notes
 	noteReads  *batcher
 	notesPause failurePause
 
 	// These serve fair requests.
-	queueReads, enqueues, dequeues *batcher
-	tickets                        ticketSet
-	queuePoller                    queuePoller
+	tickets    *ticketSet
+	queueReads *batcher
 
 	// These serve read-write locks.
 	writes, shares, readerReleases, settles *batcher
@@ -84,33 +87,33 @@ func New(b Backend, p driver.Profile) *Store {
 	s := &Store{backend: b, profile: p, tasks: task.NewGroup()}
 	s.sender, s.scarcity = newSender(b, s.tasks)
 	s.guard = newGuard(b, s.tasks, s.sender)
-	s.waits = announce.NewSet(s.tasks, waitNotes{s})
+	s.sweeper.init(b, s.tasks, s.sender, &s.scarcity.holds)
+	s.poller = newPoller(b, s.tasks, s.sender, s.scarcity, s.guard)
+	s.queuePoller = newQueuePoller(b, s.tasks, s.sender, s.scarcity, s.guard, s.poller)
+	s.signals = newSignalSender(b, s.tasks, s.scarcity.hasRoom)
+	s.tickets = newTicketSet(b, s.tasks, s.sender, s.scarcity.pace)
+	s.notes = newWaitNotes(b, s.sender, s.scarcity.pace, s.guard.holdsOff)
+	s.waits = announce.NewSet(s.tasks, s.notes)
 	s.contenders = contenders{disconnects: s.scarcity.disconnects, hurryNote: s.waits.Hurry}
-	s.acquires = s.sender.newBatcher(s.acquire(""))
-	s.releases = s.sender.newBatcher(s.sender.update(b.Release))
-	s.abandons = s.sender.newBatcher(s.sender.update(b.Release))
-	s.poller = poller{store: s, waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter), added: make(chan struct{}, 1)}
-	s.poller.receiver.next = make(chan *waiter, 1)
-	s.poller.receiver.line.init(s)
-	s.signals = signalSender{holds: make(map[holdKey]holdSignal), changed: make(chan struct{}, 1), urgent: make(chan struct{}, 1)}
-	s.signals.line.init(s)
-	s.sweeper.renewals, s.sweeper.closing = make(chan time.Duration), make(chan struct{}, 1)
-	s.sweeper.store = s
-	s.noteReads = s.sender.newBatcher(statement{run: s.readNotes, sharedNames: true})
-	s.queueReads = s.sender.newBatcher(statement{run: s.readQueues, sharedNames: true})
-	s.enqueues = s.sender.newBatcher(statement{run: s.enqueueBatch, sharedNames: true})
-	s.dequeues = s.sender.newBatcher(statement{run: s.dequeueBatch, sharedNames: true})
-	s.tickets = ticketSet{store: s, byID: make(map[int64]*ticketState), perName: make(map[string]int)}
-	s.queuePoller = queuePoller{store: s, queues: make(map[string]*watchedQueue), changed: make(chan struct{}, 1)}
-	s.writes = s.sender.newBatcher(s.acquire(WritePrefix))
-	s.shares = s.sender.newBatcher(statement{run: s.share, repeat: undecidedReader})
-	s.readerReleases = s.sender.newBatcher(s.sender.update(s.backend.ReleaseShared))
-	s.settles = s.sender.newBatcher(statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true})
-	s.admissions = s.sender.newBatcher(statement{run: s.admitBatch, repeat: undecidedPermits})
-	s.permitReleases = s.sender.newBatcher(s.sender.update(s.backend.ReleasePermits))
-	s.gets = s.sender.newBatcher(statement{run: s.scarcity.spared(s.getBatch), sharedNames: true})
-	s.puts = s.sender.newBatcher(statement{run: s.scarcity.spared(s.putBatch), size: b.MaxPuts()})
+	s.makeBatchers()
 	return s
+}
+
+func (s *Store) makeBatchers() {
+	b, batch := s.backend, s.sender.newBatcher
+	s.acquires = batch(s.acquire(""))
+	s.releases = batch(s.sender.update(b.Release))
+	s.abandons = batch(s.sender.update(b.Release))
+	s.noteReads = batch(statement{run: s.readNotes, sharedNames: true})
+	s.queueReads = batch(statement{run: s.readQueues, sharedNames: true})
+	s.writes = batch(s.acquire(WritePrefix))
+	s.shares = batch(statement{run: s.share, repeat: undecidedReader})
+	s.readerReleases = batch(s.sender.update(b.ReleaseShared))
+	s.settles = batch(statement{run: s.settleBatch, repeat: func(op *Op) bool { return !op.Applied }, sharedNames: true})
+	s.admissions = batch(statement{run: s.admitBatch, repeat: undecidedPermits})
+	s.permitReleases = batch(s.sender.update(b.ReleasePermits))
+	s.gets = batch(statement{run: s.scarcity.spared(s.getBatch), sharedNames: true})
+	s.puts = batch(statement{run: s.scarcity.spared(s.putBatch), size: b.MaxPuts()})
 }
 
 // AllowStalls lets tickets and background requests last d longer, for tests on a busy machine.
@@ -280,7 +283,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	vanished := s.guard.vanished(ctx, lost)
 	for _, c := range lost {
 		s.scarcity.holds.remove(c.Name, c.Owner)
-		if err := c.loss(); err == driver.ErrGone && vanished[c.Name] {
+		if err := loss(&c.Op); err == driver.ErrGone && vanished[c.Name] {
 			done(c.index, driver.Validity{}, lockerr.Matching(errVanished, err))
 		} else {
 			done(c.index, driver.Validity{}, err)
@@ -294,7 +297,7 @@ func (s *Store) PatientRenewals() int {
 }
 
 // loss returns the error for an operation that found no hold to change.
-func (op *Op) loss() error {
+func loss(op *Op) error {
 	if op.Row.live() && op.Row.State == Revoked && op.Row.Owner == op.Owner {
 		return driver.ErrRevoked
 	}
@@ -303,7 +306,7 @@ func (op *Op) loss() error {
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Released, err error) {
-	queued := s.tickets.used.Load() && s.tickets.retire(ticketID(h.Name, h.Owner))
+	queued := s.tickets.inUse() && s.tickets.retire(ticketID(h.Name, h.Owner))
 	if !isShared(h.Kind) {
 		lower := s.signals.remove(h.Name, h.Owner)
 		released, err = s.releaseExclusive(ctx, h)

@@ -21,7 +21,11 @@ const (
 // scales to zero can do so. While the client holds a lock, its requests keep a connection open.
 // It has no goroutine between passes, and leaves the rows of an abandoned client to other clients.
 type sweeper struct {
-	store    *Store
+	backend Backend
+	tasks   *task.Group
+	sender  *sender
+	holds   *holdSet
+
 	renewals chan time.Duration // see awaitRenewal
 	closing  chan struct{}      // signaled by finish
 
@@ -30,13 +34,20 @@ type sweeper struct {
 	firstPass chan struct{} // closed after the first of those passes
 }
 
+// init prepares a sweeper in place. Its timer has only a weak pointer, so it lasts as long as the
+// value of which it is a field.
+func (w *sweeper) init(b Backend, tasks *task.Group, sender *sender, holds *holdSet) {
+	w.backend, w.tasks, w.sender, w.holds = b, tasks, sender, holds
+	w.renewals, w.closing = make(chan time.Duration), make(chan struct{}, 1)
+}
+
 func (w *sweeper) recordUse() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.passes == 0 {
 		first := make(chan struct{})
 		w.firstPass = first
-		w.store.tasks.Go(func() {
+		w.tasks.Go(func() {
 			if w.awaitRenewal(w.closing) {
 				w.pass()
 			}
@@ -50,16 +61,16 @@ func (w *sweeper) recordUse() {
 func (w *sweeper) scheduleNext() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.store.scarcity.holds.any() {
+	if !w.holds.any() {
 		w.passes--
 	}
-	if w.passes > 0 && !w.store.tasks.Stopped() {
+	if w.passes > 0 && !w.tasks.Stopped() {
 		task.AfterIfReachable(SweepInterval, w, (*sweeper).startNext)
 	}
 }
 
 func (w *sweeper) startNext() {
-	w.store.tasks.Go(func() {
+	w.tasks.Go(func() {
 		if w.awaitRenewal(nil) {
 			w.pass()
 		}
@@ -70,8 +81,8 @@ func (w *sweeper) startNext() {
 // pass goes through the table once. After a failure, the next pass finds the same rows.
 func (w *sweeper) pass() {
 	for after := ""; ; {
-		err := w.store.sender.background(func(ctx context.Context) (err error) {
-			after, err = w.store.backend.Sweep(ctx, after)
+		err := w.sender.background(func(ctx context.Context) (err error) {
+			after, err = w.backend.Sweep(ctx, after)
 			return err
 		})
 		if err != nil || after == "" {
@@ -84,7 +95,7 @@ func (w *sweeper) pass() {
 // server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
 // Its requests just after the grant would also need a second connection beside the pass.
 func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
-	if !w.store.scarcity.holds.any() {
+	if !w.holds.any() {
 		return true
 	}
 	select {
@@ -94,7 +105,7 @@ func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
 		return true
 	case <-hurry:
 		return true
-	case <-w.store.tasks.Context().Done():
+	case <-w.tasks.Context().Done():
 		return false
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -31,14 +32,30 @@ type ticketState struct {
 
 // A ticketSet has the client's tickets. One goroutine refreshes them in batches.
 type ticketSet struct {
-	store *Store
-	used  atomic.Bool // there has been a ticket
+	backend Queue
+	tasks   *task.Group
+	sender  *sender
+	pace    func(optional bool) // delays a periodic request while connections are scarce
+
+	enqueues, dequeues *batcher
+	used               atomic.Bool // there has been a ticket
 
 	mu      sync.Mutex // guards the fields below and each ticketState
 	byID    map[int64]*ticketState
 	perName map[string]int
 	running bool
 }
+
+// newTicketSet returns a set without tickets.
+func newTicketSet(b Queue, tasks *task.Group, sender *sender, pace func(optional bool)) *ticketSet {
+	ts := &ticketSet{backend: b, tasks: tasks, sender: sender, pace: pace, byID: make(map[int64]*ticketState), perName: make(map[string]int)}
+	ts.enqueues = sender.newBatcher(statement{run: ts.enqueueBatch, sharedNames: true})
+	ts.dequeues = sender.newBatcher(statement{run: ts.dequeueBatch, sharedNames: true})
+	return ts
+}
+
+// inUse reports whether the client has ever had a ticket. If not, a release need not compute an ID.
+func (ts *ticketSet) inUse() bool { return ts.used.Load() }
 
 // open registers a Try. It reports whether the ticket is new while the client has another
 // for that name.
@@ -54,10 +71,10 @@ func (ts *ticketSet) open(r driver.Request) (_ Ticket, follows bool) {
 		ts.perName[r.Name]++
 	}
 	// Each TTL needs a statement of its own in a refresh, so there are only two.
-	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL+ts.store.sender.stall), time.Now().Add(r.TTL), false
+	t.ttl, t.end, t.retired = min(max(r.TTL.Truncate(time.Second), minTicketTTL), maxTicketTTL+ts.sender.stall), time.Now().Add(r.TTL), false
 	if !ts.running {
 		ts.running = true
-		ts.store.tasks.Go(ts.run)
+		ts.tasks.Go(ts.run)
 	}
 	ticket := Ticket{ID: id, Name: r.Name, Owner: r.Owner, Kind: r.Kind, Left: t.ttl, Permits: r.Permits, Capacity: r.Capacity}
 	return ticket, !t.stored && ts.perName[r.Name] > 1
@@ -128,10 +145,10 @@ func (ts *ticketSet) run() {
 	for running := true; running; {
 		select {
 		case <-ticker.C:
-		case <-ts.store.tasks.Context().Done():
+		case <-ts.tasks.Context().Done():
 			return
 		}
-		ts.store.scarcity.pace(false)
+		ts.pace(false)
 		var due map[time.Duration][]int64
 		due, running = ts.due()
 		for ttl, ids := range due {
@@ -165,8 +182,8 @@ func (ts *ticketSet) due() (map[time.Duration][]int64, bool) {
 // refresh extends tickets. If any is missing, their waiters enqueue them again.
 func (ts *ticketSet) refresh(ids []int64, ttl time.Duration) {
 	found := 0
-	err := ts.store.sender.background(func(ctx context.Context) (err error) {
-		found, err = ts.store.backend.Refresh(ctx, ids, ttl)
+	err := ts.sender.background(func(ctx context.Context) (err error) {
+		found, err = ts.backend.Refresh(ctx, ids, ttl)
 		return err
 	})
 	if err != nil || found == len(ids) {
@@ -183,4 +200,41 @@ func (ts *ticketSet) refresh(ids []int64, ttl time.Duration) {
 			wake()
 		}
 	}
+}
+
+func (ts *ticketSet) enqueue(ctx context.Context, t Ticket, notAfter time.Time) error {
+	err := ts.enqueues.do(ctx, &call{Op: Op{NotAfter: notAfter, Extra: &t}})
+	ts.recordEnqueue(t.ID, notAfter, err)
+	if err != nil {
+		ts.retire(t.ID)
+	}
+	return err
+}
+
+func (ts *ticketSet) enqueueBatch(ctx context.Context, ops []*Op) error {
+	var tickets []Ticket
+	seen := make(map[int64]bool)
+	for _, op := range ops {
+		if t := *op.Extra.(*Ticket); !seen[t.ID] {
+			tickets, seen[t.ID] = append(tickets, t), true
+		}
+	}
+	return ts.sender.withQueue(ctx, func() error { return ts.backend.Enqueue(ctx, ts.sender.client, tickets) })
+}
+
+// dequeue deletes a retired ticket, and returns the name of its lock.
+func (ts *ticketSet) dequeue(ctx context.Context, id int64) (name string, _ error) {
+	sent := time.Now()
+	if err := ts.dequeues.do(ctx, &call{Op: Op{Extra: &Ticket{ID: id}}}); err != nil {
+		return "", err
+	}
+	return ts.recordDequeue(id, sent), nil
+}
+
+func (ts *ticketSet) dequeueBatch(ctx context.Context, ops []*Op) error {
+	ids := make([]int64, len(ops))
+	for i, op := range ops {
+		ids[i] = op.Extra.(*Ticket).ID
+	}
+	return ignoreNoTable(ts.sender.withTables(ctx, createNothing, func() error { return ts.backend.Dequeue(ctx, ids) }))
 }

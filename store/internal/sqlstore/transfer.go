@@ -37,7 +37,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		if c.Row.Owner == t.To {
 			c.Owner = t.To
 		}
-		return driver.Grant{}, c.loss()
+		return driver.Grant{}, loss(&c.Op)
 	}
 	g := s.granted(driver.Request{Name: t.From.Name, Kind: driver.Mutex, Owner: t.To, TTL: t.TTL}, c.Row, 0, sent)
 	if s.scarcity.holds.remove(c.Name, t.From.Owner); t.Detached {

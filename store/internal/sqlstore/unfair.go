@@ -3,22 +3,14 @@ package sqlstore
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/announce"
 )
 
-const (
-	// liveNote is the least time that is left of a note whose client still refreshes it, which it
-	// does every four or five seconds.
-	liveNote = announce.TTL - 5500*time.Millisecond
-
-	// A mutex must work without the table of tickets, and on a link that is too slow for another
-	// statement. So a request's read of the notes that fails or is slow is the last for a while.
-	slowNotes = 500 * time.Millisecond
-)
+// A mutex must work without the table of tickets, and on a link that is too slow for another
+// statement. So a request's read of the notes that fails or is slow is the last for a while.
+const slowNotes = 500 * time.Millisecond
 
 // tryUnfair is Try for a mutex without Fair. It heeds only a much earlier waiter. The rest of the
 // line decides when a wait ends, and so does not delay TryLock.
@@ -69,12 +61,6 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, c *contender) *dr
 	}
 }
 
-// notePlace returns the query for an owner's place among the notes of a lock.
-func notePlace(name, owner string) *Place {
-	line := notesName(name)
-	return &Place{Name: name, Line: line, ID: ticketID(line, owner), Margin: liveNote}
-}
-
 // readNote returns nil if the notes cannot be read.
 func (s *Store) readNote(ctx context.Context, r driver.Request) *Place {
 	if s.notesPause.active() {
@@ -107,14 +93,5 @@ func (s *Store) leaveLine(c *contender) {
 	if place == nil {
 		return
 	}
-	s.tasks.Go(func() {
-		_ = s.sender.background(func(ctx context.Context) error { // The next one to pass them tries again.
-			ids, err := s.backend.Earlier(ctx, place)
-			if err == nil && len(ids) > 0 {
-				slices.Sort(ids)
-				_, err = s.backend.Refresh(ctx, ids, liveNote)
-			}
-			return ignoreNoTable(err)
-		})
-	})
+	s.tasks.Go(func() { _ = s.notes.shorten(place) }) // The next one to pass them tries again.
 }

@@ -21,12 +21,14 @@ func (w *valueWaiter) see(version int64) {
 	}
 }
 
-func (p *poller) watchValue(name string, w *valueWaiter) (stop func()) {
+// watchValue sends on woken if the value of name has another version, until stop is called.
+func (p *poller) watchValue(name string, version int64) (woken <-chan struct{}, stop func()) {
+	w := &valueWaiter{version: version, woken: make(chan struct{}, 1)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.values[name] = append(p.values[name], w)
 	p.keepRunning()
-	return func() {
+	return w.woken, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.used = time.Now()
@@ -62,8 +64,8 @@ func (p *poller) pollValues() int {
 		return 0
 	}
 	var versions map[string]int64
-	err := p.store.sender.background(func(ctx context.Context) (err error) {
-		versions, err = p.store.backend.PollValues(ctx, slices.Sorted(maps.Keys(due)))
+	err := p.sender.background(func(ctx context.Context) (err error) {
+		versions, err = p.backend.PollValues(ctx, slices.Sorted(maps.Keys(due)))
 		return ignoreNoTable(err) // This table is optional, so the others need no new check.
 	})
 	if err != nil {

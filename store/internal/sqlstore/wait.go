@@ -39,7 +39,7 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		woken.Store(true)
 		wakeCaller()
 	}
-	stopPolls := s.startPolls(r, b, wake)
+	stopPolls := s.queuePoller.watch(r, b, wake)
 	stopTicket := func() {}
 	if r.Queue {
 		stopTicket = s.tickets.watch(r, wake)
@@ -52,21 +52,4 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		stopCounting()
 		stopSighting(woken.Load())
 	}
-}
-
-// startPolls watches the waiter's line, or else the lock's row.
-func (s *Store) startPolls(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
-	switch seen := b.Seen.(type) {
-	case behindTicket:
-		w := &queueWaiter{wake: wake, id: ticketID(r.Name, r.Owner), arrival: seen.arrival, permits: r.Permits, capacity: r.Capacity}
-		return s.queuePoller.watch(r.Name, r.Owner, w, seen.far)
-	case observation:
-		c := seen.contender
-		givesWay := c != nil && b.Reserved
-		inLine := c != nil && seen.state == Held && c.standsInLine()
-		if givesWay || inLine {
-			return s.queuePoller.watchNote(c, wake)
-		}
-	}
-	return s.poller.watch(r.Name, b, wake)
 }

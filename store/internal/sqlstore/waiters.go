@@ -16,61 +16,6 @@ func (s *Store) BeginWait(name, owner string) (end func()) {
 	return s.waits.Begin(announce.Wait{Name: name, Owner: owner, Since: time.Now()})
 }
 
-// waitNotes implements announce.Notes. It never creates a table.
-type waitNotes struct{ store *Store }
-
-func (n waitNotes) Write(first, again []announce.Wait) {
-	n.store.scarcity.pace(false)
-	n.inBatches(first, n.insert)
-	n.inBatches(again, func(ctx context.Context, batch []announce.Wait) error {
-		found, err := n.store.backend.Refresh(ctx, noteIDs(batch), announce.TTL)
-		if err != nil || found == len(batch) {
-			return err
-		}
-		return n.insert(ctx, batch)
-	})
-}
-
-func (n waitNotes) Delete(waits []announce.Wait) {
-	n.inBatches(waits, func(ctx context.Context, batch []announce.Wait) error {
-		return n.store.backend.Dequeue(ctx, noteIDs(batch))
-	})
-}
-
-// inBatches calls f for each batch until it fails.
-func (n waitNotes) inBatches(waits []announce.Wait, f func(context.Context, []announce.Wait) error) {
-	for batch := range slices.Chunk(waits, MaxBatch) {
-		if n.store.sender.background(func(ctx context.Context) error { return ignoreNoTable(f(ctx, batch)) }) != nil {
-			return
-		}
-	}
-}
-
-func (n waitNotes) insert(ctx context.Context, waits []announce.Wait) error {
-	var notes []Ticket
-	for _, w := range waits {
-		if !n.store.guard.holdsOff(w.Name) { // A migration may still be filling the table.
-			notes = append(notes, Ticket{
-				ID: noteID(w), Name: notesName(w.Name), Owner: w.Owner, Kind: driver.Mutex, Left: announce.TTL, Age: time.Since(w.Since),
-			})
-		}
-	}
-	if len(notes) == 0 {
-		return nil
-	}
-	return n.store.backend.Enqueue(ctx, n.store.sender.client, notes)
-}
-
-func noteID(w announce.Wait) int64 { return ticketID(notesName(w.Name), w.Owner) }
-
-func noteIDs(waits []announce.Wait) []int64 {
-	ids := make([]int64, len(waits))
-	for i, w := range waits {
-		ids[i] = noteID(w)
-	}
-	return ids
-}
-
 // countWaiters sets Waiters in the holdings of name, or of all names if it is empty. The number is
 // unknown if the table of tickets cannot be read.
 func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver.Holding) {

@@ -1,0 +1,97 @@
+package sqlstore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+)
+
+// liveNote is the least time that is left of a note whose client still refreshes it, which it
+// does every four or five seconds.
+const liveNote = announce.TTL - 5500*time.Millisecond
+
+// waitNotes implements announce.Notes. It never creates a table.
+type waitNotes struct {
+	backend  Queue
+	sender   *sender
+	pace     func(optional bool)    // delays a periodic request while connections are scarce
+	holdsOff func(name string) bool // reports whether the lock's row has vanished recently
+}
+
+// newWaitNotes returns the writer of a client's notes.
+func newWaitNotes(b Queue, sender *sender, pace func(optional bool), holdsOff func(name string) bool) *waitNotes {
+	return &waitNotes{backend: b, sender: sender, pace: pace, holdsOff: holdsOff}
+}
+
+func (n *waitNotes) Write(first, again []announce.Wait) {
+	n.pace(false)
+	n.inBatches(first, n.insert)
+	n.inBatches(again, func(ctx context.Context, batch []announce.Wait) error {
+		found, err := n.backend.Refresh(ctx, noteIDs(batch), announce.TTL)
+		if err != nil || found == len(batch) {
+			return err
+		}
+		return n.insert(ctx, batch)
+	})
+}
+
+func (n *waitNotes) Delete(waits []announce.Wait) {
+	n.inBatches(waits, func(ctx context.Context, batch []announce.Wait) error {
+		return n.backend.Dequeue(ctx, noteIDs(batch))
+	})
+}
+
+// inBatches calls f for each batch until it fails.
+func (n *waitNotes) inBatches(waits []announce.Wait, f func(context.Context, []announce.Wait) error) {
+	for batch := range slices.Chunk(waits, MaxBatch) {
+		if n.sender.background(func(ctx context.Context) error { return ignoreNoTable(f(ctx, batch)) }) != nil {
+			return
+		}
+	}
+}
+
+func (n *waitNotes) insert(ctx context.Context, waits []announce.Wait) error {
+	var notes []Ticket
+	for _, w := range waits {
+		if !n.holdsOff(w.Name) { // A migration may still be filling the table.
+			notes = append(notes, Ticket{
+				ID: noteID(w), Name: notesName(w.Name), Owner: w.Owner, Kind: driver.Mutex, Left: announce.TTL, Age: time.Since(w.Since),
+			})
+		}
+	}
+	if len(notes) == 0 {
+		return nil
+	}
+	return n.backend.Enqueue(ctx, n.sender.client, notes)
+}
+
+func noteID(w announce.Wait) int64 { return ticketID(notesName(w.Name), w.Owner) }
+
+func noteIDs(waits []announce.Wait) []int64 {
+	ids := make([]int64, len(waits))
+	for i, w := range waits {
+		ids[i] = noteID(w)
+	}
+	return ids
+}
+
+// notePlace returns the query for an owner's place among the notes of a lock.
+func notePlace(name, owner string) *Place {
+	line := notesName(name)
+	return &Place{Name: name, Line: line, ID: ticketID(line, owner), Margin: liveNote}
+}
+
+// shorten makes the notes ahead of place too short to count.
+func (n *waitNotes) shorten(place *Place) error {
+	return n.sender.background(func(ctx context.Context) error {
+		ids, err := n.backend.Earlier(ctx, place)
+		if err == nil && len(ids) > 0 {
+			slices.Sort(ids)
+			_, err = n.backend.Refresh(ctx, ids, liveNote)
+		}
+		return ignoreNoTable(err)
+	})
+}
