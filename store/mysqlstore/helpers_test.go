@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
@@ -23,7 +24,7 @@ var check = servertest.Check
 
 // A fixture is a store with its backend.
 type fixture struct {
-	*sqlstore.Store
+	*locks.Store
 	tb      testing.TB
 	backend *backend
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
@@ -106,8 +107,8 @@ func newBackend(db *sql.DB, t table, timeout time.Duration) *backend {
 	return &backend{pool: pool{db: db, statements: loadStatements(t)}, table: t, timeout: cmp.Or(timeout, defaultTimeout)}
 }
 
-func (b *backend) store() *sqlstore.Store {
-	return sqlstore.New(b, driver.Profile{
+func (b *backend) store() *locks.Store {
+	return locks.New(b, driver.Profile{
 		Name: "mysql", MinTTL: 100 * time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock,
 		Weak: []driver.Weakness{driver.LosesOnFailover, driver.ClockStep, driver.LateDuplicates, driver.TokenNeedsClock},
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 )
 
 // backend implements sqlstore.Backend. Each write is one statement in its own
@@ -35,7 +36,7 @@ type backend struct {
 
 var _ sqlstore.Listener = (*backend)(nil)
 
-func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlstore.Store {
+func newStore(db database, t table, timeout time.Duration, fromURL bool) *locks.Store {
 	// A negative ID tells inspect.sql that this client leaves notes while it waits.
 	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(^rand.Int64(), 10)}
 	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
@@ -45,7 +46,7 @@ func newStore(db database, t table, timeout time.Duration, fromURL bool) *sqlsto
 			place = fmt.Sprintf("database %s at %s", cmp.Or(c.Database, c.User), net.JoinHostPort(c.Host, fmt.Sprint(c.Port)))
 		}
 	}
-	return sqlstore.New(b, driver.Profile{
+	return locks.New(b, driver.Profile{
 		Name: "postgres", Place: place, MinTTL: time.Millisecond, Unit: time.Microsecond, Clock: driver.WallClock, Signals: true,
 		Weak: []driver.Weakness{driver.LosesOnFailover, driver.ClockStep, driver.TokenNeedsClock},
 	})

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
@@ -84,7 +84,7 @@ func (p place) begin(statements string) *pgx.Conn {
 
 // A store has methods that fail the test.
 type store struct {
-	*sqlstore.Store
+	*locks.Store
 	tb testing.TB
 }
 
@@ -93,9 +93,9 @@ func (p place) adopt(s driver.Store, err error) store {
 	check(p, err)
 	p.Cleanup(func() { s.Close(context.Background()) })
 	if !testutil.Soak { // The soak has an idle machine, and keeps the real limits.
-		backendtest.AllowStalls(s.(*sqlstore.Store))
+		backendtest.AllowStalls(s.(*locks.Store))
 	}
-	return store{s.(*sqlstore.Store), p.TB}
+	return store{s.(*locks.Store), p.TB}
 }
 
 func openURL(tb testing.TB, url string) store {

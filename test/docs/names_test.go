@@ -146,15 +146,16 @@ func quoted(s, quote string) []string {
 
 // storePages maps a directory to the pages that list its checks in place of doctor.md.
 var storePages = map[string][]string{
-	"store/internal/sqlstore": {"postgres", "mysql"},
-	"store/postgresstore":     {"postgres"},
-	"store/mysqlstore":        {"mysql"},
-	"store/zkstore":           {"zookeeper"},
-	"store/etcdstore":         {"etcd"},
-	"store/kvstore":           {"kubernetes", "s3", "mongodb"},
-	"store/k8sstore":          {"kubernetes"},
-	"store/s3store":           {"s3"},
-	"store/mongostore":        {"mongodb"},
+	"store/internal/sqlstore":       {"postgres", "mysql"},
+	"store/internal/sqlstore/locks": {"postgres", "mysql"},
+	"store/postgresstore":           {"postgres"},
+	"store/mysqlstore":              {"mysql"},
+	"store/zkstore":                 {"zookeeper"},
+	"store/etcdstore":               {"etcd"},
+	"store/kvstore":                 {"kubernetes", "s3", "mongodb"},
+	"store/k8sstore":                {"kubernetes"},
+	"store/s3store":                 {"s3"},
+	"store/mongostore":              {"mongodb"},
 }
 
 // TestDoctorChecks checks that the docs list the checks in the code.

@@ -81,8 +81,8 @@ var promiseMutants = []mutant{
 	{"a restored hold expires early", test{kv, "TestWaiterAfterRestoredBackup"}, []edit{
 		{kv + "internal/state/vanished.go", "s.earlyEnd = end", "_ = end"},
 	}},
-	{"a release does not clear a doubt", test{sqlstore, "TestReleaseClearsAnEarlierExpiry"}, []edit{
-		{sqlstore + "vanished.go", "g.doubted = time.Time{}", "g.holdOff(g.doubted)"},
+	{"a release does not clear a doubt", test{sqlstore + "erasure/", "TestReleaseClearsAnEarlierExpiry"}, []edit{
+		{sqlstore + "erasure/vanished.go", "g.doubted = time.Time{}", "g.holdOff(g.doubted)"},
 	}},
 	{"no renewal is patient", test{engine, "TestLateRenewalCountsFromItsSending"}, []edit{
 		{engine + "patient.go", "plan.patient = true", ""},

@@ -45,7 +45,7 @@ var sqlMutants = []mutant{
 		{mysql + "sql/acquire.sql", "token_floor + 1,", "1,"},
 	}},
 	{"sqlstore confirms a renewal of another's hold", test{postgres, "TestConformance/ownership/renew"}, []edit{
-		{sqlstore + "store.go", "case c.Applied:", "case c.Applied || c.Row.live():"},
+		{sqlstore + "locks/store.go", "case c.Applied:", "case c.Applied || c.Row.Live():"},
 	}},
 	{"a spare connection may reach any server", test{postgres, "TestSparePoolFollowsOnlyItsPoolToAnotherServer"}, []edit{
 		{postgres + "target.go", "own.server == spare.server", "true"},
@@ -60,12 +60,12 @@ var sqlMutants = []mutant{
 		{postgres + "borrow.go", "own != nil && (own.path", "own == nil || (own.path"},
 	}},
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
-		{sqlstore + "store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
+		{sqlstore + "locks/store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
 	}},
-	{"a line of slow turns becomes a race", test{sqlstore, "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
-		{sqlstore + "progress.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), maxPoll)"},
+	{"a line of slow turns becomes a race", test{sqlstore + "locks/", "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
+		{sqlstore + "line/progress.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), MaxPoll)"},
 	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
-		{sqlstore + "store.go", " Spare: spare,", ""},
+		{sqlstore + "locks/store.go", " Spare: spare,", ""},
 	}},
 }

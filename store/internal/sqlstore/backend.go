@@ -1,9 +1,8 @@
-// Package sqlstore implements a lock store on a SQL table with one row per lock name.
+// Package sqlstore is the contract of a lock store on a SQL table with one row per lock name.
 //
-// It batches concurrent requests, polls for waiters, queues fair requests, creates the
-// tables on first use and schedules the cleanup of idle rows. [Sharing] describes how it
-// stores readers, [Counting] semaphores, and [ValueTable] values. A [Backend] supplies the
-// statements for one kind of server. This package imports no SQL driver.
+// A [Backend] supplies the statements for one kind of server. [Sharing] describes how it
+// stores readers, [Counting] semaphores, and [ValueTable] values. Package locks builds a
+// driver.Store on a Backend, and the README lists its parts. None of them imports a SQL driver.
 package sqlstore
 
 import (
@@ -286,19 +285,19 @@ type Row struct {
 
 	SharedFrom int64 // see Sharing; only for a backend's own use
 
-	semaphore bool // the row is a semaphore's cover, in which settle has replaced the owner
+	Semaphore bool // the row is a semaphore's cover, whose owner the store has replaced with a holder's
 }
 
-// live reports whether the row keeps other owners out.
-func (r Row) live() bool { return r.State != Free && r.Left > 0 }
+// Live reports whether the row keeps other owners out.
+func (r Row) Live() bool { return r.State != Free && r.Left > 0 }
 
-// heldBy reports whether owner has a hold that it may renew.
-func (r Row) heldBy(owner string) bool { return r.live() && r.State == Held && r.Owner == owner }
+// HeldBy reports whether owner has a hold that it may renew.
+func (r Row) HeldBy(owner string) bool { return r.Live() && r.State == Held && r.Owner == owner }
 
-// kind returns the way in which a row of the lock table is held.
-func (r Row) kind() driver.Kind {
+// Kind returns the way in which a row of the lock table is held.
+func (r Row) Kind() driver.Kind {
 	switch {
-	case r.semaphore || r.capacity() > 0:
+	case r.Semaphore || r.Capacity() > 0:
 		return driver.Permit
 	case r.State == Shared:
 		return driver.Read
@@ -308,25 +307,25 @@ func (r Row) kind() driver.Kind {
 	return driver.Mutex
 }
 
-// refusal returns the error for a request that a live row keeps out. The kind is not Permit.
-func (r Row) refusal(wanted driver.Kind, seen any) error {
-	if r.kind() == driver.Permit {
+// Refusal returns the error for a request that a live row keeps out. The kind is not Permit.
+func (r Row) Refusal(wanted driver.Kind, seen any) error {
+	if r.Kind() == driver.Permit {
 		return &driver.KindError{InUse: driver.Permit, Wanted: wanted}
 	}
-	return &driver.Busy{Owner: r.Owner, Kind: r.kind(), Left: r.Left, Resting: r.State == Resting, Seen: seen}
+	return &driver.Busy{Owner: r.Owner, Kind: r.Kind(), Left: r.Left, Resting: r.State == Resting, Seen: seen}
 }
 
-// notSent returns err as the error of a request that was never sent.
-func notSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailable, err) }
+// NotSent returns err as the error of a request that was never sent.
+func NotSent(err error) error { return fmt.Errorf("%w: %w", driver.ErrUnavailable, err) }
 
-func ignoreNoTable(err error) error {
+func IgnoreNoTable(err error) error {
 	if errors.Is(err, ErrNoTable) {
 		return nil
 	}
 	return err
 }
 
-// roundUp rounds d up to the servers' resolution, or down if that would overflow.
-func roundUp(d time.Duration) time.Duration {
+// RoundUp rounds d up to the servers' resolution, or down if that would overflow.
+func RoundUp(d time.Duration) time.Duration {
 	return max(d, d+time.Microsecond-1).Truncate(time.Microsecond)
 }

@@ -62,8 +62,8 @@ func CoverOwner(capacity int) string {
 	return LimitPrefix + strconv.Itoa(capacity)
 }
 
-// capacity returns 0 unless the row is the cover of a semaphore.
-func (r Row) capacity() int {
+// Capacity returns 0 unless the row is the cover of a semaphore.
+func (r Row) Capacity() int {
 	digits, ok := strings.CutPrefix(r.Owner, LimitPrefix)
 	if !ok || r.State != Shared {
 		return 0

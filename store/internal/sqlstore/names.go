@@ -6,15 +6,15 @@ import (
 	"fmt"
 )
 
-// ticketID identifies an owner's ticket, and also its shared hold.
-func ticketID(name, owner string) int64 {
+// TicketID identifies an owner's ticket, and also its shared hold.
+func TicketID(name, owner string) int64 {
 	sum := sha256.Sum256([]byte(name + "\x00" + owner))
 	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
 }
 
-// notesName returns the name under which the table of tickets has the notes of a lock. No lock
+// NotesName returns the name under which the table of tickets has the notes of a lock. No lock
 // can have that name, so the notes are not taken for tickets, and need no table of their own.
-func notesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
+func NotesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
 
 // NotesField is in the description of a client whose waiters leave notes.
 const NotesField = "&notes=1"

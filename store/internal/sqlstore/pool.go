@@ -44,8 +44,8 @@ type Pool interface {
 	CloseIdle(keep int)
 }
 
-// take acquires a semaphore.
-func take(ctx context.Context, semaphore chan<- struct{}) error {
+// Take acquires a semaphore.
+func Take(ctx context.Context, semaphore chan<- struct{}) error {
 	if ctx.Err() == nil {
 		select {
 		case semaphore <- struct{}{}:
@@ -53,5 +53,5 @@ func take(ctx context.Context, semaphore chan<- struct{}) error {
 		case <-ctx.Done():
 		}
 	}
-	return notSent(ctx.Err())
+	return NotSent(ctx.Err())
 }

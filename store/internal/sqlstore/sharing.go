@@ -88,7 +88,7 @@ func ByName(ops []*Op) iter.Seq[[]*Op] {
 	}
 }
 
-func distinctNames(sorted []*Op) []string {
+func DistinctNames(sorted []*Op) []string {
 	names := make([]string, len(sorted))
 	for i, op := range sorted {
 		names[i] = op.Name

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -18,7 +19,7 @@ var check = servertest.Check
 
 // AllowStalls keeps the tickets and background requests of a new store from running out of time
 // on a busy machine.
-func AllowStalls(s *sqlstore.Store) { s.AllowStalls(testutil.Timeout / 2) }
+func AllowStalls(s *locks.Store) { s.AllowStalls(testutil.Timeout / 2) }
 
 // FairRequest returns a fair request of a new owner that will wait.
 func FairRequest(name string) driver.Request {

@@ -12,13 +12,14 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // A Place is a set of empty tables with the default names.
 type Place struct {
-	Store   *sqlstore.Store
+	Store   *locks.Store
 	Backend sqlstore.Backend
 	Exec    func(statement string) string // returns the first value of a query
 	LongAgo string                        // a SQL expression for a time; only Counting and Values need it

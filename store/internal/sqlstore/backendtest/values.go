@@ -9,11 +9,12 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // wantPut writes the given version with data that depends on it, and checks the resulting version.
-func wantPut(t *testing.T, s *sqlstore.Store, name string, ifAtMost, version int64, ttl time.Duration, want int64) {
+func wantPut(t *testing.T, s *locks.Store, name string, ifAtMost, version int64, ttl time.Duration, want int64) {
 	t.Helper()
 	data := func(version int64) []byte { return []byte{0, 0xff, '\\', '\'', byte(version)} }
 	put, err := s.Put(t.Context(), driver.Put{Name: name, IfAtMost: ifAtMost, Version: version, Data: data(version), TTL: ttl})
@@ -28,7 +29,7 @@ func wantPut(t *testing.T, s *sqlstore.Store, name string, ifAtMost, version int
 }
 
 // ValueStatements runs each statement for values, on an empty table, and that for transfers.
-func ValueStatements(t *testing.T, s *sqlstore.Store, b sqlstore.Backend) {
+func ValueStatements(t *testing.T, s *locks.Store, b sqlstore.Backend) {
 	const name, last = `锁\'"?$name`, math.MaxInt64
 	ctx := t.Context()
 	wantPut(t, s, "a", 0, 1, 0, 1)

@@ -1,0 +1,75 @@
+package conns
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// cancelGrace is how long a holder's statement may run although its caller has canceled it.
+const cancelGrace = time.Second
+
+// RecordLeft notes a count that a caller has asked for. While few connections are left, the calls
+// of Sparingly share one.
+func (c *Scarcity) RecordLeft(left int) {
+	tight := left < reserve && c.pool.OwnsPool()
+	c.frugal.Store(tight)
+	if tight {
+		c.pool.CloseIdle(1)
+	}
+}
+
+// Sparingly calls f so that it costs no needless connection. The statements that acquire, renew
+// and release do without it: they must not wait, and only their deadlines end them.
+func (c *Scarcity) Sparingly(ctx context.Context, f func(context.Context) error) error {
+	if c.frugal.Load() {
+		if err := sqlstore.Take(ctx, c.frugalTurn); err != nil {
+			return err
+		}
+		defer func() { <-c.frugalTurn }()
+	}
+	if ctx.Err() != nil {
+		return sqlstore.NotSent(ctx.Err())
+	}
+	ctx, stop := c.delayCancel(ctx)
+	defer stop()
+	return f(ctx)
+}
+
+// Spared returns a batch method that calls run sparingly.
+func (c *Scarcity) Spared(run func(context.Context, []*sqlstore.Op) error) func(context.Context, []*sqlstore.Op) error {
+	return func(ctx context.Context, ops []*sqlstore.Op) error {
+		return c.Sparingly(ctx, func(ctx context.Context) error { return run(ctx, ops) })
+	}
+}
+
+// delayCancel returns a context that outlasts a cancellation of ctx briefly if the client holds a
+// lock. Interrupting a statement closes its connection, and a full server may give it no other.
+func (c *Scarcity) delayCancel(ctx context.Context) (_ context.Context, stop func()) {
+	graceEnd := time.Now().Add(cancelGrace)
+	delayed, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	cancelTimer := func() {}
+	limited := delayed
+	if deadline, ok := ctx.Deadline(); ok {
+		limited, cancelTimer = context.WithDeadline(delayed, deadline)
+	}
+	unregister := context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return // limited has the same deadline
+		}
+		if c.Holds.Any() || c.trying.Load() > 0 {
+			_ = c.tasks.Sleep(delayed, time.Until(graceEnd))
+		}
+		cancel()
+	})
+	return limited, func() {
+		if errors.Is(limited.Err(), context.DeadlineExceeded) {
+			<-ctx.Done() // The caller explains an error by its own context.
+		}
+		unregister()
+		cancelTimer()
+		cancel()
+	}
+}

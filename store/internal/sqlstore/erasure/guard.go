@@ -1,0 +1,164 @@
+package erasure
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
+)
+
+// A Guard reads the rows of locks for one client, and compares them with its sightings.
+type Guard struct {
+	sightings
+
+	backend sqlstore.Backend
+	sender  *send.Sender
+	looks   *send.Batcher // at the rows of sightings
+	pins    pinSet
+}
+
+// NewGuard returns a guard that also learns from sender when the tables are missing.
+func NewGuard(b sqlstore.Backend, tasks *task.Group, sender *send.Sender) *Guard {
+	gd := &Guard{sightings: sightings{byName: make(map[string]*sighting)}, backend: b, sender: sender}
+	gd.looks = sender.NewBatcher(send.Statement{Run: gd.lookBatch, SharedNames: true})
+	gd.pins = pinSet{backend: b, tasks: tasks, sender: sender, sightings: &gd.sightings, pins: make(map[string]pinWrite)}
+	sender.OnMissingTables(gd.holdOffAll)
+	return gd
+}
+
+// Look updates the sighting of name. Concurrent calls share a statement.
+func (gd *Guard) Look(ctx context.Context, name string) error {
+	return gd.looks.Do(ctx, &send.Call{Op: sqlstore.Op{Name: name}})
+}
+
+// LookAt returns a request that updates the sightings of sorted names.
+func (gd *Guard) LookAt(names []string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if len(names) == 0 {
+			return nil
+		}
+		_, err := gd.PollRows(ctx, names)
+		return err
+	}
+}
+
+func (gd *Guard) lookBatch(ctx context.Context, ops []*sqlstore.Op) error {
+	return gd.sender.IfTablesExist(gd.LookAt(sqlstore.DistinctNames(ops)))(ctx)
+}
+
+// PollRows returns the result of Backend.Poll by name.
+func (gd *Guard) PollRows(ctx context.Context, names []string) (map[string]sqlstore.Row, error) {
+	return gd.readRows(ctx, names, gd.backend.Poll)
+}
+
+// ReadPlaces calls Queue.Places, which also counts as a look at the locks' rows.
+func (gd *Guard) ReadPlaces(ctx context.Context, places []*sqlstore.Place) error {
+	names := make([]string, len(places))
+	for i, p := range places {
+		names[i] = p.Name
+	}
+	_, err := gd.readRows(ctx, names, func(ctx context.Context, _ []string) (rows []sqlstore.Row, _ error) {
+		err := gd.backend.Places(ctx, places)
+		for _, p := range places {
+			p.Row.Name = p.Name
+			rows = append(rows, p.Row)
+		}
+		return rows, err
+	})
+	return err
+}
+
+// readRows returns the result of read by name, and compares it with the sightings.
+func (gd *Guard) readRows(ctx context.Context, names []string, read func(context.Context, []string) ([]sqlstore.Row, error)) (map[string]sqlstore.Row, error) {
+	compare := gd.beforeRead(names)
+	found, err := read(ctx, names)
+	rows := make(map[string]sqlstore.Row, len(found))
+	for _, row := range found {
+		rows[row.Name] = row
+	}
+	if err == nil {
+		err = gd.findSwept(ctx, names, rows)
+	}
+	if err == nil {
+		compare(rows)
+		gd.pinLongHolds(found)
+	}
+	return rows, err
+}
+
+// Vanished returns the names of lost holds that have no row. A hold that ends leaves one.
+func (gd *Guard) Vanished(ctx context.Context, lost []*send.Call) map[string]bool {
+	missing := make(map[string]bool)
+	for _, c := range lost {
+		if c.Row.State == "" {
+			missing[c.Name] = true
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	err := gd.sender.RequestRows(ctx, func(ctx context.Context) error {
+		rows, err := gd.backend.Poll(ctx, slices.Sorted(maps.Keys(missing)))
+		for _, row := range rows {
+			delete(missing, row.Name)
+		}
+		return err
+	})
+	if err != nil {
+		return nil
+	}
+	return missing
+}
+
+// pinLongHolds pins the rows whose absence would make a waiter stay out.
+func (gd *Guard) pinLongHolds(rows []sqlstore.Row) {
+	for _, row := range rows {
+		if row.Left > sqlstore.Retention {
+			gd.update(row.Name, func(g *sighting, now time.Time) {
+				if g.until.IsZero() {
+					gd.pins.add(row.Name, g.expiry, now)
+				}
+			})
+		}
+	}
+}
+
+// findSwept finishes the sightings whose rows were cleaned up by a client that ignores pins, as
+// those up to v0.4.0 do. The evidence is the hold's own token in the table's floor, and a pin that
+// shows that the table was not restored. A higher floor proves nothing: any name may have raised it.
+func (gd *Guard) findSwept(ctx context.Context, names []string, rows map[string]sqlstore.Row) error {
+	missing := make(map[string]peak)
+	for _, name := range names {
+		if rows[name].State == "" {
+			gd.update(name, func(g *sighting, now time.Time) {
+				if g.until.IsZero() && g.wasAway(now) && now.Before(g.expiry) {
+					missing[name] = g.peak
+				}
+			})
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	floor, err := gd.backend.Floor(ctx)
+	if err != nil {
+		return err
+	}
+	for name, seen := range missing {
+		if seen.token != floor {
+			continue
+		}
+		pin, err := gd.backend.Poll(ctx, []string{sqlstore.PinName(name)})
+		if err != nil {
+			return err
+		}
+		if len(pin) == 1 && pin[0].Table == seen.table && pin[0].Left >= time.Until(seen.expiry) {
+			gd.update(name, func(g *sighting, _ time.Time) { g.finish(floor) })
+		}
+	}
+	return nil
+}

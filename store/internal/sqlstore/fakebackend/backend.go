@@ -1,0 +1,179 @@
+// Package fakebackend has what the tests of the SQL store's packages share: a backend that records its
+// calls, for use in testing/synctest.
+package fakebackend
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// Latency is how long a Backend takes to write or to read values.
+const Latency = 10 * time.Millisecond
+
+// A Backend applies every operation, except on a few special names. For a
+// poll, every lock is held with token 1.
+type Backend struct {
+	sqlstore.Backend
+	t             *testing.T
+	Notifications chan string // nil if there are none; "" breaks the listener, and NAME:VERSION is a value
+
+	Borrowed bool         // the pool is the application's
+	Used     atomic.Int64 // of 100 connections
+
+	mu    sync.Mutex
+	sizes map[string][]int // of the calls of each kind
+}
+
+// New returns a backend that reports its failures to t.
+func New(t *testing.T) *Backend { return &Backend{t: t, sizes: make(map[string][]int)} }
+
+func (f *Backend) record(kind string, size int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sizes[kind] = append(f.sizes[kind], size)
+}
+
+// Want checks the sizes of the calls that f makes during d.
+func (f *Backend) Want(kind string, d time.Duration, want ...int) {
+	f.t.Helper()
+	if got := f.Drain(kind, d); !slices.Equal(got, want) {
+		f.t.Errorf("the %s calls had the sizes %v, want %v", kind, got, want)
+	}
+}
+
+// Drain waits for d, and then returns and forgets the sizes of all calls of a kind.
+func (f *Backend) Drain(kind string, d time.Duration) []int {
+	time.Sleep(d)
+	synctest.Wait()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	defer delete(f.sizes, kind)
+	return f.sizes[kind]
+}
+
+func (f *Backend) Check(context.Context) (int, error) { return sqlstore.Version, nil }
+func (f *Backend) MaxPuts() int                       { return sqlstore.MaxBatch }
+func (f *Backend) Close()                             {}
+
+func (f *Backend) Acquire(ctx context.Context, _ string, ops []*sqlstore.Op) error {
+	return f.Renew(ctx, ops)
+}
+
+func (f *Backend) Release(ctx context.Context, ops []*sqlstore.Op) error { return f.Renew(ctx, ops) }
+
+func (f *Backend) Renew(ctx context.Context, ops []*sqlstore.Op) error {
+	f.record("write", len(ops))
+	time.Sleep(Latency)
+	for i, op := range ops {
+		if i > 0 && ops[i-1].Name >= op.Name {
+			f.t.Errorf("%q follows %q in a batch", op.Name, ops[i-1].Name)
+		}
+		switch op.Applied = true; op.Name {
+		case "blocked":
+			return sqlstore.ErrConflict
+		case "held":
+			op.Applied, op.Row = op.Owner == "holder", sqlstore.Row{State: sqlstore.Held, Owner: "holder", Left: time.Hour}
+		case "corrupt":
+			return driver.ErrCorrupt
+		case "silent":
+			<-ctx.Done()
+		}
+	}
+	if ctx.Err() != nil {
+		return driver.ErrUnknown
+	}
+	return nil
+}
+
+func (f *Backend) Sweep(context.Context, string) (string, error) {
+	time.Sleep(Latency)
+	f.record("sweep", 1)
+	return "", nil
+}
+
+func (f *Backend) Poll(_ context.Context, names []string) (rows []sqlstore.Row, _ error) {
+	f.record("poll", len(names))
+	for _, name := range names {
+		rows = append(rows, sqlstore.Row{Name: name, State: sqlstore.Held, Token: 1, Left: time.Hour, Watched: true})
+	}
+	return rows, nil
+}
+
+func (f *Backend) Listen(ctx context.Context, ready func(), released func(string), written func(string, int64)) error {
+	if f.Notifications == nil {
+		return errors.ErrUnsupported
+	}
+	defer f.record("unlisten", 1)
+	for ready(); ; {
+		select {
+		case name := <-f.Notifications:
+			if name == "" {
+				return driver.ErrUnavailable
+			}
+			if name, version, ok := strings.Cut(name, ":"); ok {
+				n, _ := strconv.ParseInt(version, 10, 64)
+				written(name, n)
+				continue
+			}
+			released(name)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (f *Backend) PoolSize() int      { return 0 }
+func (f *Backend) Full() bool         { return false }
+func (f *Backend) IdleConns() int     { return 0 }
+func (f *Backend) OwnsPool() bool     { return !f.Borrowed }
+func (f *Backend) CloseIdle(keep int) { f.record("keep", keep) }
+
+func (f *Backend) Connections(context.Context) (sqlstore.Connections, error) {
+	return sqlstore.Connections{Used: int(f.Used.Load()), Limit: 100}, nil
+}
+
+func (f *Backend) GetValues(ctx context.Context, names []string) ([]driver.Value, error) {
+	f.record("get", len(names))
+	if names[0] == "silent" {
+		<-ctx.Done()
+		return nil, driver.ErrUnknown
+	}
+	time.Sleep(Latency)
+	return nil, nil
+}
+
+// PollValues finds version 1 for every name.
+func (f *Backend) PollValues(_ context.Context, names []string) (map[string]int64, error) {
+	f.record("poll values", len(names))
+	versions := make(map[string]int64)
+	for _, name := range names {
+		versions[name] = 1
+	}
+	return versions, nil
+}
+
+func (*Backend) Pin(context.Context, []*sqlstore.Op) error { return nil }
+
+// Start runs f until it blocks, and later checks its result.
+func Start(t *testing.T, limit time.Duration, want error, f func(context.Context) error) {
+	go func() {
+		ctx, cancel := context.WithTimeout(context.Background(), limit)
+		defer cancel()
+		if err := f(ctx); !errors.Is(err, want) {
+			t.Errorf("a call limited to %v returned %v, want %v", limit, err, want)
+		}
+	}()
+	synctest.Wait()
+	t.Cleanup(synctest.Wait)
+}

@@ -1,0 +1,88 @@
+package locks
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/fakebackend"
+)
+
+func hold(t *testing.T, s *Store) driver.Hold {
+	g, err := s.Try(t.Context(), driver.Request{Name: "own", Kind: driver.Mutex, TTL: 24 * time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g.Hold
+}
+
+func TestOnlyAHoldersCancellationIsDelayed(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, _ *fakebackend.Backend) {
+		const cancelGrace = time.Second
+		const short = cancelGrace / 10
+		wantEnd := func(what string, want, timeout time.Duration, interrupt func(cancel func())) {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			defer time.AfterFunc(short, func() { interrupt(cancel) }).Stop()
+			begin := time.Now()
+			if _, err := s.Get(ctx, "silent"); err == nil || time.Since(begin) != want {
+				t.Errorf("%s returned %v after %v, want an error after %v", what, err, time.Since(begin), want)
+			}
+		}
+		call := func(cancel func()) { cancel() }
+		wantEnd("a canceled read", short, time.Hour, call)
+		hold(t, s)
+		wantEnd("a holder's canceled read", cancelGrace, time.Hour, call)
+		wantEnd("a read with a deadline", 2*short, 2*short, func(func()) {})
+		wantEnd("a read at Close", short+fakebackend.Latency, time.Hour, func(func()) { s.Close(t.Context()) }) // which sweeps first
+	})
+}
+
+func TestClientReadsThroughOneConnectionWhileFewAreLeft(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
+		for used, want := range map[int][]int{90: {1}, 10: {1, 1}} {
+			f.Used.Store(int64(used))
+			if n, err := s.Connections(t.Context()); err != nil || n != (driver.Connections{Used: used, Limit: 100, PerHolder: 1}) {
+				t.Errorf("Connections returned %+v, %v", n, err)
+			}
+			fakebackend.Start(t, time.Second, driver.ErrUnknown, func(ctx context.Context) error { _, err := s.Get(ctx, "silent"); return err })
+			fakebackend.Start(t, time.Minute, nil, func(ctx context.Context) error { _, err := s.Get(ctx, "other"); return err })
+			f.Want("get", time.Second/2, want...)
+			f.Drain("get", time.Minute)
+		}
+	})
+}
+
+func TestNewHolderSweepsAfterItsFirstRenewalOrAtClose(t *testing.T) {
+	for name, next := range map[string]func(*Store, driver.Hold){
+		"renewal": func(s *Store, h driver.Hold) {
+			s.Renew(context.Background(), []driver.Hold{h}, func(int, driver.Validity, error) {})
+		},
+		"close": func(s *Store, _ driver.Hold) { s.Close(context.Background()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
+				h := hold(t, s)
+				f.Want("sweep", 10*time.Second)
+				next(s, h)
+				f.Want("sweep", time.Second, 1)
+			})
+		})
+	}
+}
+
+// A pool closes a connection that is idle for a minute.
+func TestHolderWithRareRenewalsKeepsItsConnectionInUse(t *testing.T) {
+	run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
+		hold(t, s)
+		synctest.Wait()
+		for range 20 {
+			if !slices.Contains(f.Drain("sweep", 50*time.Second), 1) {
+				t.Fatal("the connection was idle for 50 s")
+			}
+		}
+	})
+}

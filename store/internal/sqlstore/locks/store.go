@@ -1,0 +1,375 @@
+package locks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/announce"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/conns"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/erasure"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/queue"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/wakeup"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+)
+
+// A Store implements driver.Store on a Backend.
+type Store struct {
+	backend sqlstore.Backend
+	profile driver.Profile
+
+	sender   *send.Sender
+	scarcity *conns.Scarcity
+	guard    *erasure.Guard
+	sweeper  sweeper
+
+	// These wake waiters.
+	poller      *wakeup.Poller
+	queuePoller *wakeup.QueuePoller
+	signals     *wakeup.SignalSender
+
+	acquires, releases *send.Batcher
+	// abandons has the releases of owners that got no grant. They rarely apply, and MySQL
+	// cannot always tell which operations of a mixed batch did.
+	abandons *send.Batcher
+
+	// These serve mutexes without Fair.
+	contenders line.Contenders
+	notes      *queue.Notes
+	waits      *announce.Set // decides when to write the notes
+	noteReads  *send.Batcher
+	notesPause conns.FailurePause
+
+	// These serve fair requests.
+	tickets    *queue.Tickets
+	queueReads *send.Batcher
+
+	// These serve read-write locks.
+	writes, shares, readerReleases, settles *send.Batcher
+
+	// These serve semaphores, which also use settles.
+	admissions, permitReleases *send.Batcher
+
+	// These serve values.
+	gets, puts  *send.Batcher
+	putsInDoubt atomic.Bool // see confirmed
+
+	tasks        *task.Group
+	closeBackend sync.Once
+}
+
+var (
+	_ driver.Store          = (*Store)(nil)
+	_ driver.Inspector      = (*Store)(nil)
+	_ driver.Breaker        = (*Store)(nil)
+	_ driver.Pinger         = (*Store)(nil)
+	_ driver.Doctor         = (*Store)(nil)
+	_ driver.Watcher        = (*Store)(nil)
+	_ driver.WaitTracker    = (*Store)(nil)
+	_ driver.Host           = (*Store)(nil)
+	_ driver.Initializer    = (*Store)(nil)
+	_ driver.Downgrader     = (*Store)(nil)
+	_ driver.QueueInspector = (*Store)(nil)
+	_ driver.ValueStore     = (*Store)(nil)
+	_ driver.TimeSource     = (*Store)(nil)
+	_ driver.Transferer     = (*Store)(nil)
+
+	_ driver.ConnectionCounter = (*Store)(nil)
+)
+
+// New returns a Store that owns b. It sends no request.
+func New(b sqlstore.Backend, p driver.Profile) *Store {
+	p.Fair, p.Blocks, p.Kinds = true, true, []driver.Kind{driver.Read, driver.Write, driver.Permit}
+	p.Values, p.Transfers, p.MaxPoll = driver.AtomicValues, true, line.MaxPoll
+	p.Batches = true
+	s := &Store{backend: b, profile: p, tasks: task.NewGroup()}
+	s.sender, s.scarcity = send.New(b, s.tasks)
+	s.guard = erasure.NewGuard(b, s.tasks, s.sender)
+	s.sweeper.init(b, s.tasks, s.sender, &s.scarcity.Holds)
+	s.poller = wakeup.NewPoller(b, s.tasks, s.sender, s.scarcity, s.guard)
+	s.queuePoller = wakeup.NewQueuePoller(b, s.tasks, s.sender, s.scarcity, s.guard, s.poller)
+	s.signals = wakeup.NewSignalSender(b, s.tasks, s.scarcity.HasRoom)
+	s.tickets = queue.NewTickets(b, s.tasks, s.sender, s.scarcity.Pace)
+	s.notes = queue.NewNotes(b, s.sender, s.scarcity.Pace, s.guard.HoldsOff)
+	s.waits = announce.NewSet(s.tasks, s.notes)
+	s.contenders = line.Contenders{Disconnects: s.scarcity.Disconnects, HurryNote: s.waits.Hurry}
+	s.makeBatchers()
+	return s
+}
+
+func (s *Store) makeBatchers() {
+	b, batch := s.backend, s.sender.NewBatcher
+	s.acquires = batch(s.acquire(""))
+	s.releases = batch(s.sender.Update(b.Release))
+	s.abandons = batch(s.sender.Update(b.Release))
+	s.noteReads = batch(send.Statement{Run: s.readNotes, SharedNames: true})
+	s.queueReads = batch(send.Statement{Run: s.readQueues, SharedNames: true})
+	s.writes = batch(s.acquire(sqlstore.WritePrefix))
+	s.shares = batch(send.Statement{Run: s.share, Repeat: undecidedReader})
+	s.readerReleases = batch(s.sender.Update(b.ReleaseShared))
+	s.settles = batch(send.Statement{Run: s.settleBatch, Repeat: func(op *sqlstore.Op) bool { return !op.Applied }, SharedNames: true})
+	s.admissions = batch(send.Statement{Run: s.admitBatch, Repeat: undecidedPermits})
+	s.permitReleases = batch(s.sender.Update(b.ReleasePermits))
+	s.gets = batch(send.Statement{Run: s.scarcity.Spared(s.getBatch), SharedNames: true})
+	s.puts = batch(send.Statement{Run: s.scarcity.Spared(s.putBatch), Size: b.MaxPuts()})
+}
+
+// AllowStalls lets tickets and background requests last d longer, for tests on a busy machine.
+// The lock's TTL still limits a ticket. It must be called before the first request.
+func (s *Store) AllowStalls(d time.Duration) { s.sender.Stall = d }
+
+// Profile implements driver.Store.
+func (s *Store) Profile() driver.Profile { return s.profile }
+
+// Close implements driver.Store.
+func (s *Store) Close(ctx context.Context) error {
+	s.sweeper.finish(ctx)
+	s.waits.Finish(ctx)
+	s.tasks.Stop()
+	s.tasks.Wait()
+	s.closeBackend.Do(s.backend.Close)
+	return nil
+}
+
+// Ping implements driver.Pinger. It accepts a database without the tables.
+func (s *Store) Ping(ctx context.Context) error {
+	return s.sender.RequestPatiently(ctx, send.MaxRefusals, s.backend.Ping)
+}
+
+// Try implements driver.Store.
+func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	sent := time.Now()
+	if err := storeutil.CheckRequest(&s.profile, r); err != nil {
+		return driver.Grant{}, err
+	}
+	if r.Queue && !r.Fair {
+		return driver.Grant{}, fmt.Errorf("%w: the %s store queues only fair requests", driver.ErrRefused, s.profile.Name)
+	}
+	if r.NotAfter.IsZero() {
+		r.NotAfter = sent.Add(sqlstore.Retention)
+	}
+	s.scarcity.BeginTry()
+	defer s.scarcity.EndTry()
+	return s.tryUnlessVanished(ctx, r, func() (driver.Grant, error) {
+		if r.Fair || r.Kind == driver.Permit {
+			return s.tryFair(ctx, r, sent)
+		}
+		return s.tryUnfair(ctx, r, sent)
+	})
+}
+
+// tryUnlessVanished calls try, unless a hold that the client has waited for may have vanished.
+func (s *Store) tryUnlessVanished(ctx context.Context, r driver.Request, try func() (driver.Grant, error)) (driver.Grant, error) {
+	if s.guard.BeforeTry(r.Name) {
+		if err := s.guard.Look(ctx, r.Name); err != nil {
+			return driver.Grant{}, send.BeforeRequest(err)
+		}
+	}
+	if err := s.guard.Refusal(r.Name); err != nil {
+		s.tickets.Retire(sqlstore.TicketID(r.Name, r.Owner))
+		return driver.Grant{}, err
+	}
+	g, err := try()
+	if _, busy := err.(*driver.Busy); busy {
+		return g, cmp.Or(s.guard.Refusal(r.Name), err)
+	}
+	if err != nil {
+		return g, err
+	}
+	if refusal := s.guard.Refusal(r.Name); refusal != nil { // The request has met missing tables.
+		if _, err := s.Release(ctx, g.Hold); err != nil {
+			return driver.Grant{}, s.sender.AfterWrite(err)
+		}
+		return driver.Grant{}, refusal
+	}
+	s.guard.RecordGrant(r.Name)
+	return g, nil
+}
+
+// maxBlock keeps tokens from running ahead of the clock, on which they rely after a loss
+// of data. A grant and its release take more than this many microseconds.
+const maxBlock = 64
+
+// try acquires the lock regardless of tickets.
+func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
+	spare := int64(min(max(r.Block, 1), maxBlock) - 1)
+	op := sqlstore.Op{Name: r.Name, Owner: r.Owner, TTL: sqlstore.RoundUp(r.TTL), Floor: r.Floor, Spare: spare, NotAfter: r.NotAfter}
+	requests := s.acquires
+	switch r.Kind {
+	case driver.Read:
+		requests, spare, op.ID = s.shares, 0, sqlstore.TicketID(r.Name, r.Owner)
+	case driver.Write:
+		requests = s.writes
+	}
+	for {
+		c := &send.Call{Op: op}
+		if err := requests.Do(ctx, c); err != nil {
+			return driver.Grant{}, err
+		}
+		if c.Applied {
+			if !isShared(r.Kind) {
+				s.signals.Add(r.Name, r.Owner)
+			}
+			return s.granted(r, c.Row, spare, sent), nil
+		}
+		if row := s.holder(ctx, r.Name, c.Row); row.Live() {
+			return driver.Grant{}, row.Refusal(r.Kind, line.Observation{Token: row.Token, State: row.State, At: time.Now()})
+		}
+	}
+}
+
+// granted records and returns the grant of the hold in row.
+func (s *Store) granted(r driver.Request, row sqlstore.Row, spare int64, sent time.Time) driver.Grant {
+	s.scarcity.Holds.Record(r.Name, r.Owner, sent.Add(max(row.Left, r.TTL)))
+	s.sweeper.recordUse()
+	return driver.Grant{
+		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: row.Token, TTL: r.TTL, NotAfter: r.NotAfter},
+		First: row.Token - spare, Last: row.Token,
+		Validity: driver.Validity{Sent: sent, TTL: max(row.Left, r.TTL)},
+	}
+}
+
+// acquire returns the statement that grants exclusive holds. The prefix tells their kind.
+func (s *Store) acquire(prefix string) send.Statement {
+	return send.Statement{Exclusive: true, Repeat: undecided, Run: func(ctx context.Context, ops []*sqlstore.Op) error {
+		return s.sender.WithTables(ctx, send.CreateTables, func() error { return s.backend.Acquire(ctx, prefix+s.sender.Client, ops) })
+	}}
+}
+
+// undecided reports whether an acquire found neither a free lock nor a holder, as when
+// the row changed during the statement.
+func undecided(op *sqlstore.Op) bool { return !op.Applied && !op.Row.Live() }
+
+// Renew implements driver.Store.
+func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
+	sent := time.Now()
+	s.sender.RecordRenewal(sent)
+	defer s.sweeper.recordRenewal(sent)
+	var lost []*send.Call
+	finish := func(c *send.Call, err error) {
+		var v driver.Validity
+		switch {
+		case err != nil:
+		case c.Applied:
+			v = driver.Validity{Sent: sent, TTL: max(c.Row.Left, hs[c.Index].TTL)}
+			s.scarcity.Holds.Record(c.Name, c.Owner, sent.Add(v.TTL))
+		default:
+			lost = append(lost, c)
+			return
+		}
+		done(c.Index, v, err)
+	}
+	var shared []*send.Call
+	exclusive := make([]*send.Call, 0, len(hs))
+	for i, h := range hs {
+		if isShared(h.Kind) {
+			shared = append(shared, &send.Call{Op: sharedOp(h), Index: i})
+		} else {
+			exclusive = append(exclusive, &send.Call{Op: sqlstore.Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: sqlstore.RoundUp(h.TTL)}, Index: i})
+		}
+	}
+	s.sender.Send(ctx, s.sender.Renewal(s.backend.Renew), exclusive, false, func(c *send.Call, err error) {
+		if h := hs[c.Index]; err == nil && !c.Applied && h.Kind == driver.Write && c.Row.Owner != h.Owner {
+			shared = append(shared, &send.Call{Op: sharedOp(h), Index: c.Index}) // It may have been downgraded.
+		} else {
+			finish(c, err)
+		}
+	})
+	if len(shared) > 0 {
+		s.sender.Send(ctx, s.sender.Renewal(s.backend.RenewShared), shared, false, finish)
+	}
+	vanished := s.guard.Vanished(ctx, lost)
+	for _, c := range lost {
+		s.scarcity.Holds.Remove(c.Name, c.Owner)
+		if err := loss(&c.Op); err == driver.ErrGone && vanished[c.Name] {
+			done(c.Index, driver.Validity{}, lockerr.Matching(erasure.ErrVanished, err))
+		} else {
+			done(c.Index, driver.Validity{}, err)
+		}
+	}
+}
+
+// PatientRenewals implements driver.Overlapper.
+func (s *Store) PatientRenewals() int {
+	return min(cmp.Or(s.backend.PoolSize(), sqlstore.MaxCalls), sqlstore.MaxCalls) - 1
+}
+
+// loss returns the error for an operation that found no hold to change.
+func loss(op *sqlstore.Op) error {
+	if op.Row.Live() && op.Row.State == sqlstore.Revoked && op.Row.Owner == op.Owner {
+		return driver.ErrRevoked
+	}
+	return driver.ErrGone
+}
+
+// Release implements driver.Store.
+func (s *Store) Release(ctx context.Context, h driver.Hold) (released driver.Released, err error) {
+	queued := s.tickets.InUse() && s.tickets.Retire(sqlstore.TicketID(h.Name, h.Owner))
+	if !isShared(h.Kind) {
+		lower := s.signals.Remove(h.Name, h.Owner)
+		released, err = s.releaseExclusive(ctx, h)
+		lower(released.Waiters != 0)
+	}
+	// A writer can become a reader at any time, but not the reverse, so this order finds it.
+	if isShared(h.Kind) || h.Kind == driver.Write && err == nil && !released.Freed {
+		released, err = s.releaseShared(ctx, h)
+	}
+	if err == nil {
+		s.scarcity.Holds.Remove(h.Name, h.Owner)
+	}
+	if err == nil && !released.Freed && h.Token != 0 && released.Token == 0 && s.guard.Vanished(ctx, []*send.Call{{Op: sqlstore.Op{Name: h.Name}}})[h.Name] {
+		released.Cause = erasure.ErrVanished
+	}
+	if err == nil && queued {
+		// A failure must not hide that the hold has ended. The ticket then expires.
+		if err := s.dequeue(ctx, sqlstore.TicketID(h.Name, h.Owner)); err != nil && !released.Freed {
+			return driver.Released{}, err
+		}
+	}
+	return released, err
+}
+
+func (s *Store) releaseExclusive(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	c := &send.Call{Op: sqlstore.Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: sqlstore.RoundUp(max(h.Rest, 0))}}
+	requests := s.releases
+	if h.Token == 0 {
+		requests = s.abandons
+	}
+	sent := time.Now()
+	if err := requests.Do(ctx, c); err != nil {
+		return driver.Released{}, err
+	}
+	if c.Applied {
+		c.Row.Token = max(c.Row.Token, h.Token)
+		c.Waiters = cmp.Or(s.contenders.RecordRelease(h.Name), c.Waiters) // The row knows only of those that race.
+		if c.Waiters != 0 && time.Since(sent) < slowNotes {
+			s.contenders.Add(h)
+		}
+		s.poller.Wake(h.Name)
+		s.sweeper.recordUse()
+	}
+	return driver.Released{Freed: c.Applied, Token: c.Row.Token, Waiters: c.Waiters}, nil
+}
+
+// Connections implements driver.ConnectionCounter.
+func (s *Store) Connections(ctx context.Context) (driver.Connections, error) {
+	var n sqlstore.Connections
+	err := s.sender.RequestPatiently(ctx, 0, func(ctx context.Context) (err error) {
+		n, err = s.backend.Connections(ctx)
+		return err
+	})
+	if err != nil || n.Limit == 0 {
+		return driver.Connections{}, err
+	}
+	s.scarcity.RecordLeft(n.Limit - n.Used)
+	return driver.Connections{Used: n.Used, Limit: n.Limit, PerHolder: 1}, nil
+}

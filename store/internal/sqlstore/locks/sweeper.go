@@ -1,0 +1,130 @@
+package locks
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/conns"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
+)
+
+const (
+	// sweepGrace is how long Close waits for the first pass. Without it, a table that
+	// only short-lived processes use would never be cleaned up.
+	sweepGrace = 250 * time.Millisecond
+	// passesAfterUse is enough passes to delete the row that was used last, even for a
+	// backend that needs one pass to raise its floor.
+	passesAfterUse = int(sqlstore.Retention/sqlstore.SweepInterval) + 3
+)
+
+// A sweeper deletes idle rows. It stops while the client is idle, so that a server that
+// scales to zero can do so. While the client holds a lock, its requests keep a connection open.
+// It has no goroutine between passes, and leaves the rows of an abandoned client to other clients.
+type sweeper struct {
+	backend sqlstore.Backend
+	tasks   *task.Group
+	sender  *send.Sender
+	holds   *conns.HoldSet
+
+	renewals chan time.Duration // see awaitRenewal
+	closing  chan struct{}      // signaled by finish
+
+	mu        sync.Mutex    // guards the fields below
+	passes    int           // that remain; 0 if none is running or scheduled
+	firstPass chan struct{} // closed after the first of those passes
+}
+
+// init prepares a sweeper in place. Its timer has only a weak pointer, so it lasts as long as the
+// value of which it is a field.
+func (w *sweeper) init(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, holds *conns.HoldSet) {
+	w.backend, w.tasks, w.sender, w.holds = b, tasks, sender, holds
+	w.renewals, w.closing = make(chan time.Duration), make(chan struct{}, 1)
+}
+
+func (w *sweeper) recordUse() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.passes == 0 {
+		first := make(chan struct{})
+		w.firstPass = first
+		w.tasks.Go(func() {
+			if w.awaitRenewal(w.closing) {
+				w.pass()
+			}
+			close(first)
+			w.scheduleNext()
+		})
+	}
+	w.passes = passesAfterUse + 1
+}
+
+func (w *sweeper) scheduleNext() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.holds.Any() {
+		w.passes--
+	}
+	if w.passes > 0 && !w.tasks.Stopped() {
+		task.AfterIfReachable(sqlstore.SweepInterval, w, (*sweeper).startNext)
+	}
+}
+
+func (w *sweeper) startNext() {
+	w.tasks.Go(func() {
+		if w.awaitRenewal(nil) {
+			w.pass()
+		}
+		w.scheduleNext()
+	})
+}
+
+// pass goes through the table once. After a failure, the next pass finds the same rows.
+func (w *sweeper) pass() {
+	for after := ""; ; {
+		err := w.sender.Background(func(ctx context.Context) (err error) {
+			after, err = w.backend.Sweep(ctx, after)
+			return err
+		})
+		if err != nil || after == "" {
+			return
+		}
+	}
+}
+
+// awaitRenewal reports whether a pass may start. One that times out loses its connection, and a slow
+// server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
+// Its requests just after the grant would also need a second connection beside the pass.
+func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
+	if !w.holds.Any() {
+		return true
+	}
+	select {
+	case took := <-w.renewals:
+		return took < send.BackgroundTimeout/3
+	case <-time.After(sqlstore.SweepInterval / 2): // A pool closes a connection that is idle for a minute.
+		return true
+	case <-hurry:
+		return true
+	case <-w.tasks.Context().Done():
+		return false
+	}
+}
+
+func (w *sweeper) recordRenewal(sent time.Time) {
+	select {
+	case w.renewals <- time.Since(sent):
+	default:
+	}
+}
+
+// finish gives the first pass a short time to complete.
+func (w *sweeper) finish(ctx context.Context) {
+	w.mu.Lock()
+	first := w.firstPass
+	w.mu.Unlock()
+	signal(w.closing)
+	task.AwaitBriefly(ctx, first, sweepGrace)
+}

@@ -1,0 +1,49 @@
+package locks
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// refused returns the reply to a request for a busy lock.
+func refused(t *testing.T, s *Store, r driver.Request) *driver.Busy {
+	t.Helper()
+	_, err := s.Try(t.Context(), r)
+	b, ok := errors.AsType[*driver.Busy](err)
+	if !ok {
+		t.Fatalf("Try returned %v, want Busy", err)
+	}
+	return b
+}
+
+func (l *oneLock) edit(f func()) { _ = l.do("edit", f) }
+
+// The new table has the same row and tickets, so nothing else would wake the waiters.
+func TestWaitersLearnThatTheyStayOut(t *testing.T) {
+	const watchedPoll = time.Second
+	withHeldLock(t, func(t *testing.T, l *oneLock, _ *Store) {
+		l.edit(func() { l.row.Table = 1 })
+		var replies []func() *driver.Busy
+		var woken atomic.Int32
+		for owner := range 2 {
+			s, r := l.open(), fair(owner)
+			defer s.Watch(r, refused(t, s, r), sync.OnceFunc(func() { woken.Add(1) }))()
+			replies = append(replies, func() *driver.Busy { return refused(t, s, r) })
+		}
+		time.Sleep(2 * watchedPoll)
+		l.edit(func() { l.row.Table = 2 })
+		if time.Sleep(2 * watchedPoll); woken.Load() != 2 {
+			t.Errorf("%d of 2 waiters were woken", woken.Load())
+		}
+		for _, reply := range replies {
+			if b := reply(); !b.Vanished || b.Owner != "holder" || b.Left < 89*time.Minute || b.Left > 90*time.Minute {
+				t.Errorf("the reply is %#v", b)
+			}
+		}
+	})
+}

@@ -1,0 +1,78 @@
+package send
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+)
+
+// A firewall that has forgotten one connection has usually forgotten the idle ones too. Each would
+// cost a renewal a whole timeout, and a lease has time for only a few.
+
+// Renewal returns the statement for a batch method that renews holds.
+func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Statement {
+	st := s.Update(func(ctx context.Context, ops []*sqlstore.Op) error {
+		if lockerr.IsPatient(ctx) {
+			s.patient.Add(1)
+			defer s.patient.Add(-1)
+			return renew(ctx, ops)
+		}
+		hadIdle := s.backend.IdleConns() > 0 // If not, the request may only have waited for the pool.
+		err := renew(ctx, ops)
+		// The clock decides, because a socket can notice the deadline before the context does.
+		deadline, limited := ctx.Deadline()
+		expired := limited && !time.Now().Before(deadline)
+		unanswered := err != nil && !errors.Is(err, sqlstore.ErrConflict)
+		timedOut := expired && unanswered
+		switch {
+		case !timedOut:
+		case !s.backend.OwnsPool():
+			if idle := s.backend.IdleConns(); hadIdle && idle > 0 {
+				return idlePoolError{err, idle}
+			}
+		case s.patient.Load() > 0: // That renewal keeps a connection, which a slow or full server might not replace.
+			s.backend.CloseIdle(0)
+		}
+		return err
+	})
+	st.renews = true
+	return st
+}
+
+// maxSilence is just below the time after which a renewal is overdue by default.
+const maxSilence = 2500 * time.Millisecond
+
+// slotsFor returns the semaphore for a statement. Calls on dead connections can keep all slots until
+// a lease has ended, so one renewal at a time may pass them while nothing gets a reply.
+func (s *Sender) slotsFor(ctx context.Context, st Statement) chan struct{} {
+	urgent := st.renews && !lockerr.IsPatient(ctx)
+	full := len(s.slots) == cap(s.slots)
+	if !urgent || !full || !s.backend.OwnsPool() {
+		return s.slots
+	}
+	if since := s.silentSince.Load(); since != nil && time.Since(*since) > maxSilence {
+		return s.extraSlot
+	}
+	return s.slots
+}
+
+// An idlePoolError replaces the text of a timeout whose retry will get another idle connection of
+// the application's pool. The store must not close those.
+type idlePoolError struct {
+	error
+	idle int
+}
+
+func (e idlePoolError) Unwrap() error { return e.error }
+
+func (e idlePoolError) Error() string {
+	return fmt.Sprintf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
+		"if the server is healthy, open the store from a URL", e.idle)
+}
+
+// RecordRenewal notes the start of a renewal, from which a silence counts.
+func (s *Sender) RecordRenewal(sent time.Time) { s.silentSince.CompareAndSwap(nil, &sent) }
