@@ -11,10 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-// An application's tools can drop, empty or replace the lock tables while a lock is held. The
-// holder works on until its deadline, although the lock looks free. So a client that was waiting
-// then holds off for the holder's TTL.
-
 // ErrVanished tells a holder why it has lost its lock.
 var ErrVanished = errors.New("the lock tables were dropped or emptied, as by a migration; keep them in a schema of their own")
 

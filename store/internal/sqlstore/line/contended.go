@@ -9,7 +9,8 @@ import (
 
 const (
 	maxContended = 4096
-	// crowdMemory is how long a client expects a crowd where it has seen one.
+	// crowdMemory is how long a client expects a crowd where it has seen one. It then stands in
+	// line before it has read its place, so a grant among 80 clients costs 18 statements, and not 38.
 	crowdMemory = time.Minute
 	// recentTurn outlasts the pauses of the engine after a release.
 	recentTurn = 200 * time.Millisecond

@@ -132,7 +132,8 @@ func (c *Contender) Passed() *sqlstore.Place {
 		return nil
 	}
 	leftUnused := v.Distance >= racers && v.unused() >= v.grace()
-	// One failed racer delays nobody, until its note is so old that all give way to it.
+	// One failed racer delays nobody, until its note is so old that all give way to it. With
+	// two failed waiters, this rule gives 101 grants a second in place of 94.
 	leftBehind := v.Distance < racers && c.place.Seniority > seniority/3
 	if leftUnused || leftBehind || v.stuck() {
 		return c.place

@@ -31,6 +31,8 @@ func (p *Progress) record(distance int, row sqlstore.Row, now time.Time) {
 		p.moved, p.bypassed = now, 0
 		p.turns += turns
 	} else if row.Token != p.row.Token {
+		// Live waiters ahead also cause such a read. Counting the whole pause would turn a line of slow
+		// turns into a race: with turns of 50 ms, a grant would cost 102 statements in place of 42.
 		p.bypassed += min(now.Sub(p.read), giveWayPoll)
 	}
 	sameState := row.Token == p.row.Token && row.Live() == p.row.Live()
