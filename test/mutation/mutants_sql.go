@@ -65,6 +65,15 @@ var sqlMutants = []mutant{
 	{"a line of slow turns becomes a race", test{sqlstore + "locks/", "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
 		{sqlstore + "line/progress.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), MaxPoll)"},
 	}},
+	{"a refused waiter keeps its connection", test{sqlstore + "conns/", "TestWaiterKeepsNoConnectionAfterARefusal"}, []edit{
+		{sqlstore + "conns/keeping.go", " && time.Since(k.refusedAt) > keepAfterRefusal", ""},
+	}},
+	{"a waiter without a note stays in line", test{sqlstore + "line/", "TestWaiterWhoseNoteNeverAppearsRacesAgain"}, []edit{
+		{sqlstore + "line/contender.go", " && !c.unlisted", ""},
+	}},
+	{"a waiter reports nobody that it has passed", test{sqlstore + "line/", "TestWaiterReportsThoseThatLeftTheLockUnused"}, []edit{
+		{sqlstore + "line/contender.go", "return c.place\n", "return nil\n"},
+	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "locks/store.go", " Spare: spare,", ""},
 	}},
