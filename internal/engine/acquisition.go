@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine/pacer"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -16,9 +17,9 @@ type acquisition struct {
 	engine    *Engine
 	queue     *queue
 	requester *requester
-	slot      *slot  // for the next request; nil unless the store has a pacer
-	failures  int    // the number of consecutive requests that have failed
-	arrivals  uint64 // the value of queue.arrivals at the latest request
+	slot      *pacer.Slot // for the next request; nil unless the store has a pacer
+	failures  int         // the number of consecutive requests that have failed
+	arrivals  uint64      // the value of queue.arrivals at the latest request
 
 	// behindReaders is set once a mutex without a ticket has met readers. It then takes one,
 	// because readers that overlap would otherwise keep it out forever.
@@ -84,7 +85,7 @@ func (a *acquisition) step() (p pause, done bool) {
 	}
 	if w == nil {
 		if a.slot != nil {
-			a.slot.leave()
+			a.slot.Leave()
 		}
 		return pause{}, true
 	}

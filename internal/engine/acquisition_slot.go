@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/engine/pacer"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -12,26 +13,26 @@ func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
 	e, q := a.engine, a.queue
 	e.queues.mu.Lock()
 	defer e.queues.mu.Unlock()
-	line := newLine
+	line := pacer.NewLine
 	switch {
 	case q.overdue:
-		line = hurriedLine
+		line = pacer.HurriedLine
 	case a.requester != nil, q.sending && len(e.queues.fairGroups[q.key.Key].backlog) > 0:
-		line = resumedLine
+		line = pacer.ResumedLine
 	}
 	now := time.Now()
 	q.status.admitted = nil
-	a.slot, inLine = e.pacer.enter(q.key.Name, w.cfg.requestTimeout(e.timeout), w.due, line)
+	a.slot, inLine = e.pacer.Enter(q.key.Name, w.cfg.requestTimeout(e.timeout), w.due, line)
 	if inLine {
 		q.status.beginRequest()
-		q.status.slot, a.slot.discounted = a.slot, now
+		q.status.slot, a.slot.Discounted = a.slot, now
 	}
 	return inLine
 }
 
 // awaitSlot waits in line until the attempt can be made, or has failed, or ctx is done.
 func (a *acquisition) awaitSlot(ctx context.Context) {
-	if !a.slot.wait(ctx) {
+	if !a.slot.Wait(ctx) {
 		a.slot = nil
 	}
 	queues := a.engine.queues
@@ -48,7 +49,7 @@ func (status *storeStatus) behindOthersLocked() time.Duration {
 	if s == nil {
 		return 0
 	}
-	return max(s.pacer.lastReply().Sub(s.discounted), 0)
+	return max(s.LastReply().Sub(s.Discounted), 0)
 }
 
 // discountLineLocked keeps the time in a line that moves from counting against Patience.
@@ -57,16 +58,16 @@ func (status *storeStatus) discountLineLocked() {
 	if s == nil {
 		return
 	}
-	if replied := s.pacer.lastReply(); replied.After(s.discounted) {
-		status.pendingSince, s.discounted = status.pendingSince.Add(replied.Sub(s.discounted)), replied
+	if replied := s.LastReply(); replied.After(s.Discounted) {
+		status.pendingSince, s.Discounted = status.pendingSince.Add(replied.Sub(s.Discounted)), replied
 	}
 }
 
 // sendSoon is send for TryLock, which waits for a slot only within its one timeout.
 func (r *requester) sendSoon(ctx, caller context.Context) (*hold, error) {
 	if e := r.engine; e.pacer != nil {
-		s, inLine := e.pacer.enter(r.key.Name, r.cfg.requestTimeout(e.timeout), r.due, hurriedLine)
-		if inLine && !s.wait(ctx) {
+		s, inLine := e.pacer.Enter(r.key.Name, r.cfg.requestTimeout(e.timeout), r.due, pacer.HurriedLine)
+		if inLine && !s.Wait(ctx) {
 			return nil, lockerr.FromContext(ctx)
 		}
 		r.slot = s
@@ -75,6 +76,6 @@ func (r *requester) sendSoon(ctx, caller context.Context) (*hold, error) {
 }
 
 func (r *requester) leaveSlot() {
-	r.slot.leave()
+	r.slot.Leave()
 	r.slot = nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/engine/pacer"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
@@ -52,7 +53,7 @@ type Engine struct {
 	queues  *queueSet
 	renewer *renewer
 	reaper  *reaper
-	pacer   *pacer // nil unless the store limits the attempts in flight
+	pacer   *pacer.Pacer // nil unless the store limits the attempts in flight
 
 	waitWatcher WaitWatcher // may be nil
 
@@ -96,7 +97,9 @@ func New(s driver.Store, cfg Config) *Engine {
 	}
 	e.timers = timerq.NewTimers(e.tasks.start)
 	e.queues = newQueueSet(e)
-	e.pacer = newPacer(e)
+	if paced, ok := s.(driver.Pacer); ok {
+		e.pacer = pacer.New(paced, pacer.Config{Timeout: e.timeout, Open: e.tasks.open, Timers: e.timers, HoldLimit: e.holdLimit})
+	}
 	e.renewer = newRenewer(s, e.timeout, e.tasks, e.clock)
 	e.reaper = newReaper(s, e.timeout, e.tasks, e.emit)
 	return e

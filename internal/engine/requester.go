@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine/pacer"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/internal/timerq"
@@ -39,7 +40,7 @@ type requester struct {
 	rested  bool      // the latest hold that the owner knows of had ended its work
 
 	caller  timerq.Caller // aborts an inline request
-	slot    *slot         // for the next call of send; may be nil
+	slot    *pacer.Slot   // for the next call of send; may be nil
 	endWait func()        // see driver.WaitTracker; may be nil
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
@@ -87,8 +88,8 @@ func (r *requester) hasTicket() bool { return r != nil && r.ticket }
 func (r *requester) send(values, caller context.Context, handoff bool) (*hold, error) {
 	if r.slot != nil {
 		defer r.leaveSlot()
-		if r.slot.err != nil {
-			return nil, r.slot.err
+		if r.slot.Err != nil {
+			return nil, r.slot.Err
 		}
 	}
 	if err := r.checkHoldOff(); err != nil {
@@ -123,7 +124,7 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	g, err := e.store.Try(ctx, r.last)
 	r.latency = time.Since(sent)
 	if r.slot != nil {
-		r.slot.record(ctx, r.latency, e.explainTimeout(ctx, timeout, err))
+		r.slot.Record(ctx, r.latency, e.explainTimeout(ctx, timeout, err))
 	}
 	if !r.last.Handoff { // otherwise there may have been no request
 		update(&e.fast, ctx.Err() == nil && (r.latency < fastReply || e.neededNoLeave(ctx)))
@@ -183,7 +184,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	if r.retrying {
 		timeout = r.last.NotAfter.Sub(sent)
 	} else if r.slot != nil {
-		timeout = r.slot.deadline(timeout).Sub(sent)
+		timeout = r.slot.Deadline(timeout).Sub(sent)
 	}
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/engine/pacer"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -15,12 +16,12 @@ import (
 type storeStatus struct {
 	busy         *driver.Busy // the last reply, if the lock was held
 	busyAt       time.Time
-	pendingSince time.Time // when the first request since the last grant or Busy was sent
-	err          error     // the last error since then
-	fullSince    time.Time // when the store became full; zero unless err is ErrFull
-	slot         *slot     // nil unless the next request waits in line
-	admitted     *slot     // nil unless the request in flight has waited in line
-	current      bool      // the acquisition waits because of busy or err, and knows of no change
+	pendingSince time.Time   // when the first request since the last grant or Busy was sent
+	err          error       // the last error since then
+	fullSince    time.Time   // when the store became full; zero unless err is ErrFull
+	slot         *pacer.Slot // nil unless the next request waits in line
+	admitted     *pacer.Slot // nil unless the request in flight has waited in line
+	current      bool        // the acquisition waits because of busy or err, and knows of no change
 }
 
 // fullPatience is how long a full store is retried by default. It covers a brief peak
@@ -115,7 +116,7 @@ func (s *queueSet) expire(w *waiter) {
 		s.maybeRemoveLocked(w.queue)
 	default:
 		w.overdue, w.queue.overdue = true, true
-		s.engine.pacer.hurry(w.queue.key.Name, w.since)
+		s.engine.pacer.Hurry(w.queue.key.Name, w.since)
 	}
 }
 

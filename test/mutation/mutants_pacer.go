@@ -2,15 +2,15 @@ package main
 
 var pacerMutants = []mutant{
 	{"the pacer keeps its best latency", test{engine, "TestLimitGrowsAfterTheLatencyJumpsCloseToTheTimeout"}, []edit{
-		{engine + "pacer_limit.go", "\t}\n\tl.best = l.mean\n", "\t}\n"},
+		{engine + "pacer/limit.go", "\t}\n\tl.best = l.mean\n", "\t}\n"},
 	}},
 	{"the pacer takes no slots back", test{engine, "TestLimitsDoNotCreepUpOnASaturatedServer"}, []edit{
-		{engine + "pacer_limit.go", "explained > minRetreat", "false"},
+		{engine + "pacer/limit.go", "explained > minRetreat", "false"},
 	}},
 	{"the pacer ignores a caller's deadline", test{engine, "TestOverloadServesTheCallsThatCanMeetTheirDeadline"}, []edit{
-		{engine + "pacer.go", "callerLeft < needed", "false"},
+		{engine + "pacer/pacer.go", "callerLeft < needed", "false"},
 	}},
 	{"the pacer cuts its limit at every timeout", test{engine, "TestRareTimeoutsAmongRepliesDoNotCutTheLimit"}, []edit{
-		{engine + "pacer.go", "p.limit.timeouts > floodShare", "true"},
+		{engine + "pacer/pacer.go", "p.limit.timeouts > floodShare", "true"},
 	}},
 }

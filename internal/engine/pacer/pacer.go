@@ -1,4 +1,4 @@
-package engine
+package pacer
 
 import (
 	"container/list"
@@ -13,21 +13,31 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
-// A pacer limits the attempts in flight on a driver.Pacer. The others wait in line for a slot.
-// The section "Bursts" of README.md lists its rules.
-type pacer struct {
-	engine *Engine
+// Config is what a Pacer needs from its client.
+type Config struct {
+	Timeout time.Duration   // the client's limit for one request
+	Open    context.Context // canceled when the client begins to close
+	Timers  *timerq.Timers
+
+	// HoldLimit names an attempt's timeout for an error message.
+	HoldLimit func(timeout time.Duration) lockerr.Limit
+}
+
+// A Pacer limits the attempts in flight on a driver.Pacer. The others wait in line for a slot.
+type Pacer struct {
+	config Config
 
 	mu        sync.Mutex // guards the fields below and all slots
 	initial   int        // the store's limit for the start of a burst
 	limit     slotLimit
 	inFlight  int
 	sending   map[string]int       // the attempts in flight, by name
-	lines     [lineCount]list.List // of *slot
+	lines     [lineCount]list.List // of *Slot
 	nextLine  int
-	byName    map[string][]*slot // those in line
+	byName    map[string][]*Slot // those in line
 	repliedAt time.Time
 	cutAt     time.Time
 	outage    error // why an attempt could not reach the store since its latest reply, or nil
@@ -35,19 +45,19 @@ type pacer struct {
 
 // The lines take turns, so that none can starve another.
 const (
-	newLine     = iota // first attempts
-	resumedLine        // attempts that others may be waiting for, such as those with a ticket
-	hurriedLine        // attempts with a fixed deadline
+	NewLine     = iota // first attempts
+	ResumedLine        // attempts that others may be waiting for, such as those with a ticket
+	HurriedLine        // attempts with a fixed deadline
 	lineCount
 )
 
-// A slot is one attempt's place in line, and then its permission to be sent.
+// A Slot is one attempt's place in line, and then its permission to be sent.
 //
 // The attempt's timeout counts from the store's latest reply, or from the arrival if that is later.
 // A line that moves therefore costs no time, and a silent store fails all attempts as soon as it
 // would without the line.
-type slot struct {
-	pacer   *pacer
+type Slot struct {
+	pacer   *Pacer
 	name    string
 	timeout time.Duration
 	start   time.Time     // of the timeout
@@ -58,26 +68,23 @@ type slot struct {
 	line    int
 	element *list.Element // nil unless it is in line
 	limit   int           // the pacer's, at the admission; 0 unless the attempt is in flight
-	err     error         // why the attempt must not be sent
+	Err     error         // why the attempt must not be sent
 
-	discounted time.Time // see discountLineLocked; guarded by queueSet.mu
+	// Discounted belongs to the engine's discountLineLocked, and is guarded by its queueSet.mu.
+	Discounted time.Time
 }
 
 var errNotSent = fmt.Errorf("%w: the request was not sent, because this client's earlier ones were still unanswered", driver.ErrUnavailable)
 
-// newPacer returns nil unless the store asks for a limit.
-func newPacer(e *Engine) *pacer {
-	store, ok := e.store.(driver.Pacer)
-	if !ok {
-		return nil
-	}
-	p := &pacer{engine: e, initial: math.MaxInt32, limit: slotLimit{slots: math.MaxInt32}, byName: make(map[string][]*slot)}
+// New returns a Pacer whose bursts start with the limit that store asks for.
+func New(store driver.Pacer, c Config) *Pacer {
+	p := &Pacer{config: c, initial: math.MaxInt32, limit: slotLimit{slots: math.MaxInt32}, byName: make(map[string][]*Slot)}
 	p.sending = make(map[string]int)
 	store.Pace(p.set)
 	return p
 }
 
-func (p *pacer) set(attempts int) {
+func (p *Pacer) set(attempts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	attempts = max(attempts, 1)
@@ -90,16 +97,16 @@ func (p *pacer) set(attempts int) {
 	p.admitLocked()
 }
 
-// enter returns a slot, which the caller must leave. If the slot is in line, it must wait first.
-func (p *pacer) enter(name string, timeout time.Duration, due time.Time, line int) (s *slot, inLine bool) {
-	s = &slot{pacer: p, name: name, timeout: timeout, start: time.Now(), due: due}
+// Enter returns a slot, which the caller must leave. If the slot is in line, it must wait first.
+func (p *Pacer) Enter(name string, timeout time.Duration, due time.Time, line int) (s *Slot, inLine bool) {
+	s = &Slot{pacer: p, name: name, timeout: timeout, start: time.Now(), due: due}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.inFlight == 0 {
 		// The server may have become slow since the last burst. After timeouts, however, the
 		// burst has not ended: its calls only pause before their retries.
 		p.limit = slotLimit{slots: p.limit.slots}
-		burstEnded := s.start.Sub(p.cutAt) > 2*p.engine.timeout
+		burstEnded := s.start.Sub(p.cutAt) > 2*p.config.Timeout
 		if p.limit.slots > p.initial || burstEnded {
 			p.limit.slots = p.initial
 		}
@@ -112,15 +119,15 @@ func (p *pacer) enter(name string, timeout time.Duration, due time.Time, line in
 	}
 	s.changed = make(chan struct{}, 1)
 	p.byName[name] = append(p.byName[name], s)
-	if line == hurriedLine {
+	if line == HurriedLine {
 		s.latest = s.start.Add(timeout)
 	}
 	s.joinLocked(line)
 	return s, true
 }
 
-// hurry ends the wait of the name's attempts at the latest one timeout after since.
-func (p *pacer) hurry(name string, since time.Time) {
+// Hurry ends the wait of the name's attempts at the latest one timeout after since. P may be nil.
+func (p *Pacer) Hurry(name string, since time.Time) {
 	if p == nil {
 		return
 	}
@@ -130,25 +137,27 @@ func (p *pacer) hurry(name string, since time.Time) {
 		if latest := since.Add(s.timeout); s.latest.IsZero() || latest.Before(s.latest) {
 			p.lines[s.line].Remove(s.element)
 			s.latest = latest
-			s.joinLocked(hurriedLine)
+			s.joinLocked(HurriedLine)
 			s.signal()
 		}
 	}
 }
 
-func (p *pacer) lastReply() time.Time {
+// LastReply returns when the store last answered any attempt.
+func (s *Slot) LastReply() time.Time {
+	p := s.pacer
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.repliedAt
 }
 
 // admitLocked gives the free slots to attempts in line.
-func (p *pacer) admitLocked() {
+func (p *Pacer) admitLocked() {
 	// One failed connection proves no outage, so the other attempts in flight decide.
 	if p.outage != nil && p.inFlight == 0 {
 		for i := range p.lines {
 			for line := &p.lines[i]; line.Len() > 0; {
-				line.Front().Value.(*slot).endWaitLocked(p.outage)
+				line.Front().Value.(*Slot).endWaitLocked(p.outage)
 			}
 		}
 		p.outage = nil
@@ -161,9 +170,9 @@ func (p *pacer) admitLocked() {
 		}
 		// Attempts with little time left would fail in quick succession, and each would add
 		// to the server's backlog. The latest arrival has the most.
-		s := line.Front().Value.(*slot)
+		s := line.Front().Value.(*Slot)
 		if left := s.timeLeftOrFailLocked(); left > 0 && s.tooLateLocked(left) {
-			s = line.Back().Value.(*slot)
+			s = line.Back().Value.(*Slot)
 		}
 		if s.timeLeftOrFailLocked() > 0 {
 			s.admitLocked()
@@ -173,7 +182,7 @@ func (p *pacer) admitLocked() {
 }
 
 // tooLateLocked reports whether s would probably get no reply within left, or before its caller leaves.
-func (s *slot) tooLateLocked(left time.Duration) bool {
+func (s *Slot) tooLateLocked(left time.Duration) bool {
 	needed := s.pacer.limit.allowance(s)
 	callerLeft := time.Until(s.due)
 	// Once the caller has left, s serves the name's next one.
@@ -181,37 +190,37 @@ func (s *slot) tooLateLocked(left time.Duration) bool {
 	return callerLeaves || left < max(needed, share(s.timeout, usefulShare))
 }
 
-func (s *slot) admitLocked() {
+func (s *Slot) admitLocked() {
 	p := s.pacer
 	p.inFlight, s.limit = p.inFlight+1, p.limit.slots
 	p.sending[s.name]++
 }
 
-func (s *slot) joinLocked(line int) {
+func (s *Slot) joinLocked(line int) {
 	s.line, s.element = line, s.pacer.lines[line].PushBack(s)
 }
 
 // endWaitLocked takes s out of its line.
-func (s *slot) endWaitLocked(err error) {
+func (s *Slot) endWaitLocked(err error) {
 	p := s.pacer
 	p.lines[s.line].Remove(s.element)
-	p.byName[s.name] = slices.DeleteFunc(p.byName[s.name], func(x *slot) bool { return x == s })
+	p.byName[s.name] = slices.DeleteFunc(p.byName[s.name], func(x *Slot) bool { return x == s })
 	if len(p.byName[s.name]) == 0 {
 		delete(p.byName, s.name)
 	}
-	s.element, s.err = nil, err
+	s.element, s.Err = nil, err
 	s.signal()
 }
 
-func (s *slot) signal() {
+func (s *Slot) signal() {
 	select {
 	case s.changed <- struct{}{}:
 	default:
 	}
 }
 
-// deadline returns the end of the attempt, given its timeout.
-func (s *slot) deadline(timeout time.Duration) time.Time {
+// Deadline returns the end of the attempt, given its timeout.
+func (s *Slot) Deadline(timeout time.Duration) time.Time {
 	if s.latest.IsZero() {
 		return s.start.Add(timeout)
 	}
@@ -219,24 +228,24 @@ func (s *slot) deadline(timeout time.Duration) time.Time {
 }
 
 // timeLeftOrFailLocked returns how much longer s may wait in line. If that time is up, it fails s.
-func (s *slot) timeLeftOrFailLocked() time.Duration {
+func (s *Slot) timeLeftOrFailLocked() time.Duration {
 	if s.element == nil {
 		return 0
 	}
 	s.start = clock.Later(s.start, s.pacer.repliedAt)
-	left := time.Until(s.deadline(s.timeout))
+	left := time.Until(s.Deadline(s.timeout))
 	if left <= 0 {
-		s.endWaitLocked(&lockerr.NoReplyError{Limit: s.pacer.engine.holdLimit(s.timeout), Err: errNotSent})
+		s.endWaitLocked(&lockerr.NoReplyError{Limit: s.pacer.config.HoldLimit(s.timeout), Err: errNotSent})
 	}
 	return left
 }
 
-// wait blocks until s is admitted or has failed. If ctx is done first, it leaves s and returns false.
-func (s *slot) wait(ctx context.Context) bool {
+// Wait blocks until s is admitted or has failed. If ctx is done first, it leaves s and returns false.
+func (s *Slot) Wait(ctx context.Context) bool {
 	p := s.pacer
 	for {
 		p.mu.Lock()
-		if s.element != nil && p.engine.tasks.open.Err() != nil {
+		if s.element != nil && p.config.Open.Err() != nil {
 			s.endWaitLocked(driver.ErrClosed)
 		}
 		left := s.timeLeftOrFailLocked()
@@ -244,23 +253,23 @@ func (s *slot) wait(ctx context.Context) bool {
 		if left <= 0 {
 			return true
 		}
-		timer := p.engine.timers.After(left)
+		timer := p.config.Timers.After(left)
 		select {
 		case <-s.changed:
 		case <-timer.Fired():
-		case <-p.engine.tasks.open.Done():
+		case <-p.config.Open.Done():
 		case <-ctx.Done():
 		}
 		timer.Stop()
 		if ctx.Err() != nil {
-			s.leave()
+			s.Leave()
 			return false
 		}
 	}
 }
 
-// leave gives up the slot or the place in line.
-func (s *slot) leave() {
+// Leave gives up the slot or the place in line.
+func (s *Slot) Leave() {
 	p := s.pacer
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -276,8 +285,8 @@ func (s *slot) leave() {
 	}
 }
 
-// record adapts the limit to the result of Store.Try, whose context was ctx.
-func (s *slot) record(ctx context.Context, latency time.Duration, err error) {
+// Record adapts the limit to the result of Store.Try, whose context was ctx.
+func (s *Slot) Record(ctx context.Context, latency time.Duration, err error) {
 	p, now := s.pacer, time.Now()
 	_, busy := errors.AsType[*driver.Busy](err)
 	p.mu.Lock()
@@ -296,7 +305,7 @@ func (s *slot) record(ctx context.Context, latency time.Duration, err error) {
 // cutLocked lowers the limit after a timeout, once for the attempts that were in flight together. An
 // attempt says nothing about the load if it had little company or little time, or if the others are
 // answered in good time.
-func (p *pacer) cutLocked(s *slot, latency time.Duration, now time.Time) {
+func (p *Pacer) cutLocked(s *Slot, latency time.Duration, now time.Time) {
 	needed := share(s.timeout, usefulShare)
 	if now.Sub(p.repliedAt) < latency { // The replies meanwhile show how long an attempt takes.
 		needed = max(needed, p.limit.allowance(s))
@@ -306,7 +315,7 @@ func (p *pacer) cutLocked(s *slot, latency time.Duration, now time.Time) {
 	}
 	p.limit.observe(s, s.timeout)
 	showsLoad := p.limit.timeouts > floodShare
-	sentAfterLastCut := now.Sub(p.cutAt) >= max(latency, share(p.engine.timeout, promptShare))
+	sentAfterLastCut := now.Sub(p.cutAt) >= max(latency, share(p.config.Timeout, promptShare))
 	if showsLoad && sentAfterLastCut {
 		p.limit.lowerTo(p.inFlight / cutDivisor)
 		p.cutAt = now

@@ -1,4 +1,4 @@
-package engine
+package pacer
 
 import (
 	"math"
@@ -37,7 +37,7 @@ const (
 	cutDivisor = 4
 )
 
-// A slotLimit is the number of attempts that may be in flight. It is guarded by pacer.mu.
+// A slotLimit is the number of attempts that may be in flight. It is guarded by Pacer.mu.
 type slotLimit struct {
 	slots int
 	best  reading // the mean with the lowest latency since the last retreat
@@ -59,7 +59,7 @@ func (l *slotLimit) proven() bool { return l.samples > l.window()/2 }
 
 // observe adds an attempt to the mean. It weighs as much as it took, so that attempts with one round
 // trip do not hide those with several.
-func (l *slotLimit) observe(s *slot, latency time.Duration) {
+func (l *slotLimit) observe(s *Slot, latency time.Duration) {
 	l.samples = min(l.samples, maxWindow) + 1
 	n, seconds := float64(min(l.samples, l.window())), max(latency, time.Microsecond).Seconds()
 	l.weight += (seconds - l.weight) / n
@@ -76,7 +76,7 @@ func (l *slotLimit) observe(s *slot, latency time.Duration) {
 }
 
 // onReply adapts the limit to the reply for s. Needed says whether attempts are waiting in line.
-func (l *slotLimit) onReply(s *slot, latency time.Duration, needed bool) {
+func (l *slotLimit) onReply(s *Slot, latency time.Duration, needed bool) {
 	l.observe(s, latency)
 	if s.limit > l.slots {
 		return
@@ -97,7 +97,7 @@ func (l *slotLimit) onReply(s *slot, latency time.Duration, needed bool) {
 
 // hasRoom reports whether to try another slot. It assumes the worst: that the latency grows in
 // proportion to the limit.
-func (l *slotLimit) hasRoom(s *slot, latency time.Duration) bool {
+func (l *slotLimit) hasRoom(s *Slot, latency time.Duration) bool {
 	prompt := promptShare * s.timeout.Seconds()
 	if !l.proven() {
 		return latency.Seconds()*float64(l.slots)/float64(s.limit) < prompt
@@ -121,7 +121,7 @@ func (l *slotLimit) retreat() {
 func (l *slotLimit) lowerTo(slots int) { l.slots = min(l.slots, max(slots, minSlots)) }
 
 // allowance returns the time within which s can expect its reply.
-func (l *slotLimit) allowance(s *slot) time.Duration {
+func (l *slotLimit) allowance(s *Slot) time.Duration {
 	return min(share(time.Second, latencyMargin*l.mean.latency), share(s.timeout, ampleShare))
 }
 
