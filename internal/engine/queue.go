@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/engine/fairness"
 )
 
 // queueSet holds a first-in, first-out queue of waiters for each lock. A queue runs at
@@ -32,10 +33,10 @@ type queueKey struct {
 type queue struct {
 	key        queueKey
 	waiters    waiterList
-	held       *hold      // while it is set, no request is sent
-	cancelWait func()     // interrupts the acquisition's wait; may be nil
-	fairness   *fairness  // nil until the lock is contended
-	backlogOf  *fairGroup // set while a fair call may not send its first request
+	held       *hold           // while it is set, no request is sent
+	cancelWait func()          // interrupts the acquisition's wait; may be nil
+	fairness   *fairness.State // nil until the lock is contended
+	backlogOf  *fairGroup      // set while a fair call may not send its first request
 	status     storeStatus
 	outcomes   uint64 // counts the attempts that ended with a holder or an error
 	arrivals   uint64 // counts the waiters that were added
@@ -117,7 +118,7 @@ func (s *queueSet) setHeld(key Key, h *hold) {
 
 func (s *queueSet) setHeldLocked(q *queue, h *hold) {
 	q.held, h.queue = h, q
-	q.fairness.recordGrant()
+	q.fairness.RecordGrant()
 	s.engine.track(h)
 	q.recordOutcomeLocked()
 }
@@ -193,7 +194,7 @@ func (s *queueSet) getLocked(key queueKey) *queue {
 
 // maybeRemoveLocked removes q if it is idle and has no fairness state.
 func (s *queueSet) maybeRemoveLocked(q *queue) {
-	if q.idleLocked() && q.fairness.lastUpdate().IsZero() && s.byKey[q.key] == q {
+	if q.idleLocked() && q.fairness.LastUpdate().IsZero() && s.byKey[q.key] == q {
 		delete(s.byKey, q.key)
 	}
 }
@@ -202,7 +203,7 @@ func (s *queueSet) maybeRemoveLocked(q *queue) {
 func (s *queueSet) sweepLocked() {
 	now := time.Now()
 	for key, q := range s.byKey {
-		if q.idleLocked() && now.Sub(q.fairness.lastUpdate()) > time.Second {
+		if q.idleLocked() && now.Sub(q.fairness.LastUpdate()) > time.Second {
 			delete(s.byKey, key)
 		}
 	}

@@ -47,7 +47,7 @@ func (s *queueSet) recordBusy(q *queue, busy *driver.Busy) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q.status = storeStatus{busy: busy, busyAt: time.Now(), current: true}
-	q.fairness.recordBusy()
+	q.fairness.RecordBusy()
 	s.advanceFairLocked(q)
 	q.recordOutcomeLocked()
 }

@@ -1,163 +1,11 @@
 package engine
 
 import (
-	"math/rand/v2"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/engine/fairness"
 )
-
-// fairness limits this client to its share of a lock that clients without tickets wait for.
-//
-// They race for a lock that becomes free, and the same one tends to win, because it
-// is closer to the store or does not need to be woken. So each client tracks its lead:
-// the time for which it held the lock, minus an equal share of everyone's time. At
-// maxLead it yields. It then delays its requests until the lead is used up or no other
-// client wants the lock. A nil *fairness never yields.
-type fairness struct {
-	lead        time.Duration
-	updated     time.Time // when lead was computed; zero if the lock is uncontended
-	freedAt     time.Time // when the lock last appeared to become free
-	contenders  int       // including this client
-	turnsKnown  bool      // the store counts the holds of other clients
-	yielding    bool
-	detached    bool      // the client's latest hold was detached; see recordDetach
-	uncontended int       // consecutive signs that no other client wants the lock
-	notBefore   time.Time // the earliest time for the next request
-	turnStart   time.Time // of the holds that have followed each other without a wait; see limitTurn
-}
-
-const (
-	maxLead = 100 * time.Millisecond
-
-	// Another client's hold counts the same as ours if it is up to slowFactor times as
-	// long. A slow client then gets as many turns as we do, but not all of the time.
-	slowFactor = 4
-
-	// yieldDelay is how long a yielding client waits after each release.
-	yieldDelay = 10 * time.Millisecond
-
-	// maxYield limits yielding. Most contenders may have left, and the remaining one
-	// might never let this client in.
-	maxYield = 2 * time.Second
-
-	// uncontendedLimit is the number of signs after which the state is reset. A sign is
-	// a release without waiters, or a grant while yielding. One is not enough, because
-	// the lock is briefly free between any two holders.
-	uncontendedLimit = 4
-
-	// From minCrowd waiters on, the clients' turns together should take about maxRound.
-	minCrowd = 8
-	maxRound = 500 * time.Millisecond
-	// crowdDelay outlasts the hand-off to one of them.
-	crowdDelay = 25 * time.Millisecond
-
-	// pollerDelay is a single pause that replaces yielding if the store cannot count
-	// waiters. It gives clients that poll a chance to acquire the lock.
-	pollerDelay = 50 * time.Millisecond
-)
-
-// recordHold accounts for a hold that lasted from start to now, and for the holds of
-// other clients before it. It reports whether the client starts to yield.
-func (f *fairness) recordHold(start, now time.Time, r driver.Released, maxPoll time.Duration) bool {
-	switch {
-	case r.Waiters == 0:
-		f.uncontended++
-	case !f.yielding:
-		f.uncontended = 0
-	}
-	if r.Waiters == 0 && f.contenders == 0 || f.uncontended >= uncontendedLimit {
-		*f = fairness{}
-		return false
-	}
-	if start.Sub(f.freedAt) < yieldDelay { // the winner is charged for the race
-		start = f.freedAt
-	}
-	if f.updated.IsZero() {
-		f.updated = start
-	}
-	ours, theirs := now.Sub(start), start.Sub(f.updated)
-	if f.turnsKnown = r.Turns > 0; f.turnsKnown {
-		theirs = max(min(theirs, time.Duration(r.Turns)*ours), theirs/slowFactor)
-	}
-	f.updated = now
-	f.contenders = max(f.contenders, r.Waiters+1, 2) // Waiters omits clients that are yielding
-	f.lead = min(max(0, f.lead+ours-(ours+theirs)/time.Duration(f.contenders)), maxLead)
-	startsYield := !f.yielding && f.lead == maxLead
-	switch {
-	case startsYield && r.Waiters < 0:
-		f.lead, f.notBefore = 0, now.Add(pollerDelay)
-	case startsYield:
-		f.yielding, f.uncontended = true, 0
-	}
-	f.recordFree(now)
-	// A pause that fits between two polls can go unnoticed every time.
-	if polled := now.Add(min(ours/2, maxPoll) * 3 / 2); (startsYield || f.yielding) && polled.After(f.notBefore) {
-		f.notBefore = polled
-	}
-	return startsYield
-}
-
-// limitTurn pauses a client that has had its share of a crowd's round. With a lead of maxLead for
-// each client, the last one would wait for many seconds.
-func (f *fairness) limitTurn(start, now time.Time, waiters int) {
-	if f.turnStart.IsZero() {
-		f.turnStart = start
-	}
-	if waiters >= minCrowd && now.Sub(f.turnStart) >= maxRound/time.Duration(waiters) {
-		f.turnStart = time.Time{}
-		f.notBefore = clock.Later(f.notBefore, now.Add(crowdDelay))
-	}
-}
-
-// recordFree records that the lock may have become free.
-func (f *fairness) recordFree(now time.Time) {
-	f.freedAt = now
-	switch {
-	case f.yielding:
-		f.notBefore = now.Add(yieldDelay)
-	case f.detached:
-		f.notBefore = time.Time{} // delay draws again
-	}
-}
-
-func (f *fairness) recordGrant() {
-	if f == nil {
-		return
-	}
-	if f.detached = false; f.yielding {
-		f.uncontended++
-	}
-	if f.uncontended >= uncontendedLimit {
-		*f = fairness{}
-	}
-}
-
-func (f *fairness) recordBusy() {
-	if f != nil {
-		f.uncontended, f.turnStart = 0, time.Time{}
-	}
-}
-
-// delay returns how long to wait before the next request. It stops yielding once the
-// other clients have caught up.
-func (f *fairness) delay(now time.Time) time.Duration {
-	if f.yielding {
-		elapsed := now.Sub(f.updated)
-		theirs := elapsed
-		if f.turnsKnown {
-			theirs /= slowFactor
-		}
-		if theirs/time.Duration(f.contenders) >= f.lead || elapsed >= maxYield {
-			f.yielding, f.lead, f.updated, f.notBefore = false, 0, now, time.Time{}
-		}
-	}
-	if f.detached && f.notBefore.IsZero() { // short enough not to slow a lock that nobody else wants
-		f.notBefore = now.Add(rand.N(1 + min(yieldDelay, now.Sub(f.updated)/10)))
-	}
-	return max(0, f.notBefore.Sub(now))
-}
 
 // recordHoldLocked accounts for a hold that has just ended, and reports whether the client
 // starts to yield. Only a contended lock gets the state, which saves memory.
@@ -172,23 +20,15 @@ func (q *queue) recordHoldLocked(h *hold, r driver.Released) bool {
 		if r.Waiters == 0 {
 			return false
 		}
-		q.fairness = new(fairness)
+		q.fairness = new(fairness.State)
 	}
 	requested := h.engine.clock.ToSystem(h.granted).Add(-h.latency)
 	now := time.Now()
-	startsYield := q.fairness.recordHold(requested, now, r, h.engine.profile.MaxPoll)
+	startsYield := q.fairness.RecordHold(requested, now, r, h.engine.profile.MaxPoll)
 	if !h.engine.queuesAll() {
-		q.fairness.limitTurn(requested, now, r.Waiters)
+		q.fairness.LimitTurn(requested, now, r.Waiters)
 	}
 	return startsYield
-}
-
-// lastUpdate returns when the lead was computed, or zero if the lock is uncontended.
-func (f *fairness) lastUpdate() time.Time {
-	if f == nil {
-		return time.Time{}
-	}
-	return f.updated
 }
 
 func (s *queueSet) yieldDelay(q *queue) time.Duration {
@@ -197,7 +37,7 @@ func (s *queueSet) yieldDelay(q *queue) time.Duration {
 	if q.fairness == nil {
 		return 0
 	}
-	return q.fairness.delay(time.Now())
+	return q.fairness.Delay(time.Now())
 }
 
 func (s *queueSet) recordWake(q *queue) {
@@ -205,13 +45,12 @@ func (s *queueSet) recordWake(q *queue) {
 	defer s.mu.Unlock()
 	q.status.current = false
 	if q.fairness == nil {
-		q.fairness = new(fairness)
+		q.fairness = new(fairness.State)
 	}
-	q.fairness.recordFree(time.Now())
+	q.fairness.RecordFree(time.Now())
 }
 
-// recordDetach makes the client race at random until its next grant. It cannot track its lead,
-// because it does not learn how long a detached hold lasts.
+// recordDetach makes the client race at random until its next grant.
 func (s *queueSet) recordDetach(key Key) {
 	if s.engine.queuesAll() {
 		return
@@ -219,5 +58,5 @@ func (s *queueSet) recordDetach(key Key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	q := s.getLocked(queueKey{Key: key})
-	q.fairness = &fairness{detached: true, updated: time.Now()}
+	q.fairness = fairness.Detached(time.Now())
 }

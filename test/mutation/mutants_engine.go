@@ -202,13 +202,13 @@ var engineMutants = []mutant{
 		{engine + "queue.go", "s.maybeAcquireLocked(q)\n\ts.maybeRemoveLocked(q)", "s.maybeRemoveLocked(q)"},
 	}},
 	{"a client never yields", test{engine, "TestYield"}, []edit{
-		{engine + "yield.go", "!f.yielding && f.lead == maxLead", "false"},
+		{engine + "fairness/fairness.go", "!f.yielding && f.lead == maxLead", "false"},
 	}},
 	{"two clients that take turns starve a third", test{engine, "TestFairShare"}, []edit{
-		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
+		{engine + "fairness/fairness.go", "max(f.contenders, r.Waiters+1, 2)", "2"},
 	}},
 	{"a client forgets the contenders that yield", test{engine, "TestClientKeepsToItsShareOfACrowdWhoseOtherClientsYield"}, []edit{
-		{engine + "yield.go", "max(f.contenders, r.Waiters+1, 2)", "max(r.Waiters+1, 2)"},
+		{engine + "fairness/fairness.go", "max(f.contenders, r.Waiters+1, 2)", "max(r.Waiters+1, 2)"},
 	}},
 	{"a grant goes to a waiter with other options", test{engine, "TestGrantPassesToNextWaiter"}, []edit{
 		{engine + "queue.go", "if w.cfg != *h.cfg {", "if false {"},
