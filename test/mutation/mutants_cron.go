@@ -17,7 +17,7 @@ var cronMutants = []mutant{
 		{cron + "state.go", "min(statePatience, f.gap()/3)", "time.Hour"},
 	}},
 	{"every replica reports a failure", test{cron, "TestOneReplicaReportsTheFinalFailureWithItsOutput"}, []edit{
-		{cron + "alert.go", "case err == nil && !first:", "case false && !first:"},
+		{cron + "alert/alert.go", "case err == nil && !first:", "case false && !first:"},
 	}},
 	{"a job that cannot start is not reported", test{cron, "TestJobThatNoReplicaCanStartIsReportedAndStillRuns"}, []edit{
 		{cron + "follower.go", "f.reportUnstarted()", ""},
@@ -35,7 +35,7 @@ var cronMutants = []mutant{
 		{cron + "waiting.go", "w.gap() > record.MaxLateness", "w.gap() < record.MaxLateness"},
 	}},
 	{"an outage has a report for each job", test{cron, "TestOutageHasOneReportForAllOverdueJobs"}, []edit{
-		{cron + "alert.go", "f.daemonCtx, gatherTime)", "f.daemonCtx, 0)"},
+		{cron + "alert/alert.go", "r.daemonCtx, gatherTime)", "r.daemonCtx, 0)"},
 	}},
 	{"a repaired job runs again", test{cron, "TestManualRunCountsForATickThatWasStillBeingTried"}, []edit{
 		{cron + "manual.go", "!job.Overlap && ", "job.Overlap && "},
@@ -59,10 +59,10 @@ var cronMutants = []mutant{
 		{cron + "manual.go", "case r.Overdue && ", "case r.Overdue || "},
 	}},
 	{"a manual run hides missed ticks", test{cron, "TestTicksBeforeAManualRunReachTheHookOnce"}, []edit{
-		{cron + "manualgap.go", "if known && ", "if !known && "},
+		{cron + "alert/manualgap.go", "if known && ", "if !known && "},
 	}},
 	{"a manual run repeats a report", test{cron, "TestTicksBeforeAManualRunReachTheHookOnce"}, []edit{
-		{cron + "manualgap.go", "first = next", ""},
+		{cron + "alert/manualgap.go", "first = next", ""},
 	}},
 	{"the schedule of a lagging replica stays", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
 		{"job_status.go", "lagged := differs && ", "lagged := false && "},

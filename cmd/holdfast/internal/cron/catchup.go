@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -47,7 +48,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 	if errors.Is(err, holdfast.ErrUnavailable) {
 		return false
 	}
-	f.reportManualGaps(r)
+	f.reporter.ReportManualGaps(r)
 	state, _ := f.readState(f.daemonCtx)
 	hasSchedule := state != nil && state.Schedule != ""
 	registered := state != nil && state.Schedule == job.Schedule.String()
@@ -114,8 +115,8 @@ func (f *follower) takeOver(last holdfast.RunInfo) {
 		f.follow()
 		return
 	}
-	if ranSince && isSettledByHand(r.LastRun) { // It began before the follower's tick.
-		f.reportManualGaps(r)
+	if ranSince && alert.IsSettledByHand(r.LastRun) { // It began before the follower's tick.
+		f.reporter.ReportManualGaps(r)
 		last = r.LastRun
 	}
 	f.reportTooOld(last)
@@ -125,6 +126,6 @@ func (f *follower) reportTooOld(last holdfast.RunInfo) {
 	if last.Tick.Equal(f.tick.Time) {
 		f.reportExhausted(last, "is not repeated, because --catch-up has passed: "+describeAttempt(last))
 	} else {
-		f.reportGap(last.Due, f.tick.Time, "no replica ran the job, and --catch-up has passed")
+		f.reporter.ReportGap(last.Due, f.tick.Time, "no replica ran the job, and --catch-up has passed")
 	}
 }

@@ -4,8 +4,8 @@
 // settled, and starts an attempt if the record allows one. That is only a hint: the attempt itself
 // takes the lock and checks the record again. Type progress draws the states of a tick.
 //
-// Package roster keeps the replica and its jobs on record, jobstore reads and writes the records, and
-// connlimit makes attempts wait for connections.
+// Package roster keeps the replica and its jobs on record, jobstore reads and writes the records,
+// connlimit makes attempts wait for connections, and alert lets only one replica report a failure.
 package cron
 
 import (
@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
@@ -97,7 +98,7 @@ type Daemon struct {
 	starting sema.Semaphore
 	spread   spread
 	member   *roster.Member
-	outage   outageReport
+	hook     alert.Hook
 }
 
 // An entry is a job's place in its schedule.
@@ -119,6 +120,10 @@ var (
 // New returns a Daemon.
 func New(c Config) *Daemon {
 	d := &Daemon{Config: c, store: jobstore.New(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting)}
+	d.hook = alert.Hook{
+		Store: d.store, Tasks: &d.tasks, Host: c.Host, Now: c.Now, Log: c.Log, OnFailure: c.OnFailure,
+		Patience: statePatience, HeadStart: 2 * maxPoll,
+	}
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
 	d.member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
 	if c.MaxJobs > 0 {
@@ -219,6 +224,7 @@ func (d *Daemon) advance(ctx context.Context) time.Duration {
 func (d *Daemon) newFollower(ctx context.Context, e *entry) *follower {
 	job := e.job.Load()
 	f := &follower{Daemon: d, entry: e, job: e.job.Load, name: job.Name, daemonCtx: ctx}
+	f.reporter = d.hook.Reporter(ctx, f.name, f.job)
 	f.ctx, e.end = context.WithCancelCause(ctx)
 	e.next = job.Schedule.Next(d.latest)
 	return f

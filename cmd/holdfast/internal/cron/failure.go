@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
@@ -24,7 +25,7 @@ func (f *follower) reportUnrecorded(recorded context.Context, run holdfast.RunIn
 	}
 	f.tasks.Go(func() {
 		if backoff.Sleep(recorded, waitNotice); recorded.Err() == nil {
-			f.alert(run, true)
+			f.reporter.Alert(run, true)
 		}
 	})
 }
@@ -36,7 +37,7 @@ func (f *follower) ownFailure(run holdfast.RunInfo) {
 		f.recordInBackground(run)
 	}
 	if !f.attemptsLeft() {
-		f.alert(run, true)
+		f.reporter.Alert(run, true)
 	}
 }
 
@@ -49,8 +50,13 @@ func (f *follower) finalFailure(run holdfast.RunInfo) {
 		f.recordInBackground(run)
 	}
 	if run.Attempt > 0 {
-		f.alert(run, f.isOwn(run))
+		f.reporter.Alert(run, f.isOwn(run))
 	}
+}
+
+// alertWaiting tells the hook of a tick that has had no attempt yet.
+func (f *follower) alertWaiting(outcome holdfast.Outcome, cause string) {
+	f.reporter.Alert(holdfast.RunInfo{Tick: f.tick.Time, Outcome: outcome, Details: cause + stillTried, Host: f.Host}, false)
 }
 
 func (f *follower) recordInBackground(run holdfast.RunInfo) {
@@ -75,7 +81,7 @@ func (f *follower) reportUnstarted() {
 	if !f.job().Each {
 		f.recordInBackground(holdfast.RunInfo{Tick: f.tick.Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: f.fault, Host: f.Host})
 	}
-	f.alertWaiting(Unstarted, f.fault)
+	f.alertWaiting(alert.Unstarted, f.fault)
 }
 
 // reportSilentRuns reports the overlapping runs whose replicas have died. No follower waits for those.

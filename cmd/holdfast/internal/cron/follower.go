@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -34,7 +34,7 @@ type follower struct {
 	daemonCtx context.Context // for reads, whose cancellation can cost a connection
 
 	progress
-	alerted sync.Map // the keys of its alerts
+	reporter alert.Reporter
 }
 
 func (f *follower) follow() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
@@ -28,7 +29,7 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	case before.State.Paused() && !before.Overdue:
 		d.logGapBeforePause(before, job)
 	case s.Settles && hasEarlierDueTick(before, s):
-		d.Log(missedEvent(job.Name, before.Due, s.Tick.Previous, "a manual run counts only for the latest tick"))
+		d.Log(alert.MissedEvent(job.Name, before.Due, s.Tick.Previous, "a manual run counts only for the latest tick"))
 	case !s.Settles && before.Overdue:
 		d.Log(output.Event{Event: "warning", Name: job.Name, Tick: before.Due, Message: "this tick stays open and the job overdue, because " + whyOpen(before, s)})
 	}
@@ -105,7 +106,7 @@ func (d *Daemon) logGapBeforePause(r holdfast.Record, job *crontab.Job) {
 	}
 	last := latestTick(job, r.State.Pauses[0].Since).Time
 	if hasRegisteredSchedule(job, r) && !r.Due.After(last) {
-		d.Log(missedEvent(job.Name, r.Due, last, "no replica ran the job before it was paused"))
+		d.Log(alert.MissedEvent(job.Name, r.Due, last, "no replica ran the job before it was paused"))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
@@ -17,7 +18,7 @@ func (f *fleet) wantMissed(want string) {
 	defer f.history.mu.Unlock()
 	var ranges []string
 	for _, a := range f.history.alerts {
-		if a.Outcome == Missed {
+		if a.Outcome == alert.Missed {
 			ranges = append(ranges, a.Tick.Format("15:04-")+a.lastTick().Format("15:04"))
 		}
 	}

@@ -89,7 +89,9 @@ func (f *follower) reportExhausted(run holdfast.RunInfo, text string) {
 	f.finalFailure(run)
 }
 
-func (f *follower) reportMissed(cause string) { f.reportGap(f.tick.Time, f.tick.Time, cause) }
+func (f *follower) reportMissed(cause string) {
+	f.reporter.ReportGap(f.tick.Time, f.tick.Time, cause)
+}
 
 // reportCrash is called when an attempt has started. If the run before it has crashed, its lock may
 // have outlasted the followers of its tick, so that nobody has reported it.
@@ -135,9 +137,9 @@ func (f *follower) reportPassed(r holdfast.Record) {
 		return
 	}
 	if passed.Before(f.tick.Time) {
-		f.reportManualGaps(r)
+		f.reporter.ReportManualGaps(r)
 	} else {
-		f.markGapReported(last)
+		f.reporter.MarkGapReported(last, f.tick.Time)
 	}
 	if !last.Tick.IsZero() { // That run may have had another schedule.
 		last.Due = f.job().Schedule.Next(last.Tick)
@@ -151,20 +153,5 @@ func (f *follower) reportPassed(r holdfast.Record) {
 	} else if state.Skips(first) {
 		first = f.job().Schedule.Next(state.Pauses[0].Until)
 	}
-	f.reportGap(first, f.tick.Previous, "no replica was awake and had the job, or the clock was set forward")
-}
-
-func (f *follower) reportGap(first, last time.Time, cause string) {
-	if !first.After(last) {
-		f.Log(missedEvent(f.name, first, last, cause))
-		f.alertMissed(first, last, cause)
-	}
-}
-
-func missedEvent(name string, first, last time.Time, cause string) output.Event {
-	e := output.Event{Event: "missed", Name: name, Tick: first.In(last.Location()), Message: "missed: " + cause}
-	if first.Before(last) {
-		e.LastTick, e.Message = last.UTC(), fmt.Sprintf("missed, with all ticks up to %s: %s", last.Format(time.RFC3339), cause)
-	}
-	return e
+	f.reporter.ReportGap(first, f.tick.Previous, "no replica was awake and had the job, or the clock was set forward")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 )
 
@@ -94,9 +95,9 @@ func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
 	applies := r.Overdue && job.Schedule.Next(r.Due).Sub(r.Due) > 5*time.Minute && s.served(job, r.Due.Add(5*time.Minute), now)
 	s.history.mu.Lock()
 	told := slices.ContainsFunc(s.history.alerts, func(a pastAlert) bool {
-		counted := a.Outcome == Overdue && strings.Contains(a.Details, " other job") && a.at.After(r.Due)
+		counted := a.Outcome == alert.Overdue && strings.Contains(a.Details, " other job") && a.at.After(r.Due)
 		// With --overlap, a tick may be given up before it is overdue, and is then not reported again.
-		names := a.Outcome == Overdue || a.Outcome == Missed || a.Outcome == Unstarted && job.Overlap
+		names := a.Outcome == alert.Overdue || a.Outcome == alert.Missed || a.Outcome == alert.Unstarted && job.Overlap
 		return counted || names && a.name == job.Name && !a.lastTick().Before(r.Due)
 	})
 	s.history.mu.Unlock()
@@ -264,7 +265,7 @@ func (s *simulation) checkManualGap(job *crontab.Job, tick time.Time, attempts [
 	reports, inGap := 0, false
 	for _, a := range s.history.alerts {
 		covers := !a.Tick.After(tick) && !a.lastTick().Before(tick)
-		if a.name == job.Name && a.Outcome == Missed && covers {
+		if a.name == job.Name && a.Outcome == alert.Missed && covers {
 			reports++
 			inGap = inGap || strings.Contains(a.Details, "a manual run has counted")
 		}

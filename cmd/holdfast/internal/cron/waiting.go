@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -97,7 +98,7 @@ func (w *watcher) check() time.Duration {
 	if overdue {
 		w.overdue = true
 		w.logf("overdue", "is overdue: %s"+stillTried, s.obstacle)
-		w.alertWaiting(Overdue, s.obstacle)
+		w.alertWaiting(alert.Overdue, s.obstacle)
 	}
 	if _, outage := w.store.Outage(); outage != nil {
 		return waitNotice

@@ -1,4 +1,4 @@
-package cron
+package alert
 
 import (
 	"cmp"
@@ -10,10 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// A replica that runs a tick reports the gap before it. A manual run that settles a tick has no hook,
-// so this file makes that report for it. The operator has seen the gap in the command's output, so
-// here, unlike in alert, a replica in doubt stays silent.
-
 // maxSearchedTicks limits the search for earlier reports, whose keys are stored only as hashes.
 const maxSearchedTicks = 100_000
 
@@ -23,36 +19,38 @@ type manualGap struct {
 	settled holdfast.Tick
 }
 
-func isSettledByHand(run holdfast.RunInfo) bool {
+// IsSettledByHand reports whether run is a manual run that has counted for its tick.
+func IsSettledByHand(run holdfast.RunInfo) bool {
 	return run.Outcome == holdfast.RunSucceeded && run.Details == record.ManualText
 }
 
-// reportManualGaps must come before the follower reports later ticks, which would put the gaps in doubt.
-func (f *follower) reportManualGaps(r holdfast.Record) {
-	if f.OnFailure == nil || !isSettledByHand(r.LastRun) {
+// ReportManualGaps reports the ticks that were missed before the job's latest manual runs. It must come
+// before the follower reports later ticks, which would put the gaps in doubt.
+func (r *Reporter) ReportManualGaps(ticks holdfast.Record) {
+	if r.OnFailure == nil || !IsSettledByHand(ticks.LastRun) {
 		return
 	}
-	state, err := f.store.StoredState(f.daemonCtx, f.name)
+	state, err := r.Store.StoredState(r.daemonCtx, r.name)
 	if err != nil {
 		return
 	}
-	f.tasks.Go(func() {
-		for _, gap := range f.manualGaps(r, state) {
-			first, known := f.firstUnreported(gap.first, state)
+	r.Tasks.Go(func() {
+		for _, gap := range r.manualGaps(ticks, state) {
+			first, known := r.firstUnreported(gap.first, state)
 			last := gap.settled.Previous
-			if known && !first.After(last) && f.claimGap(gap) {
+			if known && !first.After(last) && r.claimGap(gap) {
 				const cause = "no replica ran the job, and a manual run has counted only for a later tick"
-				f.Log(missedEvent(f.name, first, last, cause))
-				f.OnFailure(f.name, f.missedRun(first, last, cause))
+				r.Log(MissedEvent(r.name, first, last, cause))
+				r.OnFailure(r.name, r.missedRun(first, last, cause))
 			}
 		}
 	})
 }
 
 // manualGaps returns the gaps since a replica last ran the job, the oldest first.
-func (f *follower) manualGaps(r holdfast.Record, state *record.JobState) (gaps []manualGap) {
-	schedule := f.job().Schedule
-	sameTicks := state.Schedule == schedule.String() && schedule.Disagreement(r.LastRun) == ""
+func (r *Reporter) manualGaps(ticks holdfast.Record, state *record.JobState) (gaps []manualGap) {
+	schedule := r.job().Schedule
+	sameTicks := state.Schedule == schedule.String() && schedule.Disagreement(ticks.LastRun) == ""
 	if !sameTicks || state.Paused() || state.Due.IsZero() {
 		return nil
 	}
@@ -63,10 +61,10 @@ func (f *follower) manualGaps(r holdfast.Record, state *record.JobState) (gaps [
 	if state.Wait.Tick.After(earliest) { // The replica on which it waited has reported the ticks before it.
 		earliest = schedule.Next(state.Wait.Tick.Add(-1))
 	}
-	runs := r.Runs()
+	runs := ticks.Runs()
 	for i, run := range runs {
 		historyEnds := i == record.MaxRuns-1
-		if !isSettledByHand(run) || historyEnds {
+		if !IsSettledByHand(run) || historyEnds {
 			break
 		}
 		first := earliest
@@ -84,11 +82,11 @@ func (f *follower) manualGaps(r holdfast.Record, state *record.JobState) (gaps [
 
 // firstUnreported returns the first tick, from the given one on, that follows all reports of missed
 // ticks. The key of such a report has only its last tick, so it may have covered any earlier one.
-func (f *follower) firstUnreported(from time.Time, state *record.JobState) (first time.Time, known bool) {
+func (r *Reporter) firstUnreported(from time.Time, state *record.JobState) (first time.Time, known bool) {
 	if len(state.Alerts) == 0 {
 		return from, true
 	}
-	schedule, now := f.job().Schedule, f.Now()
+	schedule, now := r.job().Schedule, r.Now()
 	first, tick := from, from
 	for range maxSearchedTicks {
 		if tick.After(now) {
@@ -105,19 +103,19 @@ func (f *follower) firstUnreported(from time.Time, state *record.JobState) (firs
 
 // claimGap reports whether the report is certainly this replica's. A replica that read the record
 // just before the manual run ended may be reporting the gap too, with or without the settled tick.
-func (f *follower) claimGap(gap manualGap) bool {
+func (r *Reporter) claimGap(gap manualGap) bool {
 	for _, tick := range []time.Time{gap.settled.Time, gap.settled.Previous} {
-		if first, err := f.claim(missedKey(tick), statePatience); err != nil || !first {
+		if first, err := r.claim(missedKey(tick), r.Patience); err != nil || !first {
 			return false
 		}
 	}
 	return true
 }
 
-// markGapReported is for a replica that has followed the tick before its own. It could not claim the
+// MarkGapReported is for a replica that has followed the tick before its own. It could not claim the
 // reports that it made in an outage, so its successor would repeat them.
-func (f *follower) markGapReported(last holdfast.RunInfo) {
-	if f.OnFailure != nil && isSettledByHand(last) && last.Tick.Equal(f.tick.Time) {
-		f.tasks.Go(func() { _, _ = f.claim(missedKey(last.Tick), statePatience) })
+func (r *Reporter) MarkGapReported(last holdfast.RunInfo, tick time.Time) {
+	if r.OnFailure != nil && IsSettledByHand(last) && last.Tick.Equal(tick) {
+		r.Tasks.Go(func() { _, _ = r.claim(missedKey(last.Tick), r.Patience) })
 	}
 }
