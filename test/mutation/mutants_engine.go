@@ -210,6 +210,9 @@ var engineMutants = []mutant{
 	{"a client forgets the contenders that yield", test{engine, "TestClientKeepsToItsShareOfACrowdWhoseOtherClientsYield"}, []edit{
 		{engine + "fairness/fairness.go", "max(f.contenders, r.Waiters+1, 2)", "max(r.Waiters+1, 2)"},
 	}},
+	{"a client does not pause in a crowd", test{engine + "fairness/", "TestClientPausesAfterItsShareOfACrowdsRound"}, []edit{
+		{engine + "fairness/fairness.go", "now.Add(crowdDelay)", "now"},
+	}},
 	{"a grant goes to a waiter with other options", test{engine, "TestGrantPassesToNextWaiter"}, []edit{
 		{engine + "queue.go", "if w.cfg != *h.cfg {", "if false {"},
 	}},
