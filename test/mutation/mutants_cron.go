@@ -64,6 +64,9 @@ var cronMutants = []mutant{
 	{"a manual run repeats a report", test{cron, "TestTicksBeforeAManualRunReachTheHookOnce"}, []edit{
 		{cron + "alert/manualgap.go", "first = next", ""},
 	}},
+	{"a gap is claimed without its settled tick", test{cron + "alert/", "TestGapBeforeAManualRunIsReportedOnce"}, []edit{
+		{cron + "alert/manualgap.go", "{gap.settled.Time, gap.settled.Previous}", "{gap.settled.Previous}"},
+	}},
 	{"the schedule of a lagging replica stays", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
 		{"job_status.go", "lagged := differs && ", "lagged := false && "},
 	}},
