@@ -183,6 +183,17 @@ func TestFailedWriteSparesItsBatch(t *testing.T) {
 	})
 }
 
+func TestMeasuredLimitReachesTheFunctionGivenToPace(t *testing.T) {
+	s := openStore(t, zktest.Shared(t).URL(t))
+	var limits atomic.Int64
+	s.Pace(func(int) { limits.Add(1) })
+	unmeasured := limits.Load()
+	check(t, s.Ping(t.Context()))
+	if limits.Load() == unmeasured {
+		t.Error("the store has connected, but has set no limit from that connection")
+	}
+}
+
 func TestACL(t *testing.T) {
 	p := newPlace(t)
 	alice := openStore(t, withUser(p.url, "alice:secret"))

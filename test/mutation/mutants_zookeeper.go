@@ -31,4 +31,7 @@ var zookeeperMutants = []mutant{
 	{"ZooKeeper refuses a try for a permit that was released", test{zookeeper, "TestTryDoesNotCountReleasedPermitBesideLaterTicket"}, []edit{
 		{zookeeper + "semaphore.go", "again.pzxid != u.pzxid", "again.pzxid < u.pzxid"},
 	}},
+	{"ZooKeeper keeps its measured limit from the engine", test{zookeeper, "TestMeasuredLimitReachesTheFunctionGivenToPace"}, []edit{
+		{zookeeper + "pace.go", "s.pace = set", ""},
+	}},
 }
