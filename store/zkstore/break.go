@@ -14,7 +14,7 @@ import (
 // names, so a late request cannot affect another hold.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	return s.do(ctx, func(c *conn) error {
-		if err := c.barrier(); err != nil {
+		if err := c.Barrier(); err != nil {
 			return err
 		}
 		for {
@@ -59,6 +59,6 @@ func (c *conn) revoke(l lockState, owner string, token int64, now bool) error {
 	if ops == nil {
 		return nil
 	}
-	_, err := c.multi(ops...)
+	_, err := c.Commit(ops...)
 	return err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -64,7 +65,7 @@ func TestB033ReleaseBetweenWatchAndWait(t *testing.T) {
 	a, b, r := openStore(t, p.url), openStore(t, p.url), request("k")
 	held := grant(t, a, request("k"))
 	seen := busy(t, b, r)
-	fired := b.watch(current(b), target{path: seen.Seen.(obstacle).path}).Done()
+	fired := current(b).Watch(zkconn.Target{Path: seen.Seen.(obstacle).path}).Done()
 	release(t, a, held)
 	testutil.Receive(t, "the event", fired)
 	check(t, start(t, func() error { return b.Wait(t.Context(), r, seen) })())

@@ -18,7 +18,7 @@ import (
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	var findings []driver.Finding
 	err := s.do(ctx, func(c *conn) error {
-		if err := c.barrier(); err != nil {
+		if err := c.Barrier(); err != nil {
 			return err
 		}
 		acl, _, err := c.GetACL(s.root)
@@ -26,7 +26,7 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		if err == zk.ErrNoNode {
 			access, err = storeutil.NewStoreFinding(fmt.Sprintf("the path %q", s.root), s.checkCreate(c, s.root))
 		}
-		findings = []driver.Finding{s.checkSession(c.timeout), s.checkEnsemble(c), access}
+		findings = []driver.Finding{s.checkSession(c.Timeout), s.checkEnsemble(c), access}
 		return err
 	})
 	if err != nil {
@@ -37,14 +37,14 @@ func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 
 // checkCreate tests the right to create a missing node, in a transaction that always fails.
 func (s *Store) checkCreate(c *conn, node string) error {
-	_, err := c.multi(&zk.CreateRequest{Path: node, Acl: zk.WorldACL(zk.PermAll)}, &zk.CheckVersionRequest{Path: node, Version: 1})
+	_, err := c.Commit(&zk.CreateRequest{Path: node, Acl: zk.WorldACL(zk.PermAll)}, &zk.CheckVersionRequest{Path: node, Version: 1})
 	switch err {
 	case zk.ErrNoNode:
 		return s.checkCreate(c, path.Dir(node))
 	case zk.ErrBadVersion, zk.ErrNodeExists:
 		return nil
 	case zk.ErrNoAuth, zk.ErrNoChildrenForEphemerals:
-		return s.classify(c, err)
+		return c.Classify(err)
 	}
 	return err
 }
@@ -75,7 +75,7 @@ func (s *Store) checkEnsemble(c *conn) driver.Finding {
 	case err != nil:
 		f.Severity, f.Found = driver.Unchecked, "the node /zookeeper/config cannot be read"
 	case voters == 0 && len(s.servers) > 1:
-		f.Severity, f.Found = driver.Critical, fmt.Sprintf("%s is a standalone server, but the client has %d addresses", c.addr, len(s.servers))
+		f.Severity, f.Found = driver.Critical, fmt.Sprintf("%s is a standalone server, but the client has %d addresses", c.Addr, len(s.servers))
 		f.Risk = "Clients that connect to different servers do not exclude each other."
 		f.Remedy = "List only the servers of one ensemble."
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 // Downgrade implements [driver.Downgrader]. It replaces the writer's nodes by a reader's
@@ -35,9 +36,9 @@ func (s *Store) downgrade(c *conn, e *entry) error {
 	if e.ticket.kind() == driver.Write {
 		err = s.replaceTicket(c, e)
 	} else {
-		err = c.barrier() // delivers the events of a loss, as in Renew
+		err = c.Barrier() // delivers the events of a loss, as in Renew
 	}
-	if err != nil && !isRejection(err) {
+	if err != nil && !zkconn.IsRejection(err) {
 		return err
 	}
 	// The watch also finds out whether a deletion or a revocation caused the rejection.
@@ -63,7 +64,7 @@ func (s *Store) replaceTicket(c *conn, e *entry) error {
 	e.replaced, e.watched = dir+old.node, nil
 	s.mu.Unlock()
 	e.waited = false // or watchHold would overwrite the token in the twin
-	_, err = c.write(e.dir,
+	_, err = c.Write(e.dir,
 		&zk.CreateRequest{Path: dir + next.node, Data: []byte{}, Acl: acl, Flags: zk.FlagEphemeral},
 		&zk.CreateRequest{Path: dir + next.twin, Data: encodeRecord(s.info, e.token, 0), Acl: acl, Flags: zk.FlagEphemeral},
 		&zk.DeleteRequest{Path: dir + old.node, Version: 0}, // fails if the hold is revoked
@@ -72,6 +73,6 @@ func (s *Store) replaceTicket(c *conn, e *entry) error {
 	if err == nil {
 		e.ticket = next
 	}
-	e.unsure = err != nil && !isRejection(err)
+	e.unsure = err != nil && !zkconn.IsRejection(err)
 	return err
 }

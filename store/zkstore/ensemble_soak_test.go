@@ -82,7 +82,7 @@ func TestEnsemble(t *testing.T) {
 			fault()
 			before := lease.Deadline()
 			testutil.Eventually(t, "the lease is renewed or lost", func() bool {
-				return ctx.Err() != nil || current(s).addr != addr && lease.Deadline().Sub(before) > time.Second
+				return ctx.Err() != nil || current(s).Addr != addr && lease.Deadline().Sub(before) > time.Second
 			})
 			return nil
 		}))

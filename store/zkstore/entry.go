@@ -99,7 +99,7 @@ func (s *Store) entryFor(ctx context.Context, c *conn, r driver.Request) (e *ent
 	key := entryKey{s.lockPath(r.Name), r.Owner}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !c.alive() {
+	if !c.Alive() {
 		return nil, false, zk.ErrConnectionClosed // the entries may belong to a new session
 	}
 	if err := ctx.Err(); err != nil {
@@ -163,7 +163,7 @@ func (s *Store) onTimer(e *entry) {
 		return
 	}
 	e.scheduleLocked()
-	if c := s.conn; c.alive() && e.dueLocked(c) {
+	if c := s.conn; c.Alive() && e.dueLocked(c) {
 		s.tasks.Go(func() { s.tend(c, e) })
 	}
 }
@@ -186,7 +186,7 @@ func (s *Store) dueEntries(c *conn) (due []*entry) {
 // tend deletes the nodes of an expired entry, or watches a hold. After an error, the
 // entry is still due.
 func (s *Store) tend(c *conn, e *entry) {
-	_ = s.withSem(c.ctx, e, func() error {
+	_ = s.withSem(c.Context(), e, func() error {
 		s.mu.Lock()
 		expired := e.expiredLocked()
 		s.mu.Unlock()

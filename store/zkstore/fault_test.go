@@ -84,12 +84,12 @@ func TestRestartKeepsHoldsAndQueue(t *testing.T) {
 	a, b, r := openStore(t, url), openStore(t, url), request("k")
 	held := grant(t, a, request("k"))
 	busy(t, b, r)
-	before := current(a).session
+	before := current(a).SessionID()
 	server.Kill()
 	wantError(t, errOf(Open(t.Context(), url, &holdfast.Options{Timeout: testutil.Timeout})), holdfast.ErrUnavailable, "refused")
 	server.Restart()
 	testutil.Eventually(t, "both reconnect", func() bool { return renew(a, held) == nil && b.Ping(t.Context()) == nil })
-	if current(a).session != before {
+	if current(a).SessionID() != before {
 		t.Error("the hold was renewed in another session")
 	}
 	busy(t, a, request("k"))
@@ -113,30 +113,6 @@ func TestCloseEndsSessionUnlessHeld(t *testing.T) {
 	p.awaitChildren("k", 2)
 	if b := busy(t, openStore(t, p.url), request("k")); b.Owner != held.Owner {
 		t.Errorf("the holder is %q, want %q", b.Owner, held.Owner)
-	}
-}
-
-// No goroutine is left to close a connection whose handshake ends after Close.
-func TestLateConnectionIsClosed(t *testing.T) {
-	s := openStore(t, newPlace(t).url)
-	servers, err := s.resolve()
-	check(t, err)
-	check(t, s.Close(t.Context()))
-	_, err = s.dial(t.Context(), servers[0], session{})
-	wantError(t, err, driver.ErrClosed, "")
-}
-
-func TestLifetimeCountsOnlyReportedHeartbeats(t *testing.T) {
-	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
-	var l lifetime
-	l.start(at(0), 40*time.Second)
-	l.add(beat{at(3), at(5)})
-	l.add(beat{at(8), at(9)})
-	for _, c := range []struct{ write, end int64 }{{10, 40}, {14, 40}, {15, 43}, {1, 43}, {30, 48}} {
-		l.confirm(at(c.write))
-		if d := l.left(at(c.end)); d != 0 {
-			t.Errorf("after a write at %d s, the session ends %v after %d s", c.write, d, c.end)
-		}
 	}
 }
 

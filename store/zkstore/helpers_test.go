@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
-	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/zktest"
@@ -133,15 +132,18 @@ func (p place) deleteHolder(name string) {
 // endSession ends the session of s from another connection.
 func (p place) endSession(s *Store) {
 	p.tb.Helper()
-	p.endGivenSession(s, current(s).session)
+	p.endGivenSession(s, current(s))
 }
 
-func (p place) endGivenSession(s *Store, which session) {
+// endGivenSession ends the session of a connection of s, which may have failed since.
+func (p place) endGivenSession(s *Store, of *conn) {
 	p.tb.Helper()
-	c, err := s.join(hosts.Server{Host: p.server.Addr(), Addr: p.server.Addr()}, which, testutil.Timeout)
+	d := s.dialer()
+	d.Servers, d.SessionExpired = []string{p.server.Addr()}, func() { p.tb.Error("the session had already expired") }
+	c, err := d.Connect(of.Conn, nil)
 	check(p.tb, err)
 	c.Close()
-	c.fail(nil)
+	c.Fail(nil)
 }
 
 func current(s *Store) *conn {

@@ -31,11 +31,11 @@ func (s *Store) endUnusedSession(c *conn, quiet *quietPeriod) {
 		*quiet = quietPeriod{time.Now(), s.use.ended.Load()}
 	} else if s.conn == c && time.Since(quiet.since) >= s.maxUnused && !s.tasks.Stopped() {
 		s.conn, unused = nil, true
-		s.lastServer.Store(&c.addr)
+		s.lastServer.Store(&c.Addr)
 	}
 	s.mu.Unlock()
 	if unused {
 		c.Close() // It waits for at most a second.
-		c.fail(driver.ErrClosed)
+		c.Fail(driver.ErrClosed)
 	}
 }

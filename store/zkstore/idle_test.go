@@ -21,7 +21,7 @@ func TestOnlyAnUnusedSessionEnds(t *testing.T) {
 		meanwhile()
 		quiet.since = quiet.since.Add(-s.maxUnused)
 		s.endUnusedSession(c, &quiet)
-		return !c.alive()
+		return !c.Alive()
 	}
 	if ends(func() { check(t, s.Ping(t.Context())) }) {
 		t.Fatal("the session ended after a call")
@@ -50,8 +50,8 @@ func TestOnlyAnUnusedSessionEnds(t *testing.T) {
 	}
 	next, err := s.Try(t.Context(), request("a"))
 	check(t, err)
-	if next.Hold.Token <= first.Hold.Token || current(s).session.id == c.session.id {
-		t.Errorf("the token %d follows %d, and the session %x follows %x", next.Hold.Token, first.Hold.Token, current(s).session.id, c.session.id)
+	if next.Hold.Token <= first.Hold.Token || current(s).SessionID() == c.SessionID() {
+		t.Errorf("the token %d follows %d, and the session %x follows %x", next.Hold.Token, first.Hold.Token, current(s).SessionID(), c.SessionID())
 	}
 }
 
@@ -72,8 +72,8 @@ func TestSessionAfterAnUnusedOneBeginsAtTheServerThatWorked(t *testing.T) {
 		quiet.since = quiet.since.Add(-s.maxUnused)
 		s.endUnusedSession(c, &quiet)
 		check(t, s.Ping(t.Context()))
-		if next := current(s); next == c || next.addr != c.addr {
-			t.Fatalf("the session at %s was followed by one at %s", c.addr, next.addr)
+		if next := current(s); next == c || next.Addr != c.Addr {
+			t.Fatalf("the session at %s was followed by one at %s", c.Addr, next.Addr)
 		}
 	}
 }

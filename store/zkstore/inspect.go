@@ -24,7 +24,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 		return l.Holdings, cmp.Or(err, cmp.Or(l.Failures...))
 	}
 	return call(ctx, s, func(c *conn) ([]driver.Holding, error) {
-		if err := c.barrier(); err != nil {
+		if err := c.Barrier(); err != nil {
 			return nil, err
 		}
 		return s.readHoldings(c, name)
@@ -41,7 +41,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listi
 	}
 	var names []string
 	if err := step(func(c *conn) (err error) {
-		if err = c.barrier(); err == nil {
+		if err = c.Barrier(); err == nil {
 			names, err = c.readNames(s.root)
 		}
 		return err
@@ -54,9 +54,9 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (l driver.Listi
 		if err := step(func(c *conn) error {
 			forEach(len(chunk), func(i int) {
 				hs, err := s.readHoldings(c, chunk[i])
-				holders[i], errs[i] = hs, s.classify(c, err)
+				holders[i], errs[i] = hs, c.Classify(err)
 			})
-			return c.ctx.Err()
+			return c.Context().Err()
 		}); err != nil {
 			return driver.Listing{}, err
 		}
@@ -184,7 +184,7 @@ func (s *Store) readHoldings(c *conn, name string) ([]driver.Holding, error) {
 // Tickets implements [driver.QueueInspector].
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	return call(ctx, s, func(c *conn) ([]driver.Ticket, error) {
-		if err := c.barrier(); err != nil {
+		if err := c.Barrier(); err != nil {
 			return nil, err
 		}
 		l, err := s.readState(c, name)

@@ -25,7 +25,7 @@ func (s *Store) mark(c *conn, e *entry, atLeast time.Duration) error {
 		return err
 	}
 	e.marked = true
-	_, err = c.write(e.dir, &zk.CheckVersionRequest{Path: e.dir + "/" + e.ticket.node, Version: -1}, op)
+	_, err = c.Write(e.dir, &zk.CheckVersionRequest{Path: e.dir + "/" + e.ticket.node, Version: -1}, op)
 	if e.unsure = err != nil; err == zk.ErrNoNode {
 		return driver.ErrGone
 	} else if err != nil {
@@ -51,7 +51,7 @@ func (s *Store) markerWrite(c *conn, e *entry, rest time.Duration) (any, error) 
 func (c *conn) announceRest(e *entry, q queue, b *driver.Busy) {
 	if n := len(q.tickets); n > q.front && e.announced != b.Owner && q.parent.DataLength == 0 && storeutil.WorthWaking(n, b.Left) {
 		e.announced = b.Owner
-		_, _ = c.write(e.dir, &zk.SetDataRequest{Path: e.dir, Data: []byte{}, Version: q.parent.Version})
+		_, _ = c.Write(e.dir, &zk.SetDataRequest{Path: e.dir, Data: []byte{}, Version: q.parent.Version})
 	}
 }
 

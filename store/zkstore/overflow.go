@@ -2,13 +2,15 @@ package zkstore
 
 import (
 	"errors"
+
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 // maxSessionBytes limits the total length of a session's ephemeral paths. ZooKeeper ends
 // a session with one transaction that lists them all. If that is too large for
 // jute.maxbuffer, the servers cannot read their own log, and no longer start. Further
 // tickets therefore go to another Store, with its own session.
-const maxSessionBytes = maxRequest * 7 / 8
+const maxSessionBytes = zkconn.MaxRequest * 7 / 8
 
 var errSessionFull = errors.New("the session has too many nodes")
 

@@ -64,7 +64,7 @@ func permitsFor(t ticket) []ticket {
 // readSemaphoreNodes returns the children of a semaphore's ticketsNode or permitsNode,
 // sorted by number. Concurrent calls share the result.
 func (c *conn) readSemaphoreNodes(dir, parent string) ([]ticket, error) {
-	return c.semaphoreNodes.Do(c.ctx, dir+"/"+parent, func() ([]ticket, error) {
+	return c.semaphoreNodes.Do(c.Context(), dir+"/"+parent, func() ([]ticket, error) {
 		children, _, err := c.Children(dir + "/" + parent)
 		children = sortSequential(children)
 		nodes := make([]ticket, len(children))

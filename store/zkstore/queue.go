@@ -72,7 +72,7 @@ func (q queue) formerHolders() []string {
 // share the result, because one client may have thousands of tickets, which all try again
 // after a reconnect.
 func (c *conn) readQueue(dir string) (queue, error) {
-	return c.queues.Do(c.ctx, dir, func() (queue, error) {
+	return c.queues.Do(c.Context(), dir, func() (queue, error) {
 		children, stat, err := c.Children(dir)
 		q := parseQueue(children)
 		q.parent = stat

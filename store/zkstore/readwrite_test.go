@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
@@ -270,7 +271,7 @@ func TestWaitingReadersShareOneWatch(t *testing.T) {
 		results = append(results, start(t, func() error {
 			return errors.Join(b.Wait(t.Context(), r, seen), errOf(b.Try(t.Context(), r)))
 		}))
-		b.watch(current(b), target{path: seen.Seen.(obstacle).path}) // Wait may not have started yet
+		current(b).Watch(zkconn.Target{Path: seen.Seen.(obstacle).path}) // Wait may not have started yet
 	}
 	link.WaitRequest(t, held.Owner)
 	check(t, b.Ping(t.Context()))

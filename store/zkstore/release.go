@@ -19,7 +19,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		if e == nil {
 			return reply, nil
 		}
-		err := s.withSem(c.ctx, e, func() error {
+		err := s.withSem(c.Context(), e, func() error {
 			s.mu.Lock()
 			held := e.granted && !e.expiredLocked()
 			s.mu.Unlock()
@@ -92,6 +92,6 @@ func (s *Store) deleteTicket(c *conn, e *entry, t ticket) error {
 	} else if e.marked {
 		ops = append(ops, &zk.DeleteRequest{Path: markerPath(e.dir, e.owner), Version: -1})
 	}
-	_, err := c.write(e.dir, ops...)
+	_, err := c.Write(e.dir, ops...)
 	return err
 }

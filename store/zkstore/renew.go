@@ -3,6 +3,7 @@ package zkstore
 import (
 	"context"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -41,7 +42,7 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 	}
 	c, err := call(ctx, s, func(c *conn) (*conn, error) {
 		// The barrier comes first, because a downgrade may end a watch at any time.
-		if err := c.barrier(); err != nil {
+		if err := c.Barrier(); err != nil {
 			return c, err
 		}
 		var unwatched []int
@@ -66,11 +67,29 @@ func (s *Store) renew(ctx context.Context, sent time.Time, hs []driver.Hold, ind
 		case err != nil:
 			done(indexes[i], driver.Validity{}, err)
 		case errs[i] != nil:
-			done(indexes[i], driver.Validity{}, s.classify(c, errs[i]))
+			done(indexes[i], driver.Validity{}, c.Classify(errs[i]))
 		default:
 			v, err := s.prolong(c, e, sent, hs[indexes[i]].TTL)
-			done(indexes[i], v, s.classify(c, err))
+			done(indexes[i], v, c.Classify(err))
 		}
+	}
+}
+
+// checkConn is called when the renewal of entries that began at sent has timed out. If one of them
+// cannot wait for the connection's own limit, it starts a check, unless one is running.
+func (s *Store) checkConn(entries []*entry, sent time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.conn
+	if c == nil || !c.Alive() || !c.SilentSince(sent) {
+		return
+	}
+	urgent := slices.ContainsFunc(entries, func(e *entry) bool { return e != nil && time.Until(e.deadline) < c.Timeout/2 })
+	if urgent && c.checking.CompareAndSwap(false, true) {
+		s.tasks.Go(func() {
+			defer c.checking.Store(false)
+			c.FailIfDead(sent)
+		})
 	}
 }
 
@@ -81,7 +100,7 @@ func (s *Store) prolong(c *conn, e *entry, sent time.Time, ttl time.Duration) (d
 		return driver.Validity{}, err
 	}
 	e.deadline = clock.Later(e.deadline, sent.Add(ttl))
-	return c.validity(sent, e.deadline)
+	return c.Validity(sent, e.deadline)
 }
 
 // watchHold makes sure that c reports the deletion or revocation of a hold. The caller
@@ -115,7 +134,7 @@ func (s *Store) watchHold(c *conn, e *entry) error {
 	case e.waited:
 		// Inspect shows the twin's mtime as the time of the grant. Nothing depends on it.
 		e.waited = false
-		_, _ = c.write(e.dir, &zk.SetDataRequest{Path: e.dir + "/" + e.ticket.twin, Data: s.record, Version: -1})
+		_, _ = c.Write(e.dir, &zk.SetDataRequest{Path: e.dir + "/" + e.ticket.twin, Data: s.record, Version: -1})
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 // takePermits takes a ticket unless the owner has one, and exchanges it for permits if
@@ -66,7 +67,7 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 		case fresh:
 			return c.describeShortage(e.dir, e.ticket, u, r.Queue)
 		default:
-			if fresh, err = true, c.barrier(); err != nil {
+			if fresh, err = true, c.Barrier(); err != nil {
 				return err
 			}
 		}
@@ -76,7 +77,7 @@ func (s *Store) takePermits(c *conn, e *entry, r driver.Request) (err error) {
 // lookAtPermits is like lookAtQueue for a semaphore. It leaves it to a ticket to find out whether
 // the limit or the kind is wrong, and what is free while permits change hands.
 func (c *conn) lookAtPermits(e *entry, r driver.Request) (err error) {
-	if err := c.barrier(); err != nil {
+	if err := c.Barrier(); err != nil {
 		return err
 	}
 	var u usage
@@ -101,7 +102,7 @@ func (c *conn) lookAtPermits(e *entry, r driver.Request) (err error) {
 // joinSemaphore creates the entry's ticket.
 func (s *Store) joinSemaphore(c *conn, e *entry, r driver.Request, acl []zk.ACL) error {
 	// One transaction creates all permits, and may share its request with others.
-	if most := maxRequest / 2 / (len(e.dir) + opBytes + aclBytes*len(acl)); r.Permits > most {
+	if most := zkconn.MaxRequest / 2 / (len(e.dir) + zkconn.OpBytes + zkconn.ACLBytes*len(acl)); r.Permits > most {
 		return fmt.Errorf("%w: with this name and path, a ZooKeeper request has room for only %d permits; ask for fewer or shorten the name", driver.ErrRefused, most)
 	}
 	e.parent, _ = s.parents.take(e.dir)
@@ -109,12 +110,12 @@ func (s *Store) joinSemaphore(c *conn, e *entry, r driver.Request, acl []zk.ACL)
 	node := tickets + "/" + semaphoreNodePrefix(e.owner, r.Permits, r.Capacity) + mutexSuffix
 	for {
 		e.parent.quiet, e.parent.semaphore = false, true
-		results, err := c.write(node, &zk.CreateRequest{Path: node, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential})
+		results, err := c.Write(node, &zk.CreateRequest{Path: node, Data: s.record, Acl: acl, Flags: zk.FlagEphemeralSequential})
 		if err == nil {
 			e.ticket = parseSemaphoreNode(ticketsNode, path.Base(results[0].String))
 			return nil
 		} else if err != zk.ErrNoNode {
-			e.unsure = !isRejection(err)
+			e.unsure = !zkconn.IsRejection(err)
 			return err
 		}
 		if err = c.createContainer(tickets, acl); err == zk.ErrNoNode {
@@ -143,14 +144,14 @@ func (s *Store) exchangeTicket(c *conn, e *entry, acl []zk.ACL) error {
 		ops = append(ops, &zk.CreateRequest{Path: e.dir + "/" + p.node, Data: data, Acl: acl, Flags: zk.FlagEphemeral})
 		data = []byte{}
 	}
-	results, err := c.write(e.dir, ops...)
+	results, err := c.Write(e.dir, ops...)
 	switch {
 	case err == nil:
 		e.ticket, e.token = permits[0], results[0].Stat.Mzxid
 	case err == zk.ErrNodeExists: // the owner had these permits in an expired session
 		e.unsure, err = true, driver.ErrGone
 	default:
-		e.unsure = !isRejection(err)
+		e.unsure = !zkconn.IsRejection(err)
 	}
 	return err
 }
@@ -166,7 +167,7 @@ func (c *conn) recoverSemaphoreNodes(e *entry) error {
 		if err != nil {
 			return err
 		}
-		if found && stat.EphemeralOwner == c.session.id {
+		if found && stat.EphemeralOwner == c.SessionID() {
 			e.ticket = t
 			break
 		}
@@ -183,7 +184,7 @@ func (c *conn) deleteSemaphoreNodes(e *entry) (found bool, err error) {
 		if e.ticket.isPermit() {
 			nodes = permitsFor(e.ticket)
 		}
-		_, err = c.write(key, deletionOf(e.dir, nodes)...)
+		_, err = c.Write(key, deletionOf(e.dir, nodes)...)
 		found, e.unsure = err == nil, err != nil
 	}
 	// Look up the nodes if a reply was lost, or if someone else has deleted one.
@@ -194,7 +195,7 @@ func (c *conn) deleteSemaphoreNodes(e *entry) (found bool, err error) {
 		}
 		nodes := ownedBy(e.owner, tickets, permits)
 		if e.unsure = len(nodes) > 0; e.unsure {
-			_, err = c.write(key, deletionOf(e.dir, nodes)...)
+			_, err = c.Write(key, deletionOf(e.dir, nodes)...)
 			found = found || err == nil && slices.Contains(nodes, e.ticket)
 		}
 	}

@@ -74,7 +74,7 @@ func TestStoredFormatOfSemaphore(t *testing.T) {
 		for _, child := range append([]string{""}, p.children("k/"+parent)...) {
 			data, stat, err := p.Get(path.Join(p.root, "k", parent, child))
 			check(t, err)
-			own := stat.EphemeralOwner == current(s).session.id
+			own := stat.EphemeralOwner == current(s).SessionID()
 			got = append(got, fmt.Sprintf("%s/%s ephemeral=%v token=%v %s", parent, child, own, stat.Czxid == h.Token, data))
 		}
 	}
@@ -316,7 +316,7 @@ func TestOnlyFirstWaitersWatchPermits(t *testing.T) {
 	grant(t, s, permitRequest(capacity, capacity))
 	for i := range capacity {
 		targets := busy(t, s, permitRequest(1, capacity)).Seen.(shortage)
-		if permits := targets[len(targets)-1].pzxid != 0; permits != (i < lookAhead) || len(targets) > lookAhead {
+		if permits := targets[len(targets)-1].Pzxid != 0; permits != (i < lookAhead) || len(targets) > lookAhead {
 			t.Errorf("waiter %d watches %v", i, targets)
 		}
 	}

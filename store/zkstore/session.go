@@ -2,26 +2,38 @@ package zkstore
 
 import (
 	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
-	"net"
-	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/store/internal/hosts"
+	"github.com/holdfast-go/holdfast/store/internal/sharedread"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 const (
 	redialDelay      = 100 * time.Millisecond
 	maintenancePause = time.Second
 )
+
+var errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.ErrGone)
+
+// A conn is a connection with what the locks keep for as long as it lasts.
+type conn struct {
+	*zkconn.Conn
+
+	checking       atomic.Bool // see checkConn
+	queues         sharedread.Group[queue]
+	semaphoreNodes sharedread.Group[[]ticket]
+
+	mu  sync.Mutex
+	acl []zk.ACL // for new nodes; nil until it is read
+}
 
 // An attempt tries each server once. Concurrent callers share it.
 type attempt struct {
@@ -42,7 +54,7 @@ func (s *Store) connection(ctx context.Context) (*conn, error) {
 	case ctx.Err() != nil:
 		s.mu.Unlock()
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
-	case c != nil && c.alive():
+	case c != nil && c.Alive():
 		s.mu.Unlock()
 		return c, nil
 	case a == nil || !a.ended.IsZero():
@@ -73,160 +85,38 @@ func (s *Store) startAttemptLocked() *attempt {
 		switch {
 		case s.tasks.Stopped():
 			if a.err = driver.ErrClosed; c != nil {
-				c.fail(a.err)
+				c.Fail(a.err)
 			}
 		case err == nil:
 			s.conn = c
-			s.tasks.Go(c.heartbeat)
+			s.tasks.Go(c.Heartbeat)
 			s.tasks.Go(func() { s.maintain(c) })
 		}
 	})
 	return a
 }
 
-const connectSetting = "the limit for connecting, which follows from " + lockerr.RequestSetting
-
-// connect tries each address of each server, that of the old connection last. The first
-// gets a part of the timeout, so that a silent server does not fail the call. The limit
-// doubles each time it is reached, in case the ensemble is merely slow.
+// connect returns a new connection, which resumes the session of old unless that is nil.
 func (s *Store) connect(old *conn) (*conn, error) {
-	servers, err := s.resolve()
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
-	}
-	var resume session
-	n := len(servers)
-	limit := s.timeout() / time.Duration(min(n, 3))
+	var previous *zkconn.Conn
 	if old != nil {
-		first := 1 + slices.IndexFunc(servers, func(x hosts.Server) bool { return x.String() == old.addr })
-		resume, servers = old.session, slices.Concat(servers[first:], servers[:first])
-	} else if addr := s.lastServer.Load(); addr != nil { // It has worked, and an earlier one may hang.
-		first := max(0, slices.IndexFunc(servers, func(x hosts.Server) bool { return x.String() == *addr }))
-		servers = slices.Concat(servers[first:], servers[:first])
+		previous = old.Conn
 	}
-	var failed hosts.Server
-	var cause error
-	var rushed []hosts.Server // silent, but for less than the timeout
-	for len(servers) > 0 {
-		server := servers[0]
-		if old != nil && n > 2 && server.String() == old.addr { // It has just failed, and the others may be electing.
-			limit = s.timeout() / 3
-		}
-		c, err := s.join(server, resume, limit)
-		if err == zk.ErrSessionExpired {
-			s.sessionExpired()
-			resume = session{}
-			c, err = s.join(server, resume, limit)
-		}
-		if err == nil || errors.Is(err, driver.ErrRefused) {
-			return c, err
-		}
-		if errors.Is(err, errNoReply) {
-			if rushed = append(rushed, server); limit == s.timeout() {
-				rushed = nil
-			}
-			limit = min(2*limit, s.timeout())
-		}
-		if cause != errHandshake { // a running server says more than a dead one
-			failed, cause = server, err
-		}
-		// A session cannot afford this: the other servers may be about to end an election.
-		if servers = servers[1:]; len(servers) == 0 && old == nil {
-			servers, rushed, limit = rushed, nil, s.timeout()
-		}
+	c, err := s.dialer().Connect(previous, s.lastServer.Load())
+	if err != nil {
+		return nil, err
 	}
-	return nil, s.connectError(n, failed, cause, old == nil)
+	return &conn{Conn: c}, nil
 }
 
-func (s *Store) resolve() ([]hosts.Server, error) {
-	ctx, cancel := context.WithTimeout(s.tasks.Context(), s.timeout())
-	defer cancel()
-	servers, err := hosts.Resolve(ctx, s.servers)
-	if err != nil && ctx.Err() != nil {
-		err = lockerr.WithSetting(err, connectSetting)
+// dialer returns a new Dialer for each attempt, because Pace replaces s.pace after newStore.
+func (s *Store) dialer() *zkconn.Dialer {
+	return &zkconn.Dialer{
+		Servers: s.servers, Root: s.root, SessionTimeout: s.sessionTimeout, Timeout: s.timeout(),
+		User: s.user, Password: s.password, TLS: s.tls,
+		Clock: s.clock, Tasks: s.tasks,
+		Pace: s.pace, NodeChanged: s.nodeChanged, SessionExpired: s.sessionExpired,
 	}
-	return servers, err
-}
-
-// connectError reports that none of n servers gave a connection, with one as an example.
-func (s *Store) connectError(n int, server hosts.Server, err error, neverConnected bool) error {
-	switch op, ok := err.(*net.OpError); {
-	case ok:
-		err = op.Err // without the address
-	case err != errHandshake:
-	case s.tls != nil:
-		err = fmt.Errorf("%w; check that the port serves TLS, and that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
-	default:
-		err = fmt.Errorf("%w; check that the server has a quorum and is below maxClientCnxns; %s", err, hosts.ProxyHint)
-		if neverConnected {
-			switch hosts.ServesTLS(s.tasks.Context(), new(net.Dialer).DialContext, server) {
-			case hosts.Yes:
-				err = errNeedsTLS
-			case hosts.Inconclusive:
-				err = fmt.Errorf("%w; if the port serves TLS, set tls=true in the URL, or Options.TLS", err)
-			}
-		}
-	}
-	err = fmt.Errorf("%s: %w", server, err)
-	if n > 1 {
-		err = fmt.Errorf("all %d servers failed, such as %w", n, err)
-	}
-	if errors.Is(err, errNoReply) {
-		err = lockerr.WithSetting(err, connectSetting)
-	}
-	return fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
-}
-
-// join returns an authenticated connection to one server.
-func (s *Store) join(server hosts.Server, resume session, limit time.Duration) (*conn, error) {
-	ctx, cancel := context.WithTimeout(s.tasks.Context(), limit)
-	defer cancel()
-	c, err := s.dial(ctx, server, resume)
-	if err == nil {
-		defer context.AfterFunc(ctx, func() { c.fail(ctx.Err()) })()
-		if err = s.login(c); err == nil {
-			return c, nil
-		}
-		defer c.fail(err)
-		if refusal := s.classify(c, err); errors.Is(refusal, driver.ErrRefused) {
-			if resume.id == 0 && c.alive() {
-				c.Close()
-			}
-			return nil, refusal
-		}
-	}
-	if ctx.Err() != nil {
-		return nil, fmt.Errorf("%w within %v", errNoReply, limit.Round(time.Millisecond))
-	}
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return nil, fmt.Errorf("%w; check the trusted authorities (tls_ca) and the server's name", err)
-	}
-	if hosts.IsClosed(err) {
-		return nil, errHandshake
-	}
-	return nil, err
-}
-
-// login authenticates and commits a barrier. That proves that the handshake reached the
-// current leader, and makes the writes of earlier connections visible. ZooKeeper accepts
-// any password, so only the barrier's ACL check can detect a wrong one.
-func (s *Store) login(c *conn) (err error) {
-	if s.password == nil {
-		return c.probe(c.barrier)
-	}
-	for _, password := range s.password.Candidates() {
-		if err = c.AddAuth("digest", []byte(s.user+":"+password)); err == nil {
-			err = c.probe(c.barrier)
-		}
-		if err == nil {
-			s.password.Accepted(password)
-			c.latestPassword = s.password.Candidates()[0]
-		}
-		if err != zk.ErrNoAuth {
-			break
-		}
-	}
-	return err
 }
 
 // sessionExpired forgets the entries of the session and reports its holds as lost.
@@ -249,12 +139,12 @@ func (s *Store) sessionExpired() {
 // idle parents. When c fails, it reconnects for as long as the session has nodes.
 func (s *Store) maintain(c *conn) {
 	var quiet quietPeriod
-	for c.alive() {
+	for c.Alive() {
 		due := s.dueEntries(c)
 		forEach(len(due), func(i int) { s.tend(c, due[i]) })
 		s.deleteIdleParents(c, time.Now())
 		s.endUnusedSession(c, &quiet)
-		backoff.Sleep(c.ctx, maintenancePause)
+		backoff.Sleep(c.Context(), maintenancePause)
 	}
 	for failures := 1; ; failures++ {
 		s.mu.Lock()
@@ -264,7 +154,7 @@ func (s *Store) maintain(c *conn) {
 			return
 		}
 		if _, err := s.connection(s.tasks.Context()); err != nil {
-			backoff.Sleep(s.tasks.Context(), min(backoff.Delay(failures), c.timeout/beatsPerTimeout))
+			backoff.Sleep(s.tasks.Context(), min(backoff.Delay(failures), c.Timeout/zkconn.BeatsPerTimeout))
 		}
 	}
 }

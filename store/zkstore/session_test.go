@@ -15,7 +15,13 @@ import (
 // withoutSessionID reads a request, and turns a handshake into one that asks for a new session.
 func withoutSessionID(r *bufio.Reader) ([]byte, error) {
 	request, err := zktest.Framing.Read(r)
-	var hello connectRequest
+	var hello struct {
+		Length, Version int32
+		LastZxid        int64
+		TimeoutMillis   int32
+		ID              int64
+		Secret          [4 + 16]byte // with its length
+	}
 	if err != nil || len(request) != binary.Size(hello) {
 		return request, err
 	}
@@ -30,7 +36,7 @@ func TestReplyWithAnotherSessionEndsTheOldOne(t *testing.T) {
 	p := newPlace(t)
 	link := servertest.NewFramedLink(t, p.server.Addr(), servertest.Framing{Read: withoutSessionID})
 	holder, waiter := openClient(t, link.URL(p.url)), openClient(t, p.url)
-	lease, old := holder.lock("k"), current(holder.store).session
+	lease, old := holder.lock("k"), current(holder.store)
 	waited := start(t, func() error {
 		return waiter.mutex("k").Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil })
 	})

@@ -29,27 +29,18 @@ func TestSilentConnectionEndsEarlyOnlyIfThatSavesAHold(t *testing.T) {
 	link.Forget()
 
 	renewBriefly(t, s, lasting)
-	if !old.alive() {
+	if !old.Alive() {
 		t.Fatal("the connection was ended for a hold that can wait")
 	}
 	link.Refuse()
 	renewBriefly(t, s, short)
-	if !old.alive() {
+	if !old.Alive() {
 		t.Fatal("the connection was ended although no other works")
 	}
 	link.Accept()
 	testutil.Eventually(t, "the connection has ended", func() bool {
 		renewBriefly(t, s, short)
-		return !old.alive()
+		return !old.Alive()
 	})
 	check(t, renew(s, short, lasting))
-}
-
-func TestConnectionThatRepliesDuringItsCheckStays(t *testing.T) {
-	t.Parallel()
-	s, sent := openStore(t, newPlace(t).url), time.Now()
-	grant(t, s, request("k"))
-	c := current(s)
-	s.failIfDead(c, sent)
-	check(t, context.Cause(c.ctx))
 }

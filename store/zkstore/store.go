@@ -17,7 +17,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +31,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 // Options configures a Store. A nil *Options selects the defaults.
@@ -140,9 +143,15 @@ func (s *Store) Profile() driver.Profile {
 	}
 }
 
+// Pace implements [driver.Pacer].
+func (s *Store) Pace(set func(attempts int)) {
+	s.pace = set
+	set(zkconn.NearAttempts)
+}
+
 // Ping implements [driver.Pinger]. It fails unless the server has a quorum.
 func (s *Store) Ping(ctx context.Context) error {
-	return s.do(ctx, (*conn).barrier)
+	return s.do(ctx, (*conn).Barrier)
 }
 
 // Init implements [driver.Initializer]. It creates the store's path.
@@ -170,12 +179,12 @@ func (s *Store) Close(ctx context.Context) error {
 	}
 	s.mu.Unlock()
 	if c != nil {
-		if !held && c.alive() {
-			stop := context.AfterFunc(ctx, func() { c.fail(driver.ErrClosed) })
+		if !held && c.Alive() {
+			stop := context.AfterFunc(ctx, func() { c.Fail(driver.ErrClosed) })
 			c.Close()
 			stop()
 		}
-		c.fail(driver.ErrClosed)
+		c.Fail(driver.ErrClosed)
 	}
 	s.tasks.Wait()
 	if next := s.next.Load(); next != nil {
@@ -202,9 +211,12 @@ func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero 
 	})
 	select {
 	case <-done:
-		return result, s.classify(c, err)
+		if errors.Is(err, errSessionFull) { // Try goes on in the next Store.
+			return result, err
+		}
+		return result, c.Classify(err)
 	case <-ctx.Done():
-		return zero, fmt.Errorf("%w: no reply from %s: %w", driver.ErrUnknown, c.addr, ctx.Err())
+		return zero, fmt.Errorf("%w: no reply from %s: %w", driver.ErrUnknown, c.Addr, ctx.Err())
 	case <-s.tasks.Context().Done():
 		return zero, driver.ErrClosed
 	}
@@ -235,4 +247,12 @@ func forEach(n int, f func(int)) {
 		})
 	}
 	wg.Wait()
+}
+
+// ignore returns err, or nil if it is one of the expected errors of the client library.
+func ignore(err error, expected ...error) error {
+	if slices.Contains(expected, err) {
+		return nil
+	}
+	return err
 }

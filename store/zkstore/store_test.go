@@ -169,20 +169,6 @@ func TestTokensGrowInGrantOrder(t *testing.T) {
 	})
 }
 
-func TestFailedWriteSparesItsBatch(t *testing.T) {
-	s := openStore(t, zktest.Shared(t).URL(t))
-	check(t, s.Ping(t.Context()))
-	forEach(200, func(i int) {
-		node, want := "/", error(nil)
-		if i%5 == 0 {
-			node, want = s.root, zk.ErrNoNode
-		}
-		if _, err := current(s).write(strconv.Itoa(i), &zk.CheckVersionRequest{Path: node, Version: -1}); err != want {
-			t.Errorf("write %d returned %v, want %v", i, err, want)
-		}
-	})
-}
-
 func TestMeasuredLimitReachesTheFunctionGivenToPace(t *testing.T) {
 	s := openStore(t, zktest.Shared(t).URL(t))
 	var limits atomic.Int64

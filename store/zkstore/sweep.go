@@ -97,7 +97,7 @@ func (s *Store) deleteExpiredValues(c *conn, names []string, now int64) error {
 		}
 	}
 	if len(ops) > 1 {
-		_, err = c.multi(ops...)
+		_, err = c.Commit(ops...)
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 // lastSequence is the highest usable ticket number. ZooKeeper's counter has 31 bits, and
@@ -76,13 +77,13 @@ func (s *Store) erased(c *conn, e *entry, r driver.Request, result error) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return result == driver.ErrGone && c.alive() && !e.unsure && !e.granted && !e.endedLocked()
+	return result == driver.ErrGone && c.Alive() && !e.unsure && !e.granted && !e.endedLocked()
 }
 
 // settle deletes the ticket after a failed attempt, unless the owner will come back for
 // it. It returns the result of the attempt.
 func (s *Store) settle(c *conn, e *entry, r driver.Request, err error) error {
-	if _, busy := err.(*driver.Busy); err == nil || busy && r.Queue || !c.alive() && !busy {
+	if _, busy := err.(*driver.Busy); err == nil || busy && r.Queue || !c.Alive() && !busy {
 		return err
 	}
 	s.mu.Lock()
@@ -103,8 +104,8 @@ func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g 
 	} else {
 		err = s.takeLock(c, e, r)
 	}
-	if err == nil && c.lifetime.left(c.clock.Now()) < c.timeout*3/5 {
-		err = c.barrier() // a long wait has no writes that confirm the heartbeats
+	if err == nil && c.NeedsBarrier() {
+		err = c.Barrier() // a long wait has no writes that confirm the heartbeats
 	}
 	if err != nil {
 		return g, err
@@ -114,7 +115,7 @@ func (s *Store) acquire(c *conn, e *entry, r driver.Request, sent time.Time) (g 
 	if e.endedLocked() {
 		return g, driver.ErrGone
 	}
-	if g.Validity, err = c.validity(sent, e.deadline); err != nil {
+	if g.Validity, err = c.Validity(sent, e.deadline); err != nil {
 		return g, err
 	}
 	e.granted, e.watchAt = true, time.Now().Add(watchDelay)
@@ -140,7 +141,7 @@ func (s *Store) takeLock(c *conn, e *entry, r driver.Request) (err error) {
 	}
 	if _, busy := err.(*driver.Busy); busy && again {
 		// No write preceded that read, so a follower may not have seen a release yet.
-		if err = c.barrier(); err == nil {
+		if err = c.Barrier(); err == nil {
 			err = c.checkFront(e, r)
 		}
 	}
@@ -182,7 +183,7 @@ func (s *Store) createTicket(c *conn, e *entry, r driver.Request) (alone bool, e
 			// two reads. The version protects data that someone has stored since.
 			ops = append(ops, &zk.SetDataRequest{Path: e.dir, Data: []byte{}, Version: e.parent.version})
 		}
-		results, err := c.write(e.dir, ops...)
+		results, err := c.Write(e.dir, ops...)
 		switch known = err != zk.ErrNoNode; {
 		case !known:
 			continue
@@ -190,7 +191,7 @@ func (s *Store) createTicket(c *conn, e *entry, r driver.Request) (alone bool, e
 			e.parent.quiet = false
 			continue
 		case err != nil:
-			e.unsure = !isRejection(err)
+			e.unsure = !zkconn.IsRejection(err)
 			return false, err
 		}
 		e.ticket = ticket{owner: e.owner, node: path.Base(results[0].String), twin: path.Base(results[1].String)}
@@ -207,7 +208,7 @@ func (s *Store) createTicket(c *conn, e *entry, r driver.Request) (alone bool, e
 // refuse the next, so frequent requests could otherwise keep a free lock from everybody. It leaves
 // a marker to checkFront, because only a new ticket shows the leader's time.
 func (c *conn) lookAtQueue(e *entry, kind driver.Kind) error {
-	if err := c.barrier(); err != nil { // a follower may not have seen a release yet
+	if err := c.Barrier(); err != nil { // a follower may not have seen a release yet
 		return err
 	}
 	q, err := c.readQueue(e.dir)
@@ -239,7 +240,7 @@ func (c *conn) recoverTicket(e *entry) error {
 		if err != nil {
 			return err
 		}
-		if found && stat.EphemeralOwner == c.session.id {
+		if found && stat.EphemeralOwner == c.SessionID() {
 			e.ticket = t
 		}
 	}
@@ -294,7 +295,7 @@ func (c *conn) checkFront(e *entry, r driver.Request) error {
 	if !front && !busy.Resting {
 		o := obstacle{path: e.dir + "/" + q.blocker(position).node, zxid: e.token}
 		if busy.Position > 1 {
-			o.parent = target{path: e.dir, value: true, mzxid: q.parent.Mzxid}
+			o.parent = zkconn.Target{Path: e.dir, Value: true, Mzxid: q.parent.Mzxid}
 		}
 		busy.Seen = o
 	}

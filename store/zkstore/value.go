@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 var (
@@ -77,9 +78,9 @@ func (s *Store) writeValue(c *conn, p driver.Put, data []byte) error {
 	case old.version > p.IfAtMost:
 		return zk.ErrBadVersion
 	case old.version == 0:
-		_, err = c.multi(&zk.CreateRequest{Path: node, Data: data, Acl: acl})
+		_, err = c.Commit(&zk.CreateRequest{Path: node, Data: data, Acl: acl})
 	default:
-		_, err = c.multi(
+		_, err = c.Commit(
 			&zk.CheckVersionRequest{Path: s.generationPath(), Version: generation},
 			&zk.SetDataRequest{Path: node, Data: data, Version: old.stat.Version},
 		)
@@ -96,15 +97,15 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 		n, err := s.readValue(c, name)
 		if err == nil && n.version == version {
 			select {
-			case <-s.watch(c, target{path: s.valuePath(name), value: true, mzxid: n.stat.Mzxid}).Done():
-			case <-c.ctx.Done():
+			case <-c.Watch(zkconn.Target{Path: s.valuePath(name), Value: true, Mzxid: n.stat.Mzxid}).Done():
+			case <-c.Context().Done():
 			case <-ctx.Done():
 			}
 		}
 		return struct{}{}, err
 	})
 	if err != nil {
-		backoff.Sleep(ctx, pollInterval)
+		backoff.Sleep(ctx, zkconn.PollInterval)
 	}
 	if s.tasks.Stopped() {
 		return driver.ErrClosed

@@ -73,7 +73,7 @@ func (n valueNode) expired(now int64) bool { return n.ttl > 0 && n.at(now).Age >
 // touchValues returns the leader's time in Unix milliseconds. Only a write reveals that time, so
 // it writes valuesNode, which is also a barrier.
 func (s *Store) touchValues(c *conn) (int64, error) {
-	results, err := c.multi(&zk.SetDataRequest{Path: s.valuesPath(), Data: []byte{}, Version: -1})
+	results, err := c.Commit(&zk.SetDataRequest{Path: s.valuesPath(), Data: []byte{}, Version: -1})
 	if err != nil {
 		return 0, err
 	}
@@ -86,7 +86,7 @@ func (s *Store) readClock(c *conn) (int64, error) {
 	if now, err := s.touchValues(c); err != zk.ErrNoAuth {
 		return now, ignore(err, zk.ErrNoNode)
 	}
-	if err := c.barrier(); err != nil {
+	if err := c.Barrier(); err != nil {
 		return 0, err
 	}
 	found, stat, err := c.Exists(s.valuesPath())
@@ -113,7 +113,7 @@ func (s *Store) createGeneration(c *conn) error {
 	}
 	for _, node := range []string{s.valuesPath(), s.generationPath()} {
 		if err == nil {
-			_, err = c.multi(&zk.CreateRequest{Path: node, Data: []byte{}, Acl: acl})
+			_, err = c.Commit(&zk.CreateRequest{Path: node, Data: []byte{}, Acl: acl})
 			err = ignore(err, zk.ErrNodeExists)
 		}
 	}

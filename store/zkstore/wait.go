@@ -7,12 +7,10 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
 const (
-	// pollInterval applies if a node cannot be watched.
-	pollInterval = time.Second
-
 	// lookAhead is the most tickets that a semaphore's waiter watches.
 	lookAhead = 8
 
@@ -32,24 +30,24 @@ type obstacle struct {
 	until time.Time // the end of a marker
 	zxid  int64     // of the waiter's ticket
 
-	parent target // the lock's node, if other waiters are ahead; see announceRest
+	parent zkconn.Target // the lock's node, if other waiters are ahead; see announceRest
 }
 
 // A shortage is what a semaphore's waiter waits for. The first waiter watches the permits,
 // and each other one the ticket before its own, so a release wakes them one after the
 // other. To pass waiters that do not react, it also watches a few more of the nodes that
 // leave it no room.
-type shortage []target // nearest first
+type shortage []zkconn.Target // nearest first
 
 func newShortage(dir string, t ticket, u usage) (s shortage) {
 	room := t.capacity - t.permits
 	for _, other := range slices.Backward(u.earlier) {
-		s = append(s, target{path: dir + "/" + other.node})
+		s = append(s, zkconn.Target{Path: dir + "/" + other.node})
 		if room -= other.permits; room < 0 || t.conflicts(other) || len(s) == lookAhead {
 			return s
 		}
 	}
-	return append(s, target{path: dir + "/" + permitsNode, pzxid: u.pzxid})
+	return append(s, zkconn.Target{Path: dir + "/" + permitsNode, Pzxid: u.pzxid})
 }
 
 // zxidOf returns a zxid that the ensemble had reached when it replied with b, or 0.
@@ -58,7 +56,7 @@ func zxidOf(b *driver.Busy) int64 {
 	case obstacle:
 		return seen.zxid
 	case shortage:
-		return seen[len(seen)-1].pzxid
+		return seen[len(seen)-1].Pzxid
 	}
 	return 0
 }
@@ -75,7 +73,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	} else if targets, ok := b.Seen.(shortage); ok && c != nil {
 		s.awaitShortage(ctx, c, targets)
 	} else {
-		backoff.Sleep(ctx, pollInterval)
+		backoff.Sleep(ctx, zkconn.PollInterval)
 	}
 	if s.tasks.Stopped() {
 		return driver.ErrClosed
@@ -88,19 +86,19 @@ func (s *Store) awaitObstacle(ctx context.Context, c *conn, o obstacle) {
 	if !o.until.IsZero() {
 		elapsed = time.After(time.Until(o.until))
 	}
-	if o.parent.path != "" {
+	if o.parent.Path != "" {
 		long = time.After(parentDelay)
 	}
 	var announced <-chan struct{}
-	for changed := s.watch(c, target{path: o.path}); ; {
+	for changed := c.Watch(zkconn.Target{Path: o.path}); ; {
 		select {
 		case <-long:
-			announced = s.watch(c, o.parent).Done()
+			announced = c.Watch(o.parent).Done()
 			continue
 		case <-announced:
 		case <-changed.Done():
 		case <-elapsed:
-		case <-c.ctx.Done():
+		case <-c.Context().Done():
 		case <-ctx.Done():
 		}
 		return
@@ -110,13 +108,13 @@ func (s *Store) awaitObstacle(ctx context.Context, c *conn, o obstacle) {
 func (s *Store) awaitShortage(ctx context.Context, c *conn, targets shortage) {
 	ctx, wake := context.WithCancel(ctx)
 	defer wake()
-	nearest := s.watch(c, targets[0])
+	nearest := c.Watch(targets[0])
 	for _, t := range targets[1:] {
-		defer context.AfterFunc(s.watch(c, t), func() { time.AfterFunc(passDelay, wake) })()
+		defer context.AfterFunc(c.Watch(t), func() { time.AfterFunc(passDelay, wake) })()
 	}
 	select {
 	case <-nearest.Done():
-	case <-c.ctx.Done():
+	case <-c.Context().Done():
 	case <-ctx.Done():
 	}
 }

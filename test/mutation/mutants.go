@@ -37,6 +37,7 @@ const (
 	postgres     = "store/postgresstore/"
 	mysql        = "store/mysqlstore/"
 	zookeeper    = "store/zkstore/"
+	zkconn       = "store/zkstore/internal/zkconn/"
 	etcd         = "store/etcdstore/"
 	kv           = "store/kvstore/"
 	records      = "internal/record/"

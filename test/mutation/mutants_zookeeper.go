@@ -13,11 +13,11 @@ var zookeeperMutants = []mutant{
 	{"ZooKeeper renews an expired hold", test{zookeeper, "TestConformance/expiry/late-renew"}, []edit{
 		{zookeeper + "entry.go", " || e.waiting == 0 && !time.Now().Before(e.deadline)", ""},
 	}},
-	{"ZooKeeper counts a heartbeat that the leader may have missed", test{zookeeper, "TestLifetimeCountsOnlyReportedHeartbeats"}, []edit{
-		{zookeeper + "lifetime.go", ">= l.timeout/4", ">= 0"},
+	{"ZooKeeper counts a heartbeat that the leader may have missed", test{zkconn, "TestLifetimeCountsOnlyReportedHeartbeats"}, []edit{
+		{zkconn + "lifetime.go", ">= l.timeout/4", ">= 0"},
 	}},
 	{"ZooKeeper promises more than its session", test{zookeeper, "TestNegotiatedTimeout"}, []edit{
-		{zookeeper + "lifetime.go", "min(elapsed+left, c.timeout, deadline.Sub(sent))", "max(elapsed, deadline.Sub(sent))"},
+		{zkconn + "lifetime.go", "min(elapsed+left, c.Timeout, deadline.Sub(sent))", "max(elapsed, deadline.Sub(sent))"},
 	}},
 	{"ZooKeeper takes a token from the parent's creation", test{zookeeper, "TestConformance/fencing/grows"}, []edit{
 		{zookeeper + "try.go", "stat.Mzxid", "stat.Czxid"},
@@ -32,6 +32,6 @@ var zookeeperMutants = []mutant{
 		{zookeeper + "semaphore.go", "again.pzxid != u.pzxid", "again.pzxid < u.pzxid"},
 	}},
 	{"ZooKeeper keeps its measured limit from the engine", test{zookeeper, "TestMeasuredLimitReachesTheFunctionGivenToPace"}, []edit{
-		{zookeeper + "pace.go", "s.pace = set", ""},
+		{zookeeper + "store.go", "s.pace = set", ""},
 	}},
 }

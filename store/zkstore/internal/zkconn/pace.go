@@ -1,4 +1,4 @@
-package zkstore
+package zkconn
 
 import (
 	"slices"
@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// nearAttempts in flight keep a nearby server busy. One that is further away needs an attempt
+	// NearAttempts in flight keep a nearby server busy. One that is further away needs an attempt
 	// for each attemptTime of its round trip, until the batches of writes are full.
-	nearAttempts = 32
+	NearAttempts = 32
 	maxAttempts  = 1024
 	attemptTime  = 100 * time.Microsecond
 
@@ -19,12 +19,6 @@ const (
 	probeReads = 8
 	maxProbes  = 4 // for one connection
 )
-
-// Pace implements [driver.Pacer].
-func (s *Store) Pace(set func(attempts int)) {
-	s.pace = set
-	set(nearAttempts)
-}
 
 // A gauge derives the limit that a burst starts from: as many attempts as the server's distance
 // calls for, but no more than it can answer in a third of the timeout. It keeps the best readings of
@@ -67,7 +61,7 @@ func (g *gauge) needsProbe() bool {
 }
 
 func (g *gauge) neededLocked() int {
-	return int(min(max(g.roundTrip/attemptTime, nearAttempts), maxAttempts))
+	return int(min(max(g.roundTrip/attemptTime, NearAttempts), maxAttempts))
 }
 
 // spacingLocked returns how much each of several concurrent reads adds. A starved process gets their
@@ -90,19 +84,19 @@ func (g *gauge) reportLocked() {
 
 // probe calls request, and sends several reads beside it. One round trip cannot tell a distant server
 // from a slow one, but the replies of a distant one arrive together.
-func (c *conn) probe(request func() error) error {
+func (c *Conn) probe(request func() error) error {
 	var replied [probeReads]time.Duration
 	var reads sync.WaitGroup
 	start := time.Now()
 	for i := range replied {
 		reads.Go(func() {
-			_, _, _ = c.Exists(c.root) // any reply will do
+			_, _, _ = c.Exists(c.dialer.Root) // any reply will do
 			replied[i] = time.Since(start)
 		})
 	}
 	err := request()
 	reads.Wait()
-	if err == nil && c.alive() {
+	if err == nil && c.Alive() {
 		c.gauge.observeProbe(slices.Min(replied[:]), slices.Max(replied[:]))
 	}
 	return err

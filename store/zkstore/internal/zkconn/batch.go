@@ -1,4 +1,4 @@
-package zkstore
+package zkconn
 
 import (
 	"sync"
@@ -8,14 +8,14 @@ import (
 
 const (
 	maxInFlight   = 2
-	maxBatchBytes = maxRequest / 8
+	maxBatchBytes = MaxRequest / 8
 
 	// maxPipelined replaces maxInFlight for the writes of one lock, whose batches cannot grow by waiting.
 	maxPipelined = 32
 
-	// Upper estimates of the encoded size of an operation, without its lock's path and its
-	// data, and of an entry in its ACL.
-	opBytes, aclBytes = 128, 64
+	// OpBytes and ACLBytes are upper estimates of the encoded size of an operation, without its
+	// lock's path and its data, and of an entry in its ACL.
+	OpBytes, ACLBytes = 128, 64
 )
 
 // A batcher combines concurrent writes into one transaction.
@@ -36,17 +36,17 @@ type write struct {
 	wake chan []*write
 }
 
-// write runs operations on the lock at dir atomically. If the connection is idle, it
+// Write runs operations on the lock at dir atomically. If the connection is idle, it
 // sends them at once. A write that creates no token may give the path of its own node as
 // dir, and can then share a transaction with other writes for its lock.
-func (c *conn) write(dir string, ops ...any) ([]zk.MultiResponse, error) {
+func (c *Conn) Write(dir string, ops ...any) ([]zk.MultiResponse, error) {
 	b := &c.batcher
 	b.mu.Lock()
 	if b.inFlight < maxInFlight {
 		b.inFlight++
 		b.mu.Unlock()
 		defer b.startNext()
-		return c.multi(ops...)
+		return c.Commit(ops...)
 	}
 	w := &write{dir: dir, ops: ops, wake: make(chan []*write, 1)}
 	b.pending = append(b.pending, w)
@@ -56,18 +56,18 @@ func (c *conn) write(dir string, ops ...any) ([]zk.MultiResponse, error) {
 		c.send(batch)
 		b.startNext()
 	}
-	if w.err != nil && len(batch) != 1 && isRejection(w.err) {
-		return c.multi(ops...) // another caller's operation may have aborted the transaction
+	if w.err != nil && len(batch) != 1 && IsRejection(w.err) {
+		return c.Commit(ops...) // another caller's operation may have aborted the transaction
 	}
 	return w.results, w.err
 }
 
-func (c *conn) send(batch []*write) {
+func (c *Conn) send(batch []*write) {
 	var ops []any
 	for _, w := range batch {
 		ops = append(ops, w.ops...)
 	}
-	results, err := c.multi(ops...)
+	results, err := c.Commit(ops...)
 	for _, w := range batch {
 		if w.err = err; err == nil {
 			w.results, results = results[:len(w.ops)], results[len(w.ops):]
@@ -105,11 +105,11 @@ func (b *batcher) nextLocked() (n int, repeated bool) {
 
 // size estimates the encoded size of the operations.
 func (w *write) size() int {
-	n := len(w.ops) * (len(w.dir) + opBytes)
+	n := len(w.ops) * (len(w.dir) + OpBytes)
 	for _, op := range w.ops {
 		switch op := op.(type) {
 		case *zk.CreateRequest:
-			n += len(op.Data) + aclBytes*len(op.Acl)
+			n += len(op.Data) + ACLBytes*len(op.Acl)
 		case *zk.SetDataRequest:
 			n += len(op.Data)
 		}

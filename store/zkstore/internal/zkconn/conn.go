@@ -1,4 +1,4 @@
-package zkstore
+package zkconn
 
 import (
 	"bufio"
@@ -18,13 +18,11 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
-	"github.com/holdfast-go/holdfast/store/internal/sharedread"
 )
 
-// maxRequest is the default limit of the servers, jute.maxbuffer.
-const maxRequest = 1 << 20
+// MaxRequest is the default limit of the servers, jute.maxbuffer.
+const MaxRequest = 1 << 20
 
 // A session identifies a ZooKeeper session. The zero value requests a new one.
 type session struct {
@@ -32,48 +30,50 @@ type session struct {
 	secret [16]byte
 }
 
-// A conn is one network connection, with its own zk.Conn. Left to reconnect, the library
-// would send waiting requests in a new session, and ahead of the watches that it
-// restores. Here a request has ended when its connection has, and the next connection
-// resumes the session.
-type conn struct {
+// A Conn is one network connection, with its own zk.Conn, which is kept from reconnecting.
+// It is safe for concurrent use.
+type Conn struct {
 	*zk.Conn
+	Addr    string        // of the server
+	Timeout time.Duration // the negotiated session timeout, which the handshake sets
+
+	dialer *Dialer
 	server hosts.Server
-	addr   string
-	root   string
-	clock  clock.Clock
 	ctx    context.Context // done once the connection has failed
-	fail   context.CancelCauseFunc
+	cancel context.CancelCauseFunc
 
-	latestPassword string // what the password file had at the login
-
-	// The handshake sets these fields.
-	session session
-	timeout time.Duration // the negotiated session timeout
+	session        session // set by the handshake
+	latestPassword string  // what the password file had at the login
 
 	lastRead atomic.Int64 // when data last arrived, as a time.Duration since opened
 	opened   time.Time
-	checking atomic.Bool // see checkConn
 
-	lifetime       lifetime
-	gauge          gauge
-	batcher        batcher
-	queues         sharedread.Group[queue]
-	semaphoreNodes sharedread.Group[[]ticket]
+	lifetime lifetime
+	gauge    gauge
+	batcher  batcher
 
 	mu      sync.Mutex
 	watches map[string]*watch // of waiters, by path
-	acl     []zk.ACL          // for new nodes; nil until it is read
 }
 
-func (c *conn) alive() bool { return c.ctx.Err() == nil }
+// Context returns a context that is done once the connection has failed.
+func (c *Conn) Context() context.Context { return c.ctx }
+
+// Alive reports whether the connection has not failed yet.
+func (c *Conn) Alive() bool { return c.ctx.Err() == nil }
+
+// Fail ends the connection and its requests. Unlike Close, it leaves the session alive.
+func (c *Conn) Fail(cause error) { c.cancel(cause) }
+
+// SessionID returns the ID of the session, which is the owner of its ephemeral nodes.
+func (c *Conn) SessionID() int64 { return c.session.id }
 
 // dial connects to one server and resumes the session. It returns zk.ErrSessionExpired
 // if the session has ended. The caller must make the connection fail when done with it.
-func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (*conn, error) {
+func (d *Dialer) dial(ctx context.Context, server hosts.Server, resume session) (*Conn, error) {
 	dial := (&net.Dialer{}).DialContext
-	if s.tls != nil {
-		config := s.tls().Clone()
+	if d.TLS != nil {
+		config := d.TLS().Clone()
 		config.ServerName = cmp.Or(config.ServerName, server.Name())
 		dial = (&tls.Dialer{Config: config}).DialContext
 	}
@@ -81,11 +81,11 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{server: server, addr: server.String(), opened: time.Now(), root: s.root, clock: s.clock, watches: map[string]*watch{}}
-	c.gauge.timeout, c.gauge.report = s.timeout(), s.pace
-	c.ctx, c.fail = context.WithCancelCause(context.Background())
+	c := &Conn{Addr: server.String(), dialer: d, server: server, opened: time.Now(), watches: map[string]*watch{}}
+	c.gauge.timeout, c.gauge.report = d.Timeout, d.Pace
+	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	reply, err := c.handshake(raw, resume, s.sessionTimeout)
+	reply, err := c.handshake(raw, resume, d.SessionTimeout)
 	stop()
 	if err != nil {
 		raw.Close()
@@ -94,15 +94,15 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 	sock := &socket{Conn: raw, owner: c, reader: io.MultiReader(bytes.NewReader(reply), bufio.NewReader(raw))}
 	host := &oneHost{conn: c}
 	var events <-chan zk.Event
-	c.Conn, events, err = zk.Connect([]string{server.Addr}, c.timeout,
+	c.Conn, events, err = zk.Connect([]string{server.Addr}, c.Timeout,
 		zk.WithDialer(func(string, string, time.Duration) (net.Conn, error) { return sock, c.ctx.Err() }),
-		zk.WithHostProvider(host), zk.WithMaxConnBufferSize(maxRequest),
+		zk.WithHostProvider(host), zk.WithMaxConnBufferSize(MaxRequest),
 		zk.WithLogger(log.New(io.Discard, "", 0)),
 		zk.WithEventCallback(func(ev zk.Event) {
 			switch ev.Type {
 			case zk.EventNodeDeleted, zk.EventNodeDataChanged:
 				c.fireWatch(ev.Path)
-				s.nodeChanged(ev)
+				d.NodeChanged(ev)
 			case zk.EventNodeCreated, zk.EventNodeChildrenChanged:
 				c.fireWatch(ev.Path)
 			}
@@ -122,8 +122,8 @@ func (s *Store) dial(ctx context.Context, server hosts.Server, resume session) (
 		for range events {
 		}
 	}
-	if !s.tasks.Go(closeAfterFailure) { // The store was closed during the handshake.
-		c.fail(driver.ErrClosed)
+	if !d.Tasks.Go(closeAfterFailure) { // The store was closed during the handshake.
+		c.Fail(driver.ErrClosed)
 		closeAfterFailure()
 		return nil, driver.ErrClosed
 	}
@@ -147,10 +147,10 @@ type (
 )
 
 // handshake starts or resumes a session, and returns the server's reply.
-func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([]byte, error) {
+func (c *Conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([]byte, error) {
 	f := sessionFields{int32(timeout.Milliseconds()), resume.id, int32(len(resume.secret)), resume.secret}
 	request := connectRequest{Length: int32(binary.Size(connectRequest{}) - 4), sessionFields: f}
-	sent := c.clock.Now()
+	sent := c.dialer.Clock.Now()
 	var length uint32
 	if err := cmp.Or(binary.Write(raw, binary.BigEndian, request), binary.Read(raw, binary.BigEndian, &length)); err != nil {
 		if hosts.IsAlert(err) {
@@ -174,9 +174,9 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 	if f.ID == 0 || f.TimeoutMillis <= 0 || replaced {
 		return nil, zk.ErrSessionExpired
 	}
-	c.session, c.timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond
-	c.lifetime.start(sent, c.timeout)
-	c.gauge.roundTrip = c.clock.Now().Sub(sent)
+	c.session, c.Timeout = session{f.ID, f.Secret}, time.Duration(f.TimeoutMillis)*time.Millisecond
+	c.lifetime.start(sent, c.Timeout)
+	c.gauge.roundTrip = c.dialer.Clock.Now().Sub(sent)
 	return reply, nil
 }
 
@@ -184,7 +184,7 @@ func (c *conn) handshake(raw net.Conn, resume session, timeout time.Duration) ([
 // library's own handshake and replays the server's reply.
 type socket struct {
 	net.Conn
-	owner   *conn
+	owner   *Conn
 	reader  io.Reader
 	greeted bool
 }
@@ -197,18 +197,18 @@ func (s *socket) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 	if _, err := s.Conn.Write(p); err != nil {
-		s.owner.fail(fmt.Errorf("connection lost: %w", err))
+		s.owner.Fail(fmt.Errorf("connection lost: %w", err))
 	}
 	return len(p), nil
 }
 
 // Read gives up on a silent server while the leases have time left to move to another.
 func (s *socket) Read(p []byte) (int, error) {
-	_ = s.Conn.SetReadDeadline(time.Now().Add(s.owner.timeout / 4)) // if this fails, so does Read
+	_ = s.Conn.SetReadDeadline(time.Now().Add(s.owner.Timeout / 4)) // if this fails, so does Read
 	n, err := s.reader.Read(p)
 	s.owner.lastRead.Store(int64(time.Since(s.owner.opened)))
 	if err != nil {
-		s.owner.fail(fmt.Errorf("connection lost: %w", err))
+		s.owner.Fail(fmt.Errorf("connection lost: %w", err))
 	}
 	return n, err
 }
@@ -218,14 +218,14 @@ func (s *socket) SetReadDeadline(time.Time) error  { return nil }
 func (s *socket) SetWriteDeadline(time.Time) error { return nil }
 
 func (s *socket) Close() error {
-	s.owner.fail(zk.ErrConnectionClosed)
+	s.owner.Fail(zk.ErrConnectionClosed)
 	return s.Conn.Close()
 }
 
 // oneHost is a zk.HostProvider that makes the library pause after a failure, until it
 // is closed.
 type oneHost struct {
-	conn   *conn
+	conn   *Conn
 	paused atomic.Bool
 }
 
@@ -234,28 +234,31 @@ func (h *oneHost) Len() int            { return 1 }
 func (h *oneHost) Connected()          {}
 
 func (h *oneHost) Next() (server string, pause bool) {
-	h.paused.Store(!h.conn.alive())
-	return h.conn.addr, h.paused.Load()
+	h.paused.Store(!h.conn.Alive())
+	return h.conn.Addr, h.paused.Load()
 }
 
-// multi runs a transaction. If its outcome is unknown, multi ends the connection, so
-// that it cannot run after a later request.
-func (c *conn) multi(ops ...any) ([]zk.MultiResponse, error) {
-	sent := c.clock.Now()
+// Commit runs a transaction. If its outcome is unknown, Commit ends the connection, so
+// that it cannot run after a later request. Use it in place of the library's Multi.
+func (c *Conn) Commit(ops ...any) ([]zk.MultiResponse, error) {
+	sent := c.dialer.Clock.Now()
 	results, err := c.Multi(ops...)
 	switch {
 	case err == nil:
 		c.lifetime.confirm(sent)
-		c.gauge.observeWrite(c.clock.Now().Sub(sent))
-	case !isRejection(err):
-		c.fail(err)
+		c.gauge.observeWrite(c.dialer.Clock.Now().Sub(sent))
+	case !IsRejection(err):
+		c.Fail(err)
 	}
 	return results, err
 }
 
-// barrier commits a transaction that changes nothing. The server has then applied all
+// Barrier commits a transaction that changes nothing. The server has then applied all
 // earlier writes and delivered their watch events. Unlike a sync, it needs a quorum.
-func (c *conn) barrier() error {
-	_, err := c.multi(&zk.CheckVersionRequest{Path: c.root, Version: -1})
-	return ignore(err, zk.ErrNoNode)
+func (c *Conn) Barrier() error {
+	_, err := c.Commit(&zk.CheckVersionRequest{Path: c.dialer.Root, Version: -1})
+	if err == zk.ErrNoNode {
+		return nil
+	}
+	return err
 }

@@ -1,4 +1,4 @@
-package zkstore
+package zkconn
 
 import (
 	"errors"
@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
-const beatsPerTimeout = 15
+// BeatsPerTimeout is the number of heartbeats in one session timeout.
+const BeatsPerTimeout = 15
 
 // A lifetime computes the earliest time at which the leader can expire a session, from
 // the requests on one connection.
@@ -38,7 +39,7 @@ func (l *lifetime) start(sent time.Time, timeout time.Duration) {
 func (l *lifetime) add(b beat) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.beats = append(l.beats[max(0, len(l.beats)-beatsPerTimeout):], b)
+	l.beats = append(l.beats[max(0, len(l.beats)-BeatsPerTimeout):], b)
 }
 
 // confirm records that a write that was sent at the given time has been committed.
@@ -56,13 +57,13 @@ func (l *lifetime) left(now time.Time) time.Duration {
 	return l.end.Sub(now)
 }
 
-// heartbeat sends reads until the connection fails. Grants and renewals supply the
+// Heartbeat sends reads until the connection fails. Grants and renewals supply the
 // writes, so an idle client adds nothing to the servers' logs.
-func (c *conn) heartbeat() {
+func (c *Conn) Heartbeat() {
 	var beats sync.WaitGroup // They overlap, so that slow replies do not make them rarer.
 	defer beats.Wait()
 	for {
-		if backoff.Sleep(c.ctx, c.timeout/beatsPerTimeout); !c.alive() {
+		if backoff.Sleep(c.ctx, c.Timeout/BeatsPerTimeout); !c.Alive() {
 			return
 		}
 		beats.Go(c.beat)
@@ -72,24 +73,28 @@ func (c *conn) heartbeat() {
 	}
 }
 
-func (c *conn) beat() {
-	sent := c.clock.Now()
-	if _, _, err := c.Exists(c.root); ignore(err, zk.ErrNoAuth) != nil {
-		c.fail(err)
+func (c *Conn) beat() {
+	sent := c.dialer.Clock.Now()
+	if _, _, err := c.Exists(c.dialer.Root); err != nil && err != zk.ErrNoAuth {
+		c.Fail(err)
 		return
 	}
-	c.lifetime.add(beat{sent, c.clock.Now()})
+	c.lifetime.add(beat{sent, c.dialer.Clock.Now()})
 }
 
-// validity returns the validity of a hold that the store deletes at the deadline, for a
+// NeedsBarrier reports whether so little of the session is certain that a grant should first
+// confirm the heartbeats with a write.
+func (c *Conn) NeedsBarrier() bool { return c.lifetime.left(c.dialer.Clock.Now()) < c.Timeout*3/5 }
+
+// Validity returns the validity of a hold that the store deletes at the deadline, for a
 // call that began at sent. The time since then omits a suspend, which is safe.
-func (c *conn) validity(sent, deadline time.Time) (driver.Validity, error) {
+func (c *Conn) Validity(sent, deadline time.Time) (driver.Validity, error) {
 	elapsed := time.Since(sent)
-	left := c.lifetime.left(c.clock.Now())
-	if left < c.timeout/4 {
+	left := c.lifetime.left(c.dialer.Clock.Now())
+	if left < c.Timeout/4 {
 		err := errors.New("the session missed its heartbeats")
-		c.fail(err) // a new handshake restores the whole timeout
+		c.Fail(err) // a new handshake restores the whole timeout
 		return driver.Validity{}, err
 	}
-	return driver.Validity{Sent: sent, TTL: min(elapsed+left, c.timeout, deadline.Sub(sent)), Session: c.timeout}, nil
+	return driver.Validity{Sent: sent, TTL: min(elapsed+left, c.Timeout, deadline.Sub(sent)), Session: c.Timeout}, nil
 }

@@ -1,4 +1,4 @@
-package zkstore
+package zkconn
 
 import (
 	"testing"
@@ -13,12 +13,12 @@ func TestBurstStartsFromDistanceAndSpeed(t *testing.T) {
 		want   int
 		again  bool
 	}{
-		"near":                       {[]probe{{ms, ms / 2, ms}}, nearAttempts, false},
+		"near":                       {[]probe{{ms, ms / 2, ms}}, NearAttempts, false},
 		"far":                        {[]probe{{50 * ms, 50 * ms, 51 * ms}}, 500, false},
 		"very far":                   {[]probe{{300 * ms, 300 * ms, 300 * ms}}, maxAttempts, false},
 		"slow":                       {[]probe{{50 * ms, 50 * ms, 450 * ms}}, 6, true},
 		"slow with clumped replies":  {[]probe{{50 * ms, 450 * ms, 450 * ms}}, 6, true},
-		"near after a starved start": {[]probe{{500 * ms, 500 * ms, 500 * ms}, {ms, ms, ms}}, nearAttempts, false},
+		"near after a starved start": {[]probe{{500 * ms, 500 * ms, 500 * ms}, {ms, ms, ms}}, NearAttempts, false},
 		"far after a starved start":  {[]probe{{90 * ms, 90 * ms, 490 * ms}, {50 * ms, 50 * ms, 51 * ms}}, 500, false},
 	} {
 		var got int
