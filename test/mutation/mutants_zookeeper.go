@@ -16,7 +16,7 @@ var zookeeperMutants = []mutant{
 	{"ZooKeeper counts a heartbeat that the leader may have missed", test{zkconn, "TestLifetimeCountsOnlyReportedHeartbeats"}, []edit{
 		{zkconn + "lifetime.go", ">= l.timeout/4", ">= 0"},
 	}},
-	{"ZooKeeper promises more than its session", test{zookeeper, "TestNegotiatedTimeout"}, []edit{
+	{"ZooKeeper promises more than its session", test{zkconn, "TestValidityEndsWithTheHoldOrTheSession"}, []edit{
 		{zkconn + "lifetime.go", "min(elapsed+left, c.Timeout, deadline.Sub(sent))", "max(elapsed, deadline.Sub(sent))"},
 	}},
 	{"ZooKeeper takes a token from the parent's creation", test{zookeeper, "TestConformance/fencing/grows"}, []edit{
@@ -33,5 +33,8 @@ var zookeeperMutants = []mutant{
 	}},
 	{"ZooKeeper keeps its measured limit from the engine", test{zookeeper, "TestMeasuredLimitReachesTheFunctionGivenToPace"}, []edit{
 		{zookeeper + "store.go", "s.pace = set", ""},
+	}},
+	{"ZooKeeper's connection reports its measured limit to nobody", test{zkconn, "TestLoginReportsTheMeasuredLimit"}, []edit{
+		{zkconn + "conn.go", "d.Timeout, d.Pace", "d.Timeout, func(int) {}"},
 	}},
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
@@ -49,4 +51,25 @@ func TestConnectionThatRepliesDuringItsCheckStays(t *testing.T) {
 	c := connect(t, d, nil)
 	c.FailIfDead(sent)
 	check(t, context.Cause(c.Context()))
+}
+
+func TestSilentConnectionFailsIfItsServerAnswersAnother(t *testing.T) {
+	t.Parallel()
+	link := servertest.NewLink(t, zktest.Shared(t).Addr())
+	c := connect(t, newDialer(t, link.Addr()), nil)
+	link.Forget()
+	c.FailIfDead(time.Now())
+	if cause := context.Cause(c.Context()); cause != errDeadConn {
+		t.Errorf("the connection's error is %v, want %q", cause, errDeadConn)
+	}
+}
+
+func TestBrokenConnectionStaysFailed(t *testing.T) {
+	link := servertest.NewLink(t, zktest.Shared(t).Addr())
+	c := connect(t, newDialer(t, link.Addr()), nil)
+	link.Reset()
+	testutil.Receive(t, "the failure", c.Context().Done())
+	if err := c.Classify(c.Barrier()); !errors.Is(err, driver.ErrUnknown) {
+		t.Errorf("a later request returned %v, want %q", err, driver.ErrUnknown)
+	}
 }

@@ -1,7 +1,9 @@
 package zkconn
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -17,4 +19,34 @@ func TestLifetimeCountsOnlyReportedHeartbeats(t *testing.T) {
 			t.Errorf("after a write at %d s, the session ends %v after %d s", c.write, d, c.end)
 		}
 	}
+}
+
+// handshaken returns a connection without a server, whose handshake was sent just now.
+func handshaken(timeout time.Duration) *Conn {
+	c := &Conn{Timeout: timeout, dialer: &Dialer{}}
+	c.ctx, c.cancel = context.WithCancelCause(context.Background())
+	c.lifetime.start(time.Now(), timeout)
+	return c
+}
+
+func TestValidityEndsWithTheHoldOrTheSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := handshaken(40 * time.Second)
+		time.Sleep(10 * time.Second)
+		for ttl, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: 30 * time.Second} {
+			if v, err := c.Validity(time.Now(), time.Now().Add(ttl)); err != nil || v.TTL != want {
+				t.Errorf("a hold for %v is valid for %v, %v; want %v", ttl, v.TTL, err, want)
+			}
+		}
+	})
+}
+
+func TestConnectionFailsIfLittleOfItsSessionIsCertain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := handshaken(40 * time.Second)
+		time.Sleep(31 * time.Second)
+		if _, err := c.Validity(time.Now(), time.Now().Add(time.Second)); err == nil || c.Alive() {
+			t.Errorf("Validity returned the error %v, and Alive %v", err, c.Alive())
+		}
+	})
 }
