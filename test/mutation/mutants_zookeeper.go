@@ -1,7 +1,7 @@
 package main
 
 var zookeeperMutants = []mutant{
-	{"ZooKeeper grants to the second ticket", test{zookeeper, "TestConformance/exclusion/one-owner"}, []edit{
+	{"ZooKeeper grants to the second ticket", test{zookeeper, "TestConformance/queueing/order"}, []edit{
 		{zookeeper + "try.go", "position < q.front", "position <= q.front"},
 	}},
 	{"ZooKeeper repeats a release on another's ticket", test{zookeeper, "TestB019RepeatedReleaseSparesNextHold"}, []edit{
