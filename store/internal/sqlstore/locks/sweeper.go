@@ -128,3 +128,10 @@ func (w *sweeper) finish(ctx context.Context) {
 	signal(w.closing)
 	task.AwaitBriefly(ctx, first, sweepGrace)
 }
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

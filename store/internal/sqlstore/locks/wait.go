@@ -54,10 +54,3 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		stopSighting(woken.Load())
 	}
 }
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
