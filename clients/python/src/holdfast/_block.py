@@ -6,6 +6,7 @@ import contextlib
 import contextvars
 import functools
 import itertools
+import sys
 import threading
 import weakref
 from collections.abc import Iterator
@@ -132,8 +133,17 @@ def _current_task(loop: Loop) -> "weakref.ref[Any] | None":
     """
     if loop:
         return weakref.ref(asyncio.current_task(loop) or loop)
-    greenlet = child_greenlet()
-    return None if greenlet is None else weakref.ref(greenlet)
+    task = _trio_task() if "trio" in sys.modules else None
+    if task is None:
+        task = child_greenlet()
+    return None if task is None else weakref.ref(task)
+
+
+def _trio_task() -> Any:
+    try:
+        return sys.modules["trio"].lowlevel.current_task()
+    except (AttributeError, RuntimeError):  # The module is being imported, or does not run this code.
+        return None
 
 
 def shareable_lease(store: Store, names: list[str]) -> "Lease | None":

@@ -79,11 +79,12 @@ class Client:
         max_hold: when the lease ends even if it is renewed. The default is never.
 
         With ``reentrant``, a block or decorated function shares the lease of an enclosing block of the same
-        thread, greenlet or asyncio task, if that holds all of its names exclusively. Only the outermost block
+        thread, greenlet or task, if that holds all of its names exclusively. Only the outermost block
         releases the lease. If it is lost, an inner block raises LostError.
 
         * Other threads and child tasks never share it. That includes asyncio.gather, to_thread and, before
-          Python 3.12, wait_for. The tasks of other libraries, such as Trio, count as their thread.
+          Python 3.12, wait_for. Tasks are those of asyncio and Trio. Twisted's count as their thread, so
+          do not use this option there.
         * Explicit calls of acquire never share it, and an inner block cannot release or detach it.
         * An inner block has no events, and its options have no effect. A loss cancels it only if the
           outermost block uses ``async with``. If that block has several names, use ``lease.tokens``.
