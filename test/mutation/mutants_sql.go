@@ -74,6 +74,9 @@ var sqlMutants = []mutant{
 	{"a waiter reports nobody that it has passed", test{sqlstore + "line/", "TestWaiterReportsThoseThatLeftTheLockUnused"}, []edit{
 		{sqlstore + "line/contender.go", "return c.place\n", "return nil\n"},
 	}},
+	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll"}, []edit{
+		{sqlstore + "locks/wait.go", "line.SeenToken(b)", "line.SeenToken(b)*0"},
+	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "locks/store.go", " Spare: spare,", ""},
 	}},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 // refused returns the reply to a request for a busy lock.
@@ -46,4 +47,21 @@ func TestWaitersLearnThatTheyStayOut(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The refusal is then all that the waiter knows of the hold.
+func TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll(t *testing.T) {
+	for _, isFair := range []bool{false, true} {
+		withHeldLock(t, func(t *testing.T, l *oneLock, _ *Store) {
+			refused(t, l.open(), fair("first"))
+			s, r := l.open(), fair("waiter")
+			r.Fair, r.Queue = isFair, isFair
+			busy := refused(t, s, r)
+			l.edit(func() { l.row = sqlstore.Row{} })
+			defer s.Watch(r, busy, func() {})()
+			if b := refused(t, s, r); !b.Vanished {
+				t.Errorf("with Fair = %t, the reply is %#v", isFair, b)
+			}
+		})
+	}
 }
