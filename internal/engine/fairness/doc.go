@@ -16,15 +16,15 @@
 //
 // The rule depends on what the store can tell:
 //
-//   - If it cannot count waiters, as in Redis's string layout, the client instead pauses once for
-//     50 ms, so that polling clients find the lock free.
+//   - If the store cannot count waiters, as in Redis's string layout, the client instead pauses
+//     once for 50 ms, so that polling clients find the lock free.
 //   - If waiters poll, as on SQL servers, the pause after the client's own release outlasts the
 //     time between two polls. It is at least three quarters of the hold, up to 150 ms.
-//   - If it counts the turns of other clients, as in Redis's hash layout, the client counts each as
-//     no longer than its own turn, and no shorter than a quarter of its real length. A slow client
-//     thus gets an equal number of turns but cannot monopolize the lock. Counting only time, or
-//     yielding only after an unbroken run, would leave a slower client such as Redisson far fewer
-//     grants.
+//   - If the store counts the turns of other clients, as in Redis's hash layout, the client counts
+//     each as no longer than its own turn, and no shorter than a quarter of its real length. A slow
+//     client thus gets an equal number of turns but cannot monopolize the lock. Counting only time,
+//     or yielding only after an unbroken run, would leave a slower client such as Redisson far
+//     fewer grants.
 //
 // A client that has detached its hold does not learn how long that lasts, and so has no lead. Until
 // its next grant, it waits for a random time of up to 10 ms after each release.
@@ -32,10 +32,11 @@
 // # Crowds
 //
 // If each of 80 clients could run up a lead, the last would wait for many seconds. So if a store
-// without a queue reports eight or more waiters, a client also pauses for 25 ms once its consecutive
-// holds have taken its share of half a second ([State.LimitTurn]). That trades a tenth of the rate for
-// shorter waits. In the SQL store's simulated fleet, with 80 clients and turns of about 5 ms, the
-// longest wait was 3.1 s with this pause and 5.1 s without it, at 96 and 107 grants a second.
+// that gives plain mutexes no tickets reports eight or more waiters, a client also pauses for 25 ms
+// once its consecutive holds have taken its share of half a second ([State.LimitTurn]). That trades
+// a tenth of the rate for shorter waits. In the SQL store's simulated fleet, with 80 clients and
+// turns of about 5 ms, the longest wait was 3.1 s with this pause and 5.1 s without it, at 96 and
+// 107 grants a second.
 //
 // # What it needs and decides
 //

@@ -14,20 +14,21 @@
 // the client. Renewals, releases and waits need no slot. The number of slots is the limit:
 //
 //   - Each burst starts from the limit that the store asks for, because the server may have become
-//     slow since the last one.
+//     slow since the last one. A limit that timeouts have just cut stays cut.
 //   - Replies add slots while some are needed, and the slots are taken back if the latency grows
 //     with them. A server with a long latency needs more slots, and a saturated one fewer. Only a
 //     trial tells them apart, and a server can change at any time. The formulas are in limit.go.
 //   - If a quarter of the time goes to timeouts, the limit is cut to a quarter, but not below four.
-//   - The requests for one name can hang. So a name without an attempt in flight gets a slot even
-//     if none is free, while fewer than four names have one, and fewer than the limit.
+//   - The requests for one name can hang. So an attempt for a name with none in flight may exceed
+//     the limit, while fewer than four names, and fewer than the limit, have attempts in flight.
 //
 // The attempts that wait follow these rules:
 //
 //   - An attempt's timeout counts from the store's latest reply, or from its arrival if that is
 //     later. A line that moves is no outage, and a silent store fails all calls as soon as it would
-//     without a line. The engine omits the same time from a call's Patience, and also the attempt's
-//     wait behind others in the server, unless the attempt fails.
+//     without a line. Nor does time in a moving line count against Patience, the time for which a
+//     call tolerates an unavailable store. Neither does the attempt's wait behind others in the
+//     server, unless the attempt fails.
 //   - TryLock, and a call whose Wait has passed, are hurried: they stay in line only within one
 //     timeout of their start, because they promise to return by then.
 //   - There are three lines, which take turns: for hurried calls, for attempts with a ticket or an

@@ -54,7 +54,7 @@ func (g *sighting) raise(token int64) {
 	}
 }
 
-// RecordLeft raises the estimate of the TTL. A holder renews after a third of it.
+// recordLeft raises the estimate of the TTL. A holder renews after a third of it.
 func (g *sighting) recordLeft(left time.Duration) { g.ttl = max(g.ttl, left, left+left/2) }
 
 // finish records that all work up to the hold with this token has ended.

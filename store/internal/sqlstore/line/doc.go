@@ -17,9 +17,11 @@
 // line of tickets is binding: nobody passes a ticket that conflicts with the request. Within two
 // turns of the front, a waiter reads the first tickets in place of its count.
 //
-// A mutex without Fair stores only a note, which shows that it waits. A line of notes is advice, and
-// decides only when a wait ends. A first request is sent at once, so TryLock gets no slower. A mutex
-// that contends for a lock reads its place once a second, and follows these rules:
+// A mutex without Fair takes a ticket only behind readers. Otherwise it stores a note, which shows
+// that it waits. A line of notes is advice: it decides when a waiter tries again. A first request,
+// such as that of TryLock, ignores the line, except that a client that has just contended for the
+// lock follows the last rule below. A mutex that contends for a lock reads its place once a second,
+// and follows these rules:
 //
 //   - Up to eight clients race, which means that all watch the lock and try when it is free. Notes
 //     would cost them two more commits for each grant.
@@ -27,13 +29,14 @@
 //     Only the first two of a crowd race, so that a late or failed one leaves no gap.
 //   - A newcomer, whose client has not just had a turn, races six times before it stands in line. An
 //     occasional call with a short Wait would otherwise never reach the front.
-//   - A waiter passes those ahead if they leave the lock unused or to others. After its grant, it
-//     shortens their notes until they no longer count, so failed waiters delay the line once. Live
-//     ones write their notes again, and keep their places.
+//   - A waiter passes those ahead if they leave the lock unused or to others for longer than a
+//     grace, which grows with their number. After its grant, it shortens their notes until they no
+//     longer count, so failed waiters delay the line once. Live ones write their notes again, and
+//     keep their places.
 //   - Behind a hold of over a second, all race. A take-over then waits for nobody, and so few races
 //     cost no more than the polls.
-//   - All give way to a waiter that came 3 s earlier, because a distant client loses every race.
-//     Older releases follow this rule too.
+//   - All give way, for up to a second, to a waiter that came 3 s earlier, because a distant client
+//     loses every race. Older releases follow this rule too.
 //
 // No rule here affects exclusion or tokens. A waiter gets the lock only from the ordinary statement.
 //

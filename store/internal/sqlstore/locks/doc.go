@@ -13,7 +13,7 @@
 // hold of permits has a row in the shared table, a share. The lock's row then stands for all of them,
 // and is called their cover. Tickets, notes and polls decide only when a request is sent.
 //
-//   - If the last reader expires, the lock can stay held up to 100 ms longer.
+//   - After the last reader has expired, the cover can keep the lock held for up to 100 ms.
 //   - If a client dies in the middle of a release, the next request for the lock completes it. A
 //     caller that already waits is delayed at most until the released hold would have expired. A
 //     client that is paused between two statements delays others by at most its TTL.
@@ -26,12 +26,12 @@
 //
 // # Cleanup
 //
-// A release keeps the lock's row. Every 30 seconds, an active client deletes the rows that have been
-// free for a minute and have no pin, and raises token_floor to their tokens (sweeper.go). It also
-// deletes expired values, and the tickets and shared holds that have been expired for a minute, unless
-// a semaphore still counts them. A holder does so after a renewal or when it closes, which needs no
-// second connection. An idle client goes on for up to three minutes, unless the program has dropped
-// it and it is garbage collected.
+// A release keeps the lock's row. Every 30 seconds, an active client deletes the rows that have
+// been free for a minute and have no pin, and raises token_floor to their tokens (sweeper.go). It
+// also deletes expired values, and the tickets and shared holds that have been expired for a
+// minute, unless a semaphore still counts them. A holder does so after a renewal, after 15 s
+// without one, or when it closes, which needs no second connection. An idle client goes on for up
+// to three minutes, unless the program has dropped it and it is garbage collected.
 //
 // # What it needs and decides
 //

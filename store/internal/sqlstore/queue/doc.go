@@ -27,9 +27,10 @@
 // # What it needs and decides
 //
 // [Tickets] and [Notes] need the backend's statements for the queue, a sender, and a function that
-// delays refreshes while connections are scarce. Tickets decides which rows to refresh, and wakes a
-// waiter whose ticket has gone. Package announce decides when Notes writes.
+// delays refreshes while connections are scarce. Tickets decides which rows to refresh, and wakes
+// the waiters of a batch in which a ticket is missing. Package announce decides when Notes writes.
 //
-// [ReadFronts] and [ReadSemaphores] need only a backend. A [Semaphore] decides which requests fit
-// beside the holds and the earlier tickets.
+// [ReadFronts] and [ReadSemaphores] need only a backend. The latter also returns the permits of
+// expired holds to their semaphore. A [Semaphore] decides which requests fit beside the holds and
+// the earlier tickets.
 package queue

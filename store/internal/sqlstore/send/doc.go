@@ -17,16 +17,18 @@
 //   - A batch is sorted by name, so that two batches cannot deadlock.
 //   - Only an operation that had no effect is repeated. A batch that meets a locked row is split,
 //     until that row fails alone.
-//   - A refusal also answers the concurrent requests of other owners for that name. A statement has
-//     one request for each name, so a burst of TryLock would otherwise take a round trip for each.
+//   - If a statement finds a lock held, that reply also answers the other owners' pending requests
+//     for the lock. A statement has one request for each name, so a burst of TryLock would
+//     otherwise take a round trip for each.
 //   - The first request checks the tables and their version, and so does the next after one was
 //     missing. Only a request that stores something creates them.
 //
-// Renewals must get past dead connections (silence.go). If nothing has got a reply for 2.5 s since a
-// renewal began, its retry may be a fourth statement, because the three may be on such connections.
-// If a renewal times out beside a patient one, which waits until the lease ends, the client closes
-// the idle connections of its own pool. Each dead one would cost another timeout. The patient renewal
-// keeps its connection, in case the server is only slow.
+// Renewals must get past dead connections (silence.go). If nothing has got a reply for 2.5 s since
+// a renewal began, its retry may be a fourth statement on the client's own pool, because the three
+// may be on such connections. A patient renewal waits for its reply until the lease ends. If
+// another renewal times out meanwhile, the client closes the idle connections of its own pool. Each
+// dead one would cost another timeout. The patient renewal keeps its connection, in case the server
+// is only slow.
 //
 // # What it needs and decides
 //

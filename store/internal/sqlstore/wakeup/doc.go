@@ -18,9 +18,10 @@
 // per 500 on MySQL. On PostgreSQL, the waiters share one LISTEN connection, outside any pool. A name
 // whose release will be notified is polled only once a second.
 //
-// A [QueuePoller] watches lines. A release wakes only the first waiter, or the readers at the front.
-// Within two turns of the front, the others read the first 32 tickets every 2 to 100 ms. Further
-// back, and for a mutex in a crowd, it reads only a place, and [line.View.Next] gives the pause.
+// A [QueuePoller] watches lines. A release wakes only the first waiter, or the readers at the
+// front. Within two turns of the front, the others read the first 32 tickets every 2 to 100 ms. For
+// a waiter further back, or a mutex in a crowd, the QueuePoller reads only the number of waiters
+// ahead, and [line.View.Next] gives the pause. The limit of 100 ms is [line.MaxPoll].
 //
 // In a long line of short turns, a client closes its listener, because PostgreSQL wakes every
 // listening session for each notification.
@@ -35,8 +36,8 @@
 //   - The end of a signal only starts a poll. It also ends with its session, so it proves neither a
 //     release nor an intact row.
 //   - Each hold has its own signal, so one that is left behind delays no later hold.
-//   - A mutex or write lock has a signal from about 10 ms to 10 s after its grant. A leader and its
-//     stand-bys then need no further connection, and no session needs a keep-alive.
+//   - A mutex or write lock has a signal from about 10 ms to 10 s after its grant. Longer holds,
+//     such as a leader's, thus need no extra connection and no keep-alive.
 //   - A client signals for up to 100 holds, and listens for one lock at a time.
 //
 // A client uses no signals on a user's own pool, on Galera, or behind a pooler that answers logins
@@ -45,9 +46,10 @@
 //
 // # What it needs and decides
 //
-// The pollers need the backend, its sender, and a group for their goroutines. They read rows through
-// the guard of package erasure, and wake a waiter that must hold off. Package conns may slow their
-// polls to one a second, and says whether a listener or a signal may have a connection.
+// The pollers need the backend, its sender, and a group for their goroutines. They read rows
+// through the guard of package erasure, and wake a waiter that must hold off. Package conns may
+// slow their polls to one every 1 to 8 s, and says whether a listener or a signal may have a
+// connection.
 //
 // They decide when to poll, and whom to wake. They never acquire a lock: the woken caller does.
 package wakeup

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// The time between polls is half the age of the newest wait, from minPoll to MaxPoll.
+	// The time between polls is half the age of the newest wait, from minPoll to line.MaxPoll.
 	minPoll = 2 * time.Millisecond
 	// watchedPoll is the time between polls of names whose release will be notified. It
 	// limits the delay if a notification is lost.

@@ -90,6 +90,6 @@ func (p *Poller) awaitSignal(ctx context.Context, w *waiter) {
 		}
 	}
 	if state == sqlstore.SignalLowered {
-		signal(p.added) // not p.wake, which takes a release for proven
+		signal(p.added) // not p.Wake, which takes a release for proven
 	}
 }

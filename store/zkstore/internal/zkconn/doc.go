@@ -26,11 +26,12 @@
 //
 // # What it decides
 //
-// Which server comes next. Connect tries them in turn, and that of the failed connection last. A
-// silent server delays the next by a third of the request timeout, or half with two servers,
-// doubled each time. If a server answers a resumed session with another ID, as ClickHouse Keeper
-// does, the old session counts as expired (TestReplyWithAnotherSessionEndsTheOldOne in zkstore).
-// Keeper is still unsupported, because reads on its followers do not keep a session alive.
+// Which server comes next. Connect tries them in turn, and that of the failed connection last. It
+// gives a silent server a third of the request timeout, or half with two servers. Each silent
+// server doubles the limit for the next. If a server answers a resumed session with another ID, as
+// ClickHouse Keeper does, the old session counts as expired
+// (TestReplyWithAnotherSessionEndsTheOldOne in zkstore). Keeper is still unsupported, because reads
+// on its followers do not keep a session alive.
 //
 // When a connection has failed. It fails on a network error, after a quarter of the session
 // timeout without data, and when a write has an unknown outcome, so that the write cannot run
@@ -46,8 +47,9 @@
 //
 // How long the session lasts. Heartbeats are reads, which a follower answers even when it is cut
 // off from the leader, and the leader hears of a follower's clients only every half tick, the
-// servers' unit of time. [Conn.Validity] therefore counts from a heartbeat that is a quarter of the
-// session timeout older than a committed write (TestFollowerCutOffFromLeader in zkstore).
+// servers' unit of time. [Conn.Validity] therefore relies on a heartbeat only once a write, sent at
+// least a quarter of the session timeout after the reply, has been committed
+// (TestFollowerCutOffFromLeader in zkstore).
 //
 // How many attempts a burst starts with. A session's requests share one ordered connection, so the
 // engine limits the attempts to acquire that are in flight; see its package pacer, and

@@ -14,21 +14,23 @@
 // failed run gets a head start, because only it knows the output. A job with --each runs on every
 // replica, and needs no claim.
 //
-// If the claim fails, the replica calls the hook anyway, because two reports are better than none.
-// These rules keep an outage of the store from causing a flood:
+// If the store answers the claim with an error, or not at all, the replica calls the hook anyway,
+// because two reports are better than none. These rules keep an outage of the store from causing a
+// flood:
 //
-//   - Jobs that become overdue within 20 s share one report, which names the first and counts the rest.
+//   - On each replica, jobs that become overdue within 20 s share one report, which names the first
+//     and counts the rest.
 //   - Only the first ticks that a job misses in an outage reach the hook. Later ones are logged.
 //   - A replica that has reported its own failed run repeats the claim for ten minutes, so that the
 //     others stay silent when the store is back.
 //
 // # Gaps before a manual run
 //
-// A gap is a series of ticks without a run. Its key has only its last tick. The replica that runs
-// a tick reports the gap before it, but a manual run has no hook. Suppose that no replica is up for
-// 12:00, 13:00 and 14:00, and that an operator then runs the job, which settles the tick of 14:00.
-// The next replica to start finds that run, and reports 12:00 to 13:00, less the ticks that earlier
-// reports have covered.
+// A gap is a series of ticks without a run. The key of its report is derived from its last tick
+// alone. The replica that runs a tick reports the gap before it, but a manual run has no hook.
+// Suppose that no replica is up for 12:00, 13:00 and 14:00, and that an operator then runs the job,
+// which settles the tick of 14:00. The next replica to start finds that run, and reports 12:00 to
+// 13:00, less the ticks that earlier reports have covered.
 //
 // Another replica may have read the record just before the manual run ended, and be reporting 12:00
 // to 14:00. So this report needs the keys of both 14:00 and 13:00. The operator has seen the gap in
@@ -39,6 +41,6 @@
 // A replica has one [Hook], with the store and the function to call. It takes a [Reporter] from
 // that for each tick that it follows. Package cron judges whether a tick has failed, is overdue or
 // was missed, and tells the Reporter. This package decides whether and when this replica calls the
-// hook, and which ticks before a manual run are still unreported. It starts no attempt, and does its
-// writes in the background, so that a report never delays one.
+// hook, and which ticks before a manual run are still unreported. It starts no attempt, and does
+// its writes in the background. Only [Reporter.ReportManualGaps] waits, for one read.
 package alert
