@@ -21,7 +21,7 @@ STORES=(sqlite redis redlock postgres mysql zookeeper etcd kubernetes s3 mongodb
 
 # The stores' servers that Debian has, as scripts/install.sh names them.
 STORE_SERVERS=(redis-server postgres mariadbd zookeeper etcd)
-GATE_TOOLS=(gcc curl pgrep unshare ip psql promtool python3 node npm galera-4 "${STORE_SERVERS[@]}")
+GATE_TOOLS=(gcc curl pgrep unshare ip psql promtool python3 node npm zsh galera-4 "${STORE_SERVERS[@]}")
 
 # The other stores' servers, as scripts/install-server.sh names them. The gate does not use them.
 KUBERNETES_SERVER=kubernetes-1.34.3

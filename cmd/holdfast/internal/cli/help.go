@@ -37,20 +37,23 @@ More on leaders and scripts: elections handles latches
 More on seeing and freeing locks: listing json console revoking
 More on stores: stores setup`
 
-const rootExamples = `  holdfast run backup -- ./backup.sh               wait for the lock, then run
-  holdfast run --no-wait backup -- ./backup.sh     run only if the lock is free
-  holdfast run --limit 4 builds -- make            run at most four at a time
-  holdfast cron shop crontab                       run each job on one replica
-  holdfast elect scheduler -- ./scheduler          run while elected leader
-  holdfast run --store redis://HOST job -- ./job   lock across machines
-  holdfast acquire --ttl 10m deploy                hold a lock until release
-  holdfast latch wait shards                       wait for other processes
-  holdfast ls                                      list held locks
-  holdfast unlock backup                           revoke a stuck lock
-  holdfast serve                                   see the locks in a browser
-  holdfast doctor                                  check the store
-  holdfast drill                                   measure a failover's cost
-  holdfast help run                                flags, exit codes, examples`
+const rootExamples = `  # Wait for the lock and then run, or run only if the lock is free.
+  holdfast run backup -- ./backup.sh
+  holdfast run --no-wait backup -- ./backup.sh
+
+  # Lock across machines, and run at most four at a time.
+  holdfast run --store redis://redis.example --limit 4 builds -- make
+
+  # Run each job of a crontab on one replica, or a service on one leader.
+  holdfast cron shop crontab
+  holdfast elect scheduler -- ./scheduler
+
+  # List the held locks, and revoke one that is stuck.
+  holdfast ls
+  holdfast unlock backup
+
+  # See the flags, exit codes and examples of a command.
+  holdfast help run`
 
 // Topics returns all help topics.
 func Topics() []help.Topic {

@@ -23,7 +23,7 @@ Examples:
   # Lock across machines.
   holdfast run --store redis://redis.example import -- ./import
 
-  # In a pod, lock with a Lease in the pod's namespace.
+  # In a pod, lock with a Lease in the namespace of that pod.
   holdfast run --store kubernetes:// import -- ./import
 
   # Share a lock among all users of this machine, or choose its directory.

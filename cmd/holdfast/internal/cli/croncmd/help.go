@@ -6,7 +6,7 @@ const cronHelp = `Cron runs the jobs in the crontab FILE. Start it on every repl
 GROUP and store: each tick of a job then runs on one of them. With --attempts,
 a tick that fails or crashes runs again. The log goes to standard error.`
 
-const cronExamples = `  # See the jobs' names and next ticks, and any mistakes.
+const cronExamples = `  # See the name and the next ticks of each job, and any mistakes.
   holdfast cron --check shop crontab
 
   # Run on every replica, and repeat a failed job once.

@@ -6,8 +6,10 @@ lock, and releases its locks when it ends. Go on until every stopped server has
 been back for a minute, and then press Ctrl-C.`
 
 const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
-  holdfast drill --ttl 75s          # try the TTL that an earlier drill advised
-  holdfast drill --for 5m --json --quiet > result.json`
+  holdfast drill --for 5m --json --quiet > result.json
+
+  # Try the TTL that an earlier drill advised.
+  holdfast drill --ttl 75s`
 
 const drillNotes = `A drill tests only mutexes, through this release's clients from a URL.
 

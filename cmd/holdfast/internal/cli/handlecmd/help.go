@@ -7,9 +7,10 @@ lock stays held until holdfast release HANDLE, or until --ttl has passed. Use it
 to hold a lock across several steps of a pipeline, on any machine with the same
 store. For a single command, prefer holdfast run.`
 
-const acquireExamples = `  handle=$(holdfast acquire --ttl 10m deploy) || exit
-  ./upload && holdfast renew "$handle" && ./switch-over
-  holdfast release "$handle"
+const acquireExamples = `  if handle=$(holdfast acquire --ttl 10m deploy); then
+    ./upload && holdfast renew "$handle" && ./switch-over
+    holdfast release "$handle"
+  fi
 
   # Pass the handle in a file.
   holdfast acquire --ttl 1h --wait 10m staging >staging.handle

@@ -68,9 +68,13 @@ match PATTERN. With NAME, it prints that job's file and line, its next three
 ticks, its last runs, and its last failure with any output that cron
 --keep-output has stored. It warns of a group that has no live replica.`
 
-const jobsExamples = `  holdfast jobs 'shop/*'            # the jobs of one group
-  holdfast jobs --replicas shop     # its daemons
-  holdfast jobs --state problem     # overdue, failed or abandoned
+const jobsExamples = `  # List the jobs of one group, and its daemons.
+  holdfast jobs 'shop/*'
+  holdfast jobs --replicas shop
+
+  # List the jobs that are overdue, failed or abandoned.
+  holdfast jobs --state problem
+
   holdfast jobs --json shop/report
   holdfast jobs --pause shop/report
   holdfast jobs --resume 'shop/*'

@@ -7,7 +7,11 @@ closes it with a COUNT, latch down subtracts one, and latch wait returns when
 the count is zero. The latch is then open, and can be set again.`
 
 const latchExamples = `  holdfast latch set shards 3
-  ./import-shard && holdfast latch down shards   # on each of three machines
+
+  # On each of three machines, import a shard and count down.
+  ./import-shard && holdfast latch down shards
+
+  # Wait for all three.
   holdfast latch wait --wait 1h shards && ./build-index`
 
 const setHelp = `Set closes the latch NAME with a COUNT. A latch that was never set is open, so

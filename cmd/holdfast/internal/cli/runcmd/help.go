@@ -4,7 +4,7 @@ const runHelp = `Run acquires the lock NAME, runs COMMAND, and releases the lock
 exits. Other runs with the same NAME and store wait until then.
 Durations look like 500ms, 30s, 5min, 1h30m or 1d.`
 
-const runExamples = `  # Run one backup at a time; a second run waits for the first.
+const runExamples = `  # Run one backup at a time. A second run waits for the first.
   holdfast run backup -- ./backup.sh
 
   # Run a job from only one of several hourly crontabs.
@@ -49,7 +49,7 @@ const electExamples = `  # Run one scheduler among all machines.
   holdfast elect --value 10.0.0.7:8080 api -- ./server
   curl "http://$(holdfast leader api)/status"
 
-  # Take over within about five seconds if the leader's machine fails.
+  # Take over within about five seconds if the machine of the leader fails.
   holdfast elect --ttl 5s scheduler -- ./scheduler`
 
 const electNotes = `Elect exits with the code of COMMAND (128+n if signal n killed it), or with:

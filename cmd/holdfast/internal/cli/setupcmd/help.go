@@ -8,8 +8,10 @@ write is to acquire, renew and release a few locks named holdfast:doctor*. On S3
 it also tests conditional writes on a scratch object.`
 
 const doctorExamples = `  holdfast doctor --store redis://redis.example
-  holdfast doctor --quiet           # for cron: no output if all checks pass
-  holdfast doctor --json | jq -r 'select(.severity == "critical").found'`
+  holdfast doctor --json | jq -r 'select(.severity == "critical").found'
+
+  # For cron, print nothing if all checks pass.
+  holdfast doctor --quiet`
 
 const doctorNotes = `Severities:
   CRITICAL   locks can be lost or refused in the current state

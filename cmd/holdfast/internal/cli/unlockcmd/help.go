@@ -10,8 +10,12 @@ TTL expires. If NAME is a closed latch, unlock opens it.`
 const unlockExamples = `  holdfast unlock backup
   holdfast unlock --yes backup
   holdfast unlock --owner 9f86d081884c7d65 --token 1764543210 backup
-  holdfast unlock --now backup      # the holder's machine is known to be down
-  holdfast unlock --reset report    # let run --schedule repeat this tick`
+
+  # The machine of the holder is known to be down.
+  holdfast unlock --now backup
+
+  # Let run --schedule repeat this tick.
+  holdfast unlock --reset report`
 
 const unlockNotes = `With --now, the lock is freed immediately. Another process may acquire it while
 the old holder is still running, so use --now only if that holder has stopped.
