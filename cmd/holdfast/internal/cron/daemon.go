@@ -1,11 +1,3 @@
-// Package cron decides when a replica of "holdfast cron" starts an attempt.
-//
-// Replicas need no leader. Each follows a job's record from a tick until that tick is
-// settled, and starts an attempt if the record allows one. That is only a hint: the attempt itself
-// takes the lock and checks the record again. Type progress draws the states of a tick.
-//
-// Package roster keeps the replica and its jobs on record, jobstore reads and writes the records,
-// connlimit makes attempts wait for connections, and alert lets only one replica report a failure.
 package cron
 
 import (
