@@ -1,6 +1,6 @@
 // Package doctor checks whether a Redis deployment is safe for locks. It takes a snapshot
 // of each master's state, evaluates the snapshots, and probes the user's ACL permissions
-// on keys that do not exist. The checks are listed in docs/guides/doctor.md.
+// on keys that do not exist. The checks are listed in docs/reference/json.md.
 package doctor
 
 import (
