@@ -69,6 +69,27 @@ func (d Deadlock) String() string {
 // [Mutex.Do] does, and the earlier names of its [Multi]. After such a call has waited for three
 // seconds, its client records it in the store. A cycle is reported once each member has found
 // it and a later check has found it again, usually 5 to 15 seconds after it has formed.
+// If a member fails with [ErrDeadlock], only that call is sure to get the Deadlocked event.
+//
+// The client assumes that those leases stay held until the call returns. Give a goroutine that
+// the holder does not wait for a context from [WithoutLeases]. context.WithoutCancel keeps the
+// leases, and can cause a report of a cycle that would have ended by itself. A cycle also counts
+// if a member will give up later because of its Wait.
+//
+// One semaphore is enough for a cycle, if its holders all ask for more permits. A call for permits
+// is in a deadlock only if the holders that are not stuck cannot free enough of them.
+//
+// These deadlocks are not found:
+//
+//   - A cycle through a latch, another store, another library, or a client with [IgnoreDeadlocks].
+//   - A holder that keeps retrying with TryLock, or with a timeout shorter than the time to a report.
+//   - A call for permits that waits only because an earlier call needs more.
+//   - A cycle through a call that is not among its client's 100 oldest nested waits, or that does
+//     not fit into their record of 32 KB.
+//
+// Nothing is sent for a call that holds no other lock. While a client has a recorded wait, it
+// sends a few requests every five seconds. If the store refuses the record, locking is unaffected
+// and no cycle is found.
 func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
 	const op = "list deadlocks"
 	if err := c.checkOpened(); err != nil || c.waits == nil {

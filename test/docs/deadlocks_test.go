@@ -15,7 +15,7 @@ import (
 	_ "github.com/holdfast-go/holdfast/store/memstore"
 )
 
-// This file runs the Go blocks of guides/deadlocks.md in real cycles.
+// This file runs the Go blocks of guides/stuck-lock.md in real cycles.
 
 // lockInReverse holds lock:account:2, and waits for lock:account:1 once the guide's code has acquired that.
 func lockInReverse(ctx context.Context, locks *holdfast.Client) <-chan error {
