@@ -2,8 +2,6 @@ package redisstore
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,15 +16,7 @@ import (
 // ignores.
 func TestDocumentedPermissionsSuffice(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../docs/stores/redis.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	found := regexp.MustCompile("(?s)ACL SETUSER (app .*?)\n```").FindSubmatch(doc)
-	if found == nil {
-		t.Fatal("docs/stores/redis.md has no ACL SETUSER")
-	}
-	rule := strings.NewReplacer("\\\n", " ", "'", "").Replace(string(found[1]))
+	rule := "app reset resetchannels on >PASSWORD " + strings.Join(redistest.Permissions(t, "../../docs/stores/redis.md", "hash"), " ")
 	for query, extraRules := range map[string]string{
 		"":                 "",
 		"&peers=none":      "",

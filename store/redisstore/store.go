@@ -79,6 +79,7 @@ var (
 // Give it a Redis client of its own, or use [Open]. Each request borrows a connection, so
 // calls fail while the application keeps the whole pool busy, as blocking commands can. Renewals
 // then use the pool for pipelines, and locks are lost if that is full too, or turned off.
+// At MaxActiveConns, calls fail at once, but that limit does not apply to the pool for pipelines.
 //
 // Requests meet their deadlines regardless of the timeouts of rdb, but each needs a
 // goroutine unless rdb has ContextTimeoutEnabled set. Retries by rdb are safe.

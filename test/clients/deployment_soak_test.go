@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -176,23 +175,17 @@ func documented(tb testing.TB, page, language, text string) string {
 // addDocumentedUser creates the user "limited" with the password "secret" on all servers and
 // sentinels. It has only the permissions that the manual lists for a program.
 func (d *deployment) addDocumentedUser(program string) {
-	page, err := os.ReadFile(root + "/docs/stores/sentinel.md")
-	servertest.Check(d, err)
-	lists := regexp.MustCompile(program + "\\*\\* needs `(.*)` on each server.*`(.*)`").FindStringSubmatch(string(page))
-	if lists == nil {
-		d.Fatalf("docs/stores/sentinel.md lists no permissions for %q", program)
-	}
-	add := func(servers []*redistest.Server, permissions string) {
+	add := func(servers []*redistest.Server, block string) {
 		command := []any{"ACL", "SETUSER", "limited", "on", ">secret"}
-		for permission := range strings.FieldsSeq(permissions) {
+		for _, permission := range redistest.Permissions(d, root+"/docs/stores/sentinel.md", block) {
 			command = append(command, permission)
 		}
 		for _, s := range servers {
 			s.Do(command...)
 		}
 	}
-	add(d.group.Servers, lists[1])
-	add(d.group.Sentinels, lists[2])
+	add(d.group.Servers, program+" on servers")
+	add(d.group.Sentinels, program+" on sentinels")
 }
 
 // sideBySide runs the cases at once, whatever -parallel allows, because they mostly wait.

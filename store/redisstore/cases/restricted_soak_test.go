@@ -7,8 +7,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -109,21 +107,13 @@ func renameTime() (requests, replies rewriter) {
 // operation. A release succeeds even without permission to publish.
 func TestB139ACLRestrictedToPrefix(t *testing.T) {
 	t.Parallel()
-	doc, err := os.ReadFile("../../../docs/stores/redis.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rules := regexp.MustCompile(`(?s)ACL SETUSER app reset resetchannels on '>PASSWORD' (.*?)\n`+"```").FindAllStringSubmatch(string(doc), -1)
-	if len(rules) != 2 {
-		t.Fatalf("docs/stores/redis.md has %d ACL rules, want one per layout", len(rules))
-	}
 	inOwnRedis(t, "redis", redistest.Spec{}, func(e *env) {
-		rule := rules[0][1]
+		block := "hash"
 		if e.redis.layout == redisstore.StringLayout {
-			rule = rules[1][1]
+			block = "string"
 		}
 		grant := []any{"ACL", "SETUSER", "app", "reset", "resetchannels", "on", ">PASSWORD"}
-		for _, permission := range strings.Fields(strings.NewReplacer("\\\n", " ", "'", "").Replace(rule)) {
+		for _, permission := range redistest.Permissions(e, "../../../docs/stores/redis.md", block) {
 			grant = append(grant, permission)
 		}
 		e.redis.Do(grant...)

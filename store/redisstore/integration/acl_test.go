@@ -21,6 +21,11 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
+const (
+	redisPage    = "../../../docs/stores/redis.md"
+	sentinelPage = "../../../docs/stores/sentinel.md"
+)
+
 // An aclProfile is a store configuration that has its own ACL rule in
 // docs/stores/redis.md.
 type aclProfile struct{ name, parameters string }
@@ -29,39 +34,15 @@ var (
 	hashProfile     = aclProfile{"hash", "layout=hash"}
 	stringProfile   = aclProfile{"string", "layout=string"}
 	redissonProfile = aclProfile{"redisson", "layout=hash&tokens=redisson"}
-	aclCommands     = regexp.MustCompile(`(?s)ACL SETUSER app reset (?:resetchannels )?on '>PASSWORD' (.*?)\n` + "```")
 )
 
 // permissions returns the permissions that docs/stores/redis.md lists for p.
 func (p aclProfile) permissions(t testing.TB) []string {
 	t.Helper()
-	doc := readRedisDoc(t)
-	found := aclCommands.FindAllStringSubmatch(doc, -1)
-	if len(found) != 2 {
-		t.Fatalf("docs/stores/redis.md has %d ACL rules, want one for each layout", len(found))
+	if p == redissonProfile {
+		return append(hashProfile.permissions(t), redistest.Permissions(t, redisPage, "redisson tokens")...)
 	}
-	plain := strings.NewReplacer("\\\n", " ", "'", "")
-	hash, text := strings.Fields(plain.Replace(found[0][1])), strings.Fields(plain.Replace(found[1][1]))
-	switch p {
-	case stringProfile:
-		return text
-	case redissonProfile:
-		more := regexp.MustCompile("(?m)^With `tokens=redisson` add `(.*)`").FindStringSubmatch(doc)
-		if more == nil {
-			t.Fatal("docs/stores/redis.md does not list the permissions for tokens=redisson")
-		}
-		return append(hash, strings.Fields(plain.Replace(more[1]))...)
-	}
-	return hash
-}
-
-func readRedisDoc(t testing.TB) string {
-	t.Helper()
-	doc, err := os.ReadFile("../../../docs/stores/redis.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(doc)
+	return redistest.Permissions(t, redisPage, p.name)
 }
 
 // optionalPermissions returns the permissions that the store's README lists as optional.
@@ -241,16 +222,13 @@ func isOptional(p aclProfile, perm string) bool {
 // docs/stores/redis.md lists.
 func TestACLSelect(t *testing.T) {
 	t.Parallel()
-	more := regexp.MustCompile("(?m)^With a database other than 0 add `(.*?)`").FindStringSubmatch(readRedisDoc(t))
-	if more == nil {
-		t.Fatal("docs/stores/redis.md does not list the permission for other databases")
-	}
+	more := redistest.Permissions(t, redisPage, "database")
 	s, perms := redistest.Start(t, redistest.Spec{}), hashProfile.permissions(t)
 	_, address := newUser(t, s, perms)
 	if _, err := redisstore.Open(t.Context(), address+"/1?prefix=app:", longTimeout); !errors.Is(err, holdfast.ErrRefused) {
-		t.Errorf("Open of database 1 without %s: %v, want %v", more[1], err, holdfast.ErrRefused)
+		t.Errorf("Open of database 1 without %s: %v, want %v", more, err, holdfast.ErrRefused)
 	}
-	_, address = newUser(t, s, append(perms, more[1]))
+	_, address = newUser(t, s, append(perms, more...))
 	locks, err := redisstore.Open(t.Context(), address+"/1?prefix=app:", longTimeout)
 	if err != nil {
 		t.Fatal(err)
@@ -309,14 +287,11 @@ func TestConnectionSetupRefused(t *testing.T) {
 // cluster.
 func clusterPermissions(t testing.TB) []string {
 	t.Helper()
-	more := regexp.MustCompile("(?m)^In a Redis Cluster add `(.*?)`(?:, and on Redis 7 or later `(.*?)`)?").FindStringSubmatch(readRedisDoc(t))
-	if more == nil {
-		t.Fatal("docs/stores/redis.md does not list the permissions for Redis Cluster")
-	}
+	perms := redistest.Permissions(t, redisPage, "cluster")
 	if redistest.AtLeast(7) {
-		return strings.Fields(more[1] + " " + more[2])
+		return append(perms, redistest.Permissions(t, redisPage, "cluster 7")...)
 	}
-	return strings.Fields(more[1])
+	return perms
 }
 
 // newClusterUser is like newUser, but creates the user on every node.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -359,19 +357,11 @@ func TestDoctorClusterPermissions(t *testing.T) {
 	}
 }
 
-// doctorPermissions returns the extra permissions that docs/guides/doctor.md lists for the
+// doctorPermissions returns the extra permissions that docs/stores/redis.md lists for the
 // doctor command.
 func doctorPermissions(t *testing.T) []string {
 	t.Helper()
-	doc, err := os.ReadFile("../../../docs/guides/doctor.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	more := regexp.MustCompile("the same permissions plus `(.*?)`").FindSubmatch(doc)
-	if more == nil {
-		t.Fatal("docs/guides/doctor.md does not list the permissions for doctor")
-	}
-	return strings.Fields(string(more[1]))
+	return redistest.Permissions(t, redisPage, "doctor")
 }
 
 // diagnosisText returns all findings and suggested settings for the user in a URL.

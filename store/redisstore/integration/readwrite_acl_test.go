@@ -2,7 +2,6 @@ package integration
 
 import (
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -76,11 +75,7 @@ func TestReadWriteLocksWithMutexPermissions(t *testing.T) {
 
 func TestPermissionsForRedissonReaders(t *testing.T) {
 	e := newACLEnv(t)
-	more := regexp.MustCompile("(?m)^To share read-write locks with Redisson add `(.*)`").FindStringSubmatch(readRedisDoc(t))
-	if more == nil {
-		t.Fatal("docs/stores/redis.md does not list the permissions for Redisson's read-write locks")
-	}
-	c := e.openAs(append(hashProfile.permissions(t), strings.Fields(strings.ReplaceAll(more[1], "'", ""))...))
+	c := e.openAs(append(hashProfile.permissions(t), redistest.Permissions(t, redisPage, "redisson readers")...))
 	for _, name := range []string{"k", "{tag}k"} {
 		channel := "redisson_rwlock:" + e.key(name)
 		timeout := e.key(name) + ":" + redissonOwner + ":rwlock_timeout:1"
