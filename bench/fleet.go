@@ -68,7 +68,7 @@ func parseFleetOptions(args []string) (o fleetOptions, err error) {
 	flags.DurationVar(&cell.WarmUp, "warmup", 2*time.Second, "time for which the clients run before each round")
 	flags.DurationVar(&cell.Duration, "for", 5*time.Second, "duration of a round")
 	flags.IntVar(&p.Rounds, "rounds", 1, "number of rounds, in which the contestants alternate")
-	flags.BoolVar(&o.table, "table", false, `measure the table of "Choose a store"`)
+	flags.BoolVar(&o.table, "table", false, `measure the table "Many processes" of docs/reference/performance.md`)
 	flags.StringVar(&o.into, "into", "", "write that table into the repository at this `directory`")
 	flags.StringVar(&o.json, "json", "", "write all measurements to this `file`")
 	flags.Parse(args)

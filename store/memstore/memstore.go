@@ -16,6 +16,9 @@
 //
 // The URL "memory:" creates a private Server, and "memory:NAME" selects one that is
 // shared by name within the process.
+//
+// A released name is kept for about a minute. Within one process, prefer sync.Mutex unless you
+// need names chosen at run time or cancelable waits.
 package memstore
 
 import (

@@ -9,7 +9,8 @@ import (
 	"github.com/holdfast-go/holdfast/bench/internal/workloads"
 )
 
-// fleetColumns are the table of "Choose a store". Their times add up to under a minute for each store.
+// fleetColumns are the table "Many processes" of the page on performance. Their times add up to
+// under a minute for each store.
 var fleetColumns = []struct {
 	title, key string
 	cell       workloads.Cell
@@ -54,7 +55,7 @@ func FleetTablePlan(stores []workloads.Store) workloads.FleetPlan {
 // FleetSuite returns the sections that show that run.
 func FleetSuite() Suite {
 	return Suite{sections: []section{
-		{page: storesPage, name: "fleets", render: func(r Report, _ []workloads.Benchmark) string {
+		{page: performancePage, name: "fleets", render: func(r Report, _ []workloads.Benchmark) string {
 			return r.FleetTable(workloads.ComparedStores) + "\n" + fleetLegend
 		}},
 		{page: benchPage, name: "fleet run", render: func(r Report, _ []workloads.Benchmark) string { return r.environment() }},

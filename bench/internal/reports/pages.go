@@ -17,7 +17,6 @@ import (
 const (
 	performancePage  = "docs/reference/performance.md"
 	performanceChart = "docs/reference/performance.svg"
-	storesPage       = "docs/stores/README.md"
 	benchPage        = "bench/README.md"
 )
 

@@ -45,7 +45,7 @@ func TestVerdicts(t *testing.T) {
 // copyPages returns a directory with copies of the pages that -into rewrites.
 func copyPages(t *testing.T) string {
 	dir := t.TempDir()
-	for _, name := range []string{performancePage, storesPage, benchPage} {
+	for _, name := range []string{performancePage, benchPage} {
 		text, err := os.ReadFile(filepath.Join("../../..", name))
 		servertest.Check(t, err)
 		servertest.Check(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755))
@@ -58,7 +58,7 @@ func TestFleetTableShowsCutWaitsAndFailedCalls(t *testing.T) {
 	dir, r := copyPages(t), Report{new(workloads.Results)}
 	r.Rows = workloads.Rows{{Benchmark: "mysql/mutex-80-5ms", Contestant: "Holdfast", Values: workloads.Values{"rate": 12, "p99": 9000, "failed": 3}}}
 	servertest.Check(t, FleetSuite().Publish(dir, r))
-	table, err := page.Section(filepath.Join(dir, storesPage), "fleets")
+	table, err := page.Section(filepath.Join(dir, performancePage), "fleets")
 	servertest.Check(t, err)
 	if want := "| MySQL | – | – | 12 (failed calls: 3) | 9,000+ | – |"; !strings.Contains(table, want) {
 		t.Errorf("no %q in:%s", want, table)

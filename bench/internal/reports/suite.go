@@ -39,7 +39,7 @@ func TurnSuite() Suite {
 func StoreSuite() Suite {
 	return Suite{workloads.StoreBenchmarks(), []section{
 		{page: benchPage, name: "store targets", render: targetsSection},
-		{page: storesPage, name: "comparison", render: storesSection},
+		{page: performancePage, name: "comparison", render: storesSection},
 	}}
 }
 
