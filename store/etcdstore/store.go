@@ -3,7 +3,8 @@
 //	etcd://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...][/PATH][?PARAMETERS]
 //
 // The parameters are prefix, timeout, password_file, tls, tls_ca, tls_cert, tls_key,
-// tls_server_name and tls_insecure. See docs/stores/etcd.md.
+// tls_server_name and tls_insecure. See docs/stores/etcd.md. With one address, the client replaces
+// a connection that stays silent after a timeout while a new one answers.
 //
 // Without a path, a name means the same lock as in "etcdctl lock" and
 // concurrency.NewMutex. With the path /locks, the name "a" means their "/locks/a".

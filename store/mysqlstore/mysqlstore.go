@@ -5,6 +5,9 @@
 //	mysql://USER:PASSWORD@HOST:PORT/DATABASE?table=holdfast_locks&tls=true
 //	mysql://USER@/DATABASE?socket=/run/mysqld/mysqld.sock
 //
+// The scheme can also be mariadb, mysql2, trilogy, mysql+DRIVER or mariadb+DRIVER, and may follow
+// jdbc: or r2dbc:.
+//
 // A lock is a row that expires by the server's clock, so it survives a broken
 // connection. The first lock creates the tables; [Schema] returns the SQL for creating
 // them in advance. See docs/stores/mysql.md for all parameters and the server's settings.
@@ -51,7 +54,11 @@ type Options struct {
 // each for one statement, so locks are lost if the application keeps the whole pool busy
 // for most of a TTL.
 //
-// The DSN must name a database and needs no particular parameters.
+// The client never closes the connections of db. If a firewall drops them in silence, each idle one
+// costs a renewal a timeout. Three can cost a lock with a TTL of 10 s, and seven one with the default TTL.
+//
+// The DSN must name a database and needs no particular parameters. Any character set, time zone,
+// sql_mode or isolation level works.
 func New(db *sql.DB, o *Options) (*holdfast.Client, error) {
 	s, err := NewStore(db, o)
 	if err != nil {
