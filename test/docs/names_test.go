@@ -144,50 +144,54 @@ func quoted(s, quote string) []string {
 	return found
 }
 
-// storePages maps a directory to the pages that list its checks in place of doctor.md.
-var storePages = map[string][]string{
-	"store/internal/sqlstore":       {"postgres", "mysql"},
-	"store/internal/sqlstore/locks": {"postgres", "mysql"},
-	"store/postgresstore":           {"postgres"},
-	"store/mysqlstore":              {"mysql"},
-	"store/zkstore":                 {"zookeeper"},
+// storeRows maps a directory to the rows of json.md that must list its checks. The checks of all
+// other directories must be exactly those of the other rows.
+var storeRows = map[string][]string{
+	"store/internal/sqlstore":       {"PostgreSQL", "MySQL"},
+	"store/internal/sqlstore/locks": {"PostgreSQL", "MySQL"},
+	"store/postgresstore":           {"PostgreSQL"},
+	"store/mysqlstore":              {"MySQL"},
+	"store/zkstore":                 {"ZooKeeper"},
 	"store/etcdstore":               {"etcd"},
-	"store/kvstore":                 {"kubernetes", "s3", "mongodb"},
-	"store/k8sstore":                {"kubernetes"},
-	"store/s3store":                 {"s3"},
-	"store/mongostore":              {"mongodb"},
+	"store/kvstore":                 {"Kubernetes", "S3", "MongoDB"},
+	"store/k8sstore":                {"Kubernetes"},
+	"store/s3store":                 {"S3"},
+	"store/mongostore":              {"MongoDB"},
 }
 
-// TestDoctorChecks checks that the docs list the checks in the code.
+// TestDoctorChecks checks that json.md lists the checks in the code.
 func TestDoctorChecks(t *testing.T) {
+	_, table, _ := strings.Cut(read(t, "docs/reference/json.md"), "## The doctor's checks")
+	table, _, _ = strings.Cut(table, "\n#")
+	listed := map[string][]string{}
+	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \| (.*) \|$`).FindAllStringSubmatch(table, -1) {
+		for _, m := range regexp.MustCompile("`([a-z-]+)`").FindAllStringSubmatch(row[2], -1) {
+			listed[row[1]] = append(listed[row[1]], m[1])
+		}
+	}
 	check := regexp.MustCompile(`Check(?::| =) +"([a-z-]+)"`)
 	checks := map[string]bool{}
 	for _, name := range files(t, "*.go") {
 		if !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "cmd/holdfast/internal/cli/") {
 			for _, m := range check.FindAllStringSubmatch(read(t, name), -1) {
-				pages := storePages[path.Dir(name)]
-				if pages == nil {
+				rows := storeRows[path.Dir(name)]
+				if rows == nil {
 					checks[m[1]] = true
 				}
-				for _, page := range pages {
-					if !strings.Contains(read(t, "docs/stores/"+page+".md"), "`"+m[1]+"`") {
-						t.Errorf("docs/stores/%s.md does not list the check %s", page, m[1])
+				for _, row := range rows {
+					if !slices.Contains(listed[row], m[1]) {
+						t.Errorf("docs/reference/json.md does not list the check %s for %s", m[1], row)
 					}
 				}
 			}
 		}
 	}
-	_, guide, _ := strings.Cut(read(t, "docs/guides/doctor.md"), "## Checks")
 	named := map[string]bool{}
-	for _, m := range regexp.MustCompile("(?m)^\\| ((?:`[a-z-]+`(?:, )?)+)").FindAllStringSubmatch(guide, -1) {
-		for name := range strings.SplitSeq(m[1], ", ") {
-			if name = strings.Trim(name, "`"); name != "" {
-				named[name] = true
-			}
-		}
+	for _, name := range slices.Concat(listed["All stores"], listed["SQLite"], listed["Redis"], listed["Redlock"]) {
+		named[name] = true
 	}
 	if len(checks) == 0 || !maps.Equal(checks, named) {
-		t.Errorf("docs/guides/doctor.md lists %v, want %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
+		t.Errorf("docs/reference/json.md lists %v, want %v", slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(checks)))
 	}
 }
 
