@@ -9,7 +9,7 @@ import sys
 import time
 import types
 import warnings
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from unittest import mock
 
 from test_nested import WithAStore
@@ -164,6 +164,28 @@ class PlainBlocks(Case):
             self.assertRaises(holdfast.LostError, next, suspended)
             self.assert_held(second)
 
+    def test_suspended_generator_shares_its_lease_only_with_its_own_code(self) -> None:
+        @contextlib.contextmanager
+        def wrapped() -> Iterator[holdfast.Lease]:
+            with LOCK as lease:
+                yield lease
+
+        def rows(lock: contextlib.AbstractContextManager[holdfast.Lease]) -> Iterator[bool]:
+            with lock as lease:
+                while True:
+                    yield LOCK(holdfast.current_lease)() is lease
+
+        for lock in (LOCK, wrapped()):
+            with contextlib.closing(rows(lock)) as suspended:
+                self.assertTrue(next(suspended))
+                with self.assertRaises(holdfast.Error) as caught, LOCK:
+                    pass
+                self.assertEqual(caught.exception.code, "deadlock")
+                self.assertNotIn("reentrant", str(caught.exception))
+                self.assertTrue(next(suspended))
+        with wrapped() as outer, LOCK as inner:
+            self.assertIs(inner, outer)
+
     def test_inner_blocks_leave_room_for_the_other_leases_in_a_report_of_waits(self) -> None:
         with holdfast.lock("first") as first, contextlib.ExitStack() as stack:
             for _ in range(holdfast._block.MAX_WITHIN + 1):
@@ -236,6 +258,18 @@ class AsynchronousBlocks(Case):
 
         with LOCK, self.assertRaisesRegex(holdfast.Error, "wait for itself"):
             asyncio.run(work())
+
+    async def test_suspended_generator_shares_its_lease_only_with_its_own_code(self) -> None:
+        async def rows() -> AsyncIterator[holdfast.Lease]:
+            async with LOCK:
+                yield LOCK(holdfast.current_lease)()
+
+        async with contextlib.aclosing(rows()) as suspended:
+            await anext(suspended)
+            with self.assertRaisesRegex(holdfast.Error, "wait for itself"), LOCK:
+                pass
+        async with contextlib.asynccontextmanager(rows)() as outer, LOCK as inner:
+            self.assertIs(inner, outer)
 
     async def test_ten_tasks_that_outlast_their_block_take_turns(self) -> None:
         count = 0

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from ._errors import Error, HeldError, LostError
 from ._fence import fencing_tasks
 from ._fork import at_fork
+from ._generators import is_running
 from ._green import child_greenlet
 from ._session import Loop, post, running_loop
 from ._store import Store
@@ -59,6 +60,7 @@ class Block:
         self.outer: Block | None = None
         self.thread, self.loop = threading.get_ident(), running_loop()
         self.task = _current_task(self.loop)
+        self.generator: int | None = None  # see owning_generator
         self._canceled: asyncio.Task[Any] | None = None  # the block's task, once a loss has canceled it
         self._spared: asyncio.Task[Any] | None = None  # the same, once a fence has delayed that
         self._keys: list[tuple[Store, str]] = []
@@ -159,7 +161,9 @@ def shareable_lease(store: Store, names: list[str]) -> "Lease | None":
         same_caller = (block.thread, block.task) == caller and not lease._inherited()
         exclusive = lease._kind not in ("read", "permit")
         if same_caller and exclusive and lease.tokens.keys() >= set(names):
-            return lease
+            # While a generator is suspended, its thread may do unrelated work, such as a pool's next job.
+            suspended = block.generator is not None and not is_running(block.generator)
+            return None if suspended else lease
     return None
 
 

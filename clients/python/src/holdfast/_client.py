@@ -88,6 +88,8 @@ class Client:
         * Explicit calls of acquire never share it, and an inner block cannot release or detach it.
         * An inner block has no events, and its options have no effect. A loss cancels it only if the
           outermost block uses ``async with``. If that block has several names, use ``lease.tokens``.
+        * A block in a generator shares it only with the code that the generator calls, and not with its
+          consumer. That includes a pytest fixture, but not a context manager.
         * A generator's inner block that outlasts the outer one runs without the lock, and raises LostError
           at its end.
         * Fence an inner block on the outer block's connection. Another one would wait forever for the outer
@@ -118,6 +120,9 @@ class Client:
 
         A block that raises an exception counts as a failed attempt. After the last one, callers get an
         Error with the code "exhausted".
+
+        The end of the block waits until the outcome is recorded, for up to two TTLs in an outage. An
+        interrupt or a cancellation ends that wait, and the agent keeps trying.
         """
         return self._lock(name, {"kind": "once", "schedule": schedule, "attempts": attempts}, options)
 
@@ -137,7 +142,8 @@ class Client:
         """Return a lock that takes over a mutex from Lease.detach, with its name and token.
 
         A handle works once. LostError is raised if it was used, or if its lock has expired or was released.
-        The default ``ttl`` is that of the detached lease.
+        The default ``ttl`` is that of the detached lease. A shorter one applies only once the lock's
+        remaining time has passed.
         """
         if not isinstance(handle, str):
             raise TypeError(f"the handle must be the string from detach, not {type(handle).__name__}")

@@ -28,6 +28,7 @@ from ._block import Block, InnerBlock, Permits, enclosing, refuse_nested, sharea
 from ._clock import now
 from ._errors import Error, HeldError
 from ._escape import warn_of_stream
+from ._generators import owning_generator
 from ._lease import Lease
 from ._own import LONG_WAIT, own_holds, remember
 from ._report import warn_once
@@ -226,6 +227,7 @@ class Lock:
         if not isinstance(block, InnerBlock):
             await self._fill(block.lease, self._spec, loop)
             block.lease._in_block = True
+            block.generator = owning_generator(frame)
         block.enter(loop)
         self._blocks[block] = frame
         self._frames.setdefault(frame, []).append(block)
