@@ -62,11 +62,19 @@ func blocks(doc, language string) []string {
 	return found
 }
 
+// codeOfBlocks returns the files from which a page may quote: the tests and the example programs.
+func codeOfBlocks(t *testing.T) []string {
+	t.Helper()
+	return slices.DeleteFunc(files(t, "*.go"), func(name string) bool {
+		return !strings.HasSuffix(name, "_test.go") && !strings.HasPrefix(name, "examples/")
+	})
+}
+
 // TestGoBlocks checks that each Go block appears in a compiled file, ignoring
 // indentation and comments.
 func TestGoBlocks(t *testing.T) {
 	var code strings.Builder
-	for _, name := range files(t, "*_test.go") {
+	for _, name := range codeOfBlocks(t) {
 		code.WriteString(normalize(read(t, name)))
 	}
 	n := 0

@@ -14,7 +14,7 @@ import (
 // TestGoBlocks also accepts an example without an output comment, which is only compiled.
 func TestGuideExamplesAreRun(t *testing.T) {
 	tests := map[string]string{}
-	for _, name := range files(t, "*_test.go") {
+	for _, name := range codeOfBlocks(t) {
 		tests[name] = normalize(read(t, name))
 	}
 	n := 0
@@ -35,7 +35,7 @@ func TestGuideExamplesAreRun(t *testing.T) {
 }
 
 // isRun reports whether block is in a function that is run. tests has the normalized text of
-// each test file.
+// each file of codeOfBlocks.
 func isRun(t *testing.T, tests map[string]string, block string) bool {
 	for name, text := range tests {
 		if !strings.Contains(text, block) {

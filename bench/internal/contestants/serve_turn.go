@@ -103,7 +103,7 @@ func workUntil(sleeper *delay.Sleeper, end time.Time) error {
 	return nil
 }
 
-// sell is the sale of docs/guides/library.md. Without a lease, its commands are not fenced.
+// sell is the sale of examples/httpservice. Without a lease, its commands are not fenced.
 func (l *loop) sell(ctx context.Context, rdb *redis.Client, lease fence.Lease, key string) error {
 	command := func(name string, args ...any) *redis.Cmd {
 		if lease == nil {

@@ -1,15 +1,14 @@
 //go:build unix
 
-package docs
+package main
 
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -19,82 +18,13 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
-	"github.com/holdfast-go/holdfast/fence/redisfence"
-	"github.com/holdfast-go/holdfast/monitor/slogmonitor"
-	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-// This file runs the service of guides/library.md on Redis.
-
-func sell(ctx context.Context, locks *holdfast.Client, rdb *redis.Client, item string) (started, sold bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute) // limits the work
-	defer cancel()
-	if n, err := rdb.Exists(ctx, "stock:"+item).Result(); n == 0 {
-		return false, false, err // an unknown item must not get a key for its tokens
-	}
-	mutex := locks.Mutex("lock:item:"+item, &holdfast.MutexOptions{Wait: 5 * time.Second})
-	err = mutex.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
-		started = true
-		stock, err := redisfence.Do(ctx, rdb, lease, "GET", "stock:"+item).Int()
-		if err != nil && !errors.Is(err, redis.Nil) { // a missing key counts as 0
-			return err
-		}
-		if stock <= 0 {
-			return nil
-		}
-		err = redisfence.Do(ctx, rdb, lease, "SET", "stock:"+item, stock-1).Err()
-		sold = err == nil
-		return err
-	})
-	return started, sold, err
-}
-
-func sellHandler(locks *holdfast.Client, rdb *redis.Client) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		started, sold, err := sell(r.Context(), locks, rdb, r.PathValue("item"))
-		switch {
-		case sold: // the guard accepted the write, so it stands even after ErrLost
-			fmt.Fprintln(w, "sold")
-		case err == nil:
-			http.Error(w, "sold out", http.StatusConflict)
-		case !started && errors.Is(err, holdfast.ErrHeld):
-			http.Error(w, "busy, try again", http.StatusServiceUnavailable)
-		case !started: // an outage, a deadline, a missing permission or an invalid name
-			slog.Error("lock", "error", err)
-			http.Error(w, "nothing was sold", http.StatusServiceUnavailable)
-		default:
-			slog.Error("sell", "error", err)
-			http.Error(w, "the sale was not confirmed", http.StatusInternalServerError)
-		}
-	}
-}
-
-func serve(ctx context.Context, listener net.Listener, storeURL string, rdb *redis.Client) error {
-	locks, err := holdfast.Open(ctx, storeURL, &holdfast.Options{
-		Monitors: []holdfast.Monitor{slogmonitor.New(nil)}, // logs failed renewals and lost locks
-	})
-	if err != nil {
-		return err
-	}
-	mux := http.NewServeMux()
-	mux.Handle("POST /sell/{item}", sellHandler(locks, rdb))
-	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
-
-	failed := make(chan error, 1)
-	go func() { failed <- server.Serve(listener) }()
-	select {
-	case err = <-failed:
-	case <-ctx.Done():
-	}
-
-	// Let the requests finish and release their locks, and then close the client.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second)
-	defer cancel()
-	return errors.Join(err, server.Shutdown(ctx), locks.Close(ctx))
-}
+// The example must make none of the mistakes that a client warns of.
+func TestMain(m *testing.M) { os.Exit(testutil.RunWithoutWarnings(m)) }
 
 func dataClient(t *testing.T, addr string) *redis.Client {
 	rdb := redis.NewClient(&redis.Options{Addr: addr, ReadTimeout: testutil.Timeout})
