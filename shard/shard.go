@@ -103,6 +103,9 @@ func (g *Group) Held(i int) (*holdfast.Lease, bool) {
 //
 // Run outlasts outages of the store and the loss of its locks. If it finds that the store has lost
 // its permit, it stops its shards, and waits two intervals for the other workers to do the same.
+// With the default interval, each worker then stops within 2 s and starts again about 6 s later. A
+// worker that is cut off or slow to stop may still overlap with the shard's next worker.
+//
 // In the end, Run stops all calls of fn, waits for them, leaves the group and returns:
 //
 //   - ctx.Err() when ctx ends;

@@ -3,7 +3,8 @@
 //
 // Use [Jobs] for jobs with a cron expression. [Func] and [Wrap] also work on a quorum, but do not
 // know the schedule. They need punctual starts and clocks within 30 seconds of each other, or
-// else [Options.AtLeast], as "@every" does. docs/guides/schedulers.md has the details.
+// else [Options.AtLeast], as "@every" does. They may skip ticks that are less than 50 ms apart.
+// docs/guides/schedulers.md has the details.
 package cronlock
 
 import (

@@ -46,7 +46,8 @@ type LockerOptions struct {
 //
 // The machines need the same schedule, clocks within 30 seconds of each other, and starts that are
 // less than a second late, so prefer [Jobs]. Give each job a name of its own with gocron.WithName,
-// because the default is the name of its function.
+// because the default is the name of its function. Ticks that are less than 50 ms apart may be
+// skipped.
 type Locker struct {
 	prefix string
 	log    *slog.Logger
