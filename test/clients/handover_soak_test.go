@@ -33,7 +33,7 @@ func TestTasksThatAdoptRunAlthoughOneBlocksTheirLoop(t *testing.T) {
 	}
 }
 
-// exportsPrelude has what the guide's example leaves to its reader.
+// exportsPrelude has what the recipe leaves to its reader.
 const exportsPrelude = `import holdfast as locks, holdfast, os, pathlib, time
 
 def write_export():
@@ -90,7 +90,7 @@ func TestDjangoViewHandsItsLockToACeleryTask(t *testing.T) {
 const plannedPrelude = `import holdfast as locks, holdfast
 from planned import attempt as write_export, attempt as write_index`
 
-// startCelery starts a worker for the guide's tasks, whose retries come at once.
+// startCelery starts a worker for the recipes' tasks, whose retries come at once.
 func startCelery(t *testing.T) *site {
 	s, _ := newHostSite(t)
 	s.env = append(s.env, "BROKER="+redistest.Start(t, redistest.Spec{}).URL())
@@ -141,7 +141,7 @@ func TestCeleryTaskThatLocksByNameOutlastsAFailureAndACrash(t *testing.T) {
 	}
 }
 
-func TestExamplesOfTheNodeGuideRunInBullMQ(t *testing.T) {
+func TestNodeRecipesRunInBullMQ(t *testing.T) {
 	t.Parallel()
 	// Retries come at once, and BullMQ notices a dead worker soon.
 	hurried := strings.NewReplacer("backoff: 60_000", "backoff: 50", "}, { connection }", "}, workerOptions", "}), { connection }", "}), workerOptions")

@@ -4,7 +4,6 @@ package clients
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -107,15 +106,13 @@ func TestExamplesOfTheNodeGuideRun(t *testing.T) {
 	s.env = append(s.env, "DATABASE_URL="+database)
 	pgtest.Exec(t, database, "CREATE TABLE invoices AS SELECT 42 AS id, false AS paid")
 	s.linkNodePackages()
-	needsFramework := func(block string) bool { return strings.HasPrefix(block, "// ") } // The soak runs those.
-	examples := slices.DeleteFunc(s.nodeExamples("docs/guides/node.md"), needsFramework)
-	servertest.WriteFile(t, s.dir, "guide.mjs", append(examples, usesOfTheNodeGuide)...)
+	servertest.WriteFile(t, s.dir, "guide.mjs", append(s.nodeExamples("docs/guides/node.md"), usesOfTheNodeGuide)...)
 	servertest.WriteFile(t, s.dir, "readme.mjs", s.nodeExamples("clients/node/README.md")...)
 	out := s.run("node guide.mjs; node readme.mjs")
 	if strings.Count(out, "fencing token: 1") != 3 || !strings.Contains(out, "released report") {
 		t.Errorf("want three tokens and an event in:\n%s", out)
 	}
-	if want := "added sock\norder confirmed\nreceipt sent"; !strings.Contains(out, want) {
+	if want := "added sock\norder confirmed\nreceipt sent\nexporting"; !strings.Contains(out, want) {
 		t.Errorf("want %q in:\n%s", want, out)
 	}
 	if got := pgtest.Exec(t, database, "SELECT count(*) FROM invoices, holdfast_fence WHERE paid AND name = 'lock:invoice:42'"); got != "1" {

@@ -28,19 +28,21 @@ func TestExamplesOfThePythonGuideRunInTheirFrameworks(t *testing.T) {
 			servertest.WriteFile(t, s.dir, file, prelude, block)
 		}
 	}
-	servertest.WriteFile(t, s.dir, "api.py", prelude, s.namedExample("api.py"))
+	for _, file := range []string{"api.py", "exports.py"} { // These are in the recipes.
+		servertest.WriteFile(t, s.dir, file, prelude, s.namedExample(file))
+	}
 	s.run("python3 -m unittest guide_frameworks")
 }
 
 // namedExample returns the Python or Node example that begins with the name of a file.
 func (s *site) namedExample(file string) string {
 	python := slices.Concat(s.pythonExamples("docs/guides/python.md"), s.pythonExamples("docs/recipes/python.md"))
-	for _, block := range slices.Concat(python, s.nodeExamples("docs/guides/node.md")) {
+	for _, block := range slices.Concat(python, s.nodeExamples("docs/recipes/node.md")) {
 		if first, _, _ := strings.Cut(block, "\n"); first == "# "+file || first == "// "+file {
 			return block
 		}
 	}
-	s.Fatalf("no guide has the example %s", file)
+	s.Fatalf("no guide or recipe has the example %s", file)
 	return ""
 }
 

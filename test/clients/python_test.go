@@ -34,7 +34,7 @@ func TestExamplesOfThePythonGuideRun(t *testing.T) {
 		python3 guide.py; python3 readme.py; sql 'SELECT name, paid FROM holdfast_fence, invoices'`)
 	for want, n := range map[string]int{
 		"fencing token: 1": 5, "a test has taken it away": 1, "released lock:invoice:43": 1, "added hat": 1,
-		"order confirmed\nreceipt sent": 1, "('lock:invoice:42', 1)": 1,
+		"exporting": 1, "order confirmed\nreceipt sent": 1, "('lock:invoice:42', 1)": 1,
 	} {
 		if strings.Count(out, want) != n {
 			t.Errorf("want %q %d times in:\n%s", want, n, out)

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -103,7 +104,8 @@ func (s *recipeService) installPythonRecipes() {
 func (s *recipeService) installNodeRecipes() {
 	s.linkNodePackages()
 	s.run(`cp "$ROOT/test/clients/testdata/recipes/replica.mjs" .`)
-	page := strings.Join(s.nodeExamples("docs/recipes/node.md"), "\n")
+	needsBullMQ := func(block string) bool { return strings.HasPrefix(block, "// ") } // TestNodeRecipesRunInBullMQ runs those.
+	page := strings.Join(slices.DeleteFunc(s.nodeExamples("docs/recipes/node.md"), needsBullMQ), "\n")
 	page = regexp.MustCompile(`(?m)^(async )?function `).ReplaceAllString(page, "export $0")
 	servertest.WriteFile(s, s.dir, "page.mjs", page)
 	servertest.WriteFile(s, s.dir, "brief_page.mjs", strings.ReplaceAll(page, "maxHoldMs: 300_000", fmt.Sprint("maxHoldMs: ", briefHold.Milliseconds())))

@@ -1,4 +1,4 @@
-// Runs the BullMQ examples of the Node guide, which the test has copied to the working directory.
+// Runs the BullMQ examples of the Node recipes, which the test has copied to the working directory.
 
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";

@@ -1,4 +1,4 @@
-"""A Django project around exports.py, which the test copies from the Python guide."""
+"""A Django project around exports.py, which the test copies from the Python recipes."""
 
 import logging
 import os
