@@ -1,8 +1,22 @@
 #!/usr/bin/env bash
 # Builds an archive of the command, its SBOM, a wheel and an npm tarball for each system, the Node client,
-# deb and rpm packages for Linux, and their checksums. docs/releasing.md describes the variables.
+# deb and rpm packages for Linux, and their checksums.
 #
 #   SYSTEMS=linux/amd64 scripts/release.sh
+#
+# It installs its tools into build/, and replaces the Holdfast archives and packages in RELEASE_DIR.
+#
+#   SYSTEMS            GOOS/GOARCH pairs, separated by spaces; by default all that are supported
+#   VERSION            the version in the file names and in holdfast version, such as v1.2.3+1; by
+#                      default that of scripts/version.sh. It is required outside a git clone.
+#   MAINTAINER         the packages' maintainer field; by default "Holdfast maintainers"
+#   RELEASE_DIR        the output directory; by default build/release
+#   SOURCE_DATE_EPOCH  the time of all files; by default the commit's time
+#
+# Each package and archive also has man pages, shell completions, the licenses, the manual, the
+# Prometheus alerts and the failover script for Sentinel. A .cdx.json file lists the modules in each
+# system's command. To install the wheel on FreeBSD, first rename it so that it ends in a tag from
+# pip debug --verbose.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
@@ -14,7 +28,7 @@ supported=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windo
 # that its links work.
 documents() {
   local dir=$work/documents
-  mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING,SECURITY}.md "$dir" &&
+  mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING,RELEASING,SECURITY}.md "$dir" &&
     cp --parents monitor/prommonitor/alerts.yml scripts/sentinel-failover.sh "$dir" &&
     find docs -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents -t "$dir" {} + &&
     find bench clients cmd console driver examples internal scheduler store test -name node_modules -prune -o \( -name README.md -o -name FORMATS.md -o -name openapi.yaml \) -exec cp --parents -t "$dir" {} + &&

@@ -1,6 +1,21 @@
 #!/usr/bin/env bash
 # Prints the version of the clone in the current directory: the tag of its commit, or else the last
-# release with a suffix that grows with each commit.
+# release with a suffix that grows with each commit. These are the versions after v1.2.3, in order:
+#
+#   Built from                              Command, deb, rpm, wheel   npm
+#   the release                             1.2.3                      1.2.3
+#   a client's source, without the command  1.2.3+source               1.2.4-0
+#   a later commit                          1.2.3+TIME.COUNT.gHASH     1.2.4-0.TIME.COUNT.gHASH
+#
+# The last release is the higher of the last tag and the last line of test/compat/RELEASES. TIME is
+# the commit's time, and COUNT is the number of commits. The version ends in .dirty if tracked files
+# have changed. npm ignores what follows a +, so npm's versions are pre-releases of the next patch.
+#
+# go install knows only tags. In a clone without tags, the installed command has Go's version for
+# the commit, which starts with v0.0.0-.
+#
+# A gate test derives the versions of the clients' sources from RELEASES. make release-check
+# AREA=packages checks the order of all versions with pip, npm, dpkg and rpm.
 set -euo pipefail
 
 tags=(git describe --tags --match 'v[0-9]*') dirty=''

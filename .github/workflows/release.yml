@@ -1,4 +1,4 @@
-# Publishes the version of a tag. docs/releasing.md lists what the owner must set up first.
+# Publishes the version of a tag. RELEASING.md lists what the owner must set up first.
 #
 # The image goes first, because npm and PyPI never take a version twice. npm is next, because it
 # has more reasons to refuse a package. A job that has failed can be run again.

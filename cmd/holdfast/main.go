@@ -3,6 +3,22 @@
 //	holdfast run nightly-report -- ./report.sh
 //
 // Run "holdfast help" for the commands and their flags.
+//
+// # Programs that cannot start
+//
+// If one machine cannot start a scheduled job, another machine runs the tick. But a shell that
+// starts and then fails has made an attempt. So if a crontab's command is one program with a
+// path, holdfast cron checks that program first.
+//
+// # Jobs on Windows
+//
+//   - holdfast cron does not run on Windows, apart from --check.
+//   - Holdfast supplies echo. For other built-in commands and for shell syntax, use -- cmd /C
+//     COMMAND; -c is not available.
+//   - The arguments of a .bat or .cmd file are quoted for cmd.exe. A line break or a second % is
+//     an error, because quotes do not protect them.
+//   - A job gets Ctrl-Break in place of SIGTERM. Processes that it leaves in the background are
+//     killed when it exits.
 package main
 
 import (

@@ -195,7 +195,7 @@ func TestDoctorChecks(t *testing.T) {
 	}
 }
 
-// TestDependencies checks that the page on dependencies and test/README.md together list
+// TestDependencies checks that CONTRIBUTING.md and test/README.md together list
 // exactly the direct requirements of go.mod.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
@@ -205,7 +205,7 @@ func TestDependencies(t *testing.T) {
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
 	_, ofTests, _ := strings.Cut(read(t, "test/README.md"), "## Dependencies of the tests")
-	_, ofPrograms, _ := strings.Cut(read(t, "docs/reference/dependencies.md"), "## Modules")
+	_, ofPrograms, _ := strings.Cut(read(t, "CONTRIBUTING.md"), "## Modules")
 	for _, r := range row.FindAllString(ofPrograms+ofTests, -1) {
 		if !required[r] {
 			t.Errorf("%s is listed as a dependency, but go.mod does not require it directly", r)
@@ -213,6 +213,6 @@ func TestDependencies(t *testing.T) {
 		delete(required, r)
 	}
 	for r := range required {
-		t.Errorf("neither docs/reference/dependencies.md nor test/README.md has a row that starts with %s", r)
+		t.Errorf("neither CONTRIBUTING.md nor test/README.md has a row that starts with %s", r)
 	}
 }
