@@ -68,6 +68,12 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 // or reserved for a waiter in the store's queue. It makes one attempt and does not queue
 // behind other goroutines. On SQL servers and Redlock, it waits for up to a second if a free
 // lock is being left to a waiter that has been overtaken.
+//
+// TryLock, and so holdfast run --no-wait, can fail on a free lock just after another call has
+// given up, usually for a few milliseconds. The other call leaves the queue in the background, so
+// that a cancellation never waits for the store.
+//
+// If a call must succeed on a free lock, use [Mutex.Lock] with a short Wait instead.
 func (m *Mutex) TryLock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		return m.client.engine.TryLock(ctx, key, cfg)

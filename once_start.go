@@ -177,6 +177,9 @@ func (s *starter) standByEnded() *HeldError {
 
 // recordStart writes the record of a new run. The compare-and-set, not the lock, is what limits
 // the runs, so that also holds for a caller that has lost its lock.
+//
+// Only one caller runs, even if another has lost the lock without noticing. AtLeast would not do,
+// because SQLite frees the lock of a dead process.
 func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
 	last, err := s.records.Get(ctx, s.Name(), patience())

@@ -120,6 +120,10 @@ type MutexOptions struct {
 	// all clients. Each call has its own place in the store's queue, and TryLock does not
 	// overtake one. Calls without Fair, and other libraries, may still get the lock in between.
 	// A quorum has no queue and returns ErrInvalid.
+	//
+	// A waiter that the queue has dropped, as after a pause, joins it again at the back. On SQL
+	// servers, the waiter gets its old position back if it returns within a minute. On Redis, it
+	// does so if it had only lost its connection.
 	Fair bool
 
 	// NoHandoff makes every Unlock release the lock in the store. By default, for 10 ms

@@ -22,6 +22,9 @@ const (
 // of arrival, so a call for many permits holds back later calls for few.
 //
 // Every lease has its own token, but a resource cannot use the tokens to enforce the limit.
+//
+// A name is either a semaphore or another kind of lock. Making them wait for each other would
+// hide a mistake, and other libraries would not take part.
 type Semaphore struct {
 	lock Mutex
 }
@@ -57,6 +60,9 @@ type SemaphoreOptions struct {
 //
 // All callers must give the same limit. The store remembers it only while someone holds or
 // waits for permits, so a semaphore needs no setup and no cleanup.
+//
+// To change the limit in a rolling upgrade, change the name as well. Both semaphores then grant
+// permits until the old callers are gone.
 func (c *Client) Semaphore(name string, limit int, o *SemaphoreOptions) *Semaphore {
 	if o == nil {
 		o = new(SemaphoreOptions)
@@ -115,12 +121,18 @@ func (s *Semaphore) Limit() int { return s.permits(0).limit }
 //
 // Otherwise a context that already holds permits acquires more, like any other. Holders that
 // all wait for more can wait forever, so ask for everything in one call.
+//
+// Background work waits for the permits of its caller, instead of failing with ErrDeadlock, if its
+// context comes from [WithoutLeases].
 func (s *Semaphore) Acquire(ctx context.Context, n int) (*Lease, error) {
 	return s.permits(n).Lock(ctx)
 }
 
 // TryAcquire acquires n permits if that many are free and no waiting call needs them.
 // Otherwise it returns a [*HeldError].
+//
+// On ZooKeeper, if many new processes need one semaphore at once, let them wait instead. A new
+// client's refused TryAcquire reserves its permits for a few round trips.
 func (s *Semaphore) TryAcquire(ctx context.Context, n int) (*Lease, error) {
 	return s.permits(n).TryLock(ctx)
 }

@@ -13,6 +13,14 @@ import (
 // When a store's data is erased or replaced, a held lock looks free, but its holder works on until
 // its deadline. A client that was waiting can tell, and then holds off: all its calls for the name
 // stay out until that deadline has certainly passed, or until the store admits a recheck.
+//
+// A waiter does not stay out in these cases. Package redisstore lists further ones.
+//   - Only the holder's key, node or SQLite row is deleted. That looks like a release.
+//   - An operator has run holdfast unlock --now, which never counts as a loss of data.
+//   - The restored data still has the lock, and the lock is then released. On SQLite and etcd,
+//     the waiter stays out even then.
+//   - The holder had finished its work, and only AtLeast kept the lock. A waiter further back in
+//     the queue may not have learned of a brief AtLeast, and is then delayed all the same.
 
 // holdOffs has the names whose holds have vanished.
 type holdOffs struct {

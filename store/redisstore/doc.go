@@ -50,4 +50,132 @@
 // fails over. A holder notices at its next renewal, and a second client may acquire the
 // lock before then. Locks expire by the server's wall clock, so a clock step changes
 // their expiry.
+//
+// # Waiters after a loss of data
+//
+// A waiter that notices a loss of data stays out: it does not take the lock until the last holder
+// must have stopped. A waiter usually stops staying out within a second once the erased mutex or
+// writer has been released, or another client has acquired the lock. The waiter stays out for the
+// whole time if that release got no reply at first, as when the server hangs before it loses its
+// data.
+//
+// Ordinary restarts and failovers of Redis lose writes, and such a loss can look like a release.
+// So even a waiter can become a second holder in these cases:
+//   - Another client has acquired the lock before the waiter has noticed the loss.
+//   - Redis has loaded a snapshot that has the lock but lacks its renewals, so that the lock has
+//     expired.
+//   - The server has come back empty after an outage of more than 25 s. If another library held
+//     the lock, the limit is 3 s.
+//   - The waiter has missed a change of holder within the last second, and the earlier holder
+//     releases late. This happens only if the earlier lock was removed without its client's
+//     knowledge, or if a handle is released twice.
+//
+// # Data at a lock's key
+//
+// The client warns if the program keeps data at the key that is a lock's name. It checks the key
+// only at some releases, so a SET that overwrites the lock may cause no warning. Such a SET always
+// ends in ErrLost.
+//
+// # Proxies with several shards
+//
+// Stop the clients before you add a second shard. A client that has found a single server puts
+// unrelated locks into one script. This matters if the proxy forwards INFO and accepts keys of
+// several slots in one script.
+//
+// Keep the clocks of all shards and replicas synchronized. A client detects the failovers of only
+// one shard. After a failover of another shard, tokens may decrease by as much as the new master's
+// clock is behind.
+//
+// # Token counters
+//
+// With tokens=redisson, counters never expire, in any deployment. Every name leaves a key of about
+// 100 bytes, even a name that Java never uses.
+//
+// In a cluster, token_ttl also limits how long a counter protects a lock whose slot has moved.
+//
+// # Your own client
+//
+// Any client type of go-redis v9 works except redis.Ring, where two servers could grant one lock.
+// With v8 or another library, open a URL. Pass the client itself to [New], because a wrapper hides
+// some features.
+//
+// # Errors and connections
+//
+// Lock retries temporary refusals such as LOADING and READONLY, but not permanent ones such as
+// NOPERM. internal/rediserr/README.md says which are which.
+//
+// go-redis also logs connection failures to standard error, even if you use a URL. To silence those
+// logs, call Disable in github.com/redis/go-redis/v9/logging.
+//
+// A client has up to five connections per server. It opens more while requests hang, and up to ten
+// more under load if the server has plenty to spare. With Sentinel, add one connection for each
+// sentinel, and one more. A job of "holdfast cron" has two or three connections, and waits for room
+// on the server if INFO shows maxclients.
+//
+// # Redis Cluster
+//
+// A failed master's locks are available again after about twice cluster-node-timeout.
+//
+// While a slot moves:
+//
+//   - Read-write locks, semaphores and latches are refused. So are their renewals, and a long move
+//     loses their leases.
+//   - A free mutex that was used within token_ttl is unavailable until its token counter has moved.
+//     Lock waits, and TryLock returns ErrRefused.
+//   - With replicas, any lock that moves to a node without slots is refused.
+//
+// Set publish=both while you upgrade a cluster from Redis 6.2, or some waiters sleep until the TTL
+// ends. Holdfast announces releases with SPUBLISH on Redis 7 and later, and otherwise with PUBLISH.
+// Set publish=both also beside a Redisson that uses PUBLISH: one before 3.22, or with
+// shardedSubscriptionMode set to OFF. python-redis-lock's waiters always sleep until the TTL ends
+// in a cluster.
+//
+// # Waiting
+//
+// Waiters are normally served in order. Mutexes without Fair race for each release instead behind a
+// sharding proxy, without SUBSCRIBE, and in a cluster that uses PUBLISH.
+//
+// Other libraries do not join Holdfast's queue, so Holdfast pauses now and then to let them in,
+// even between Fair waiters. Those pauses do not help Redisson's fair lock.
+//
+// # A Sentinel failover without the script
+//
+// A client with a redis+sentinel URL pauses its requests during a plain SENTINEL FAILOVER, and
+// calls wait within their usual time limits. A client that starts during the failover, with a round
+// trip of about 100 ms or more to the sentinel that got the command, may still use the old master.
+//
+// Valkey's SENTINEL FAILOVER COORDINATED replies OK even if the sentinels' user on the servers
+// lacks +failover, as an ACL from before Valkey 9 does. The master does not change, and the
+// sentinels may put off an automatic failover for six minutes. Valkey's sentinel.conf lists the new
+// permissions.
+//
+// # The script sentinel-failover.sh
+//
+// The script exits with 1 if a check failed, a replica did not catch up within three seconds, the
+// sentinel refused, or no replica was promoted within four seconds. After a failover, it warns if
+// the old master does not replicate within five seconds. It ignores Ctrl-C once it has begun.
+//
+// With min-replicas-to-write or replicas, writes need a working replica, so leases can end while
+// one is missing. After the script, the old master is missing if it cannot log in. A replica that
+// stalls until the script aborts is missing until it has loaded a full copy.
+//
+// # URLs of other clients
+//
+// These parameters of go-redis have an effect. In their durations, a plain number counts seconds.
+//
+//   - addr adds a cluster node or sentinel. Without master_name, it makes redis:// a cluster.
+//   - master_name makes redis:// a list of sentinels. USER:PASSWORD@ then applies to them, and the
+//     default port is 6379.
+//   - skip_verify is the same as tls_insecure.
+//   - dial_timeout limits connecting to one address. The default is half of timeout.
+//   - db, username, password, client_name, conn_max_idle_time, conn_max_lifetime,
+//     conn_max_lifetime_jitter, idle_timeout and max_conn_age work as in go-redis.
+//
+// All others, such as read_timeout, protocol, pool_size and read_only, have no effect.
+//
+// The URLs of redis-py, ioredis and node-redis work too. Parameters that only tune these clients
+// have no effect, such as socket_timeout, health_check_interval, decode_responses, family and
+// connectTimeout. ssl_ca_certs or ssl_ca_path, ssl_certfile, ssl_keyfile, ssl_min_version and
+// ssl_cert_reqs work as in redis-py. The host name is checked unless ssl_cert_reqs=none turns off
+// all checks.
 package redisstore
