@@ -1,30 +1,3 @@
-// Package fence protects a resource from former holders of a lock.
-//
-// A process can pause, lose its lock, and then write as if it still held it. Only the
-// resource can reject that write. A guard stores the greatest fencing token that it has
-// seen for each lock name, and rejects smaller ones with [ErrStale].
-//
-// Send reads through the guard as well as writes. A guard learns of a new holder only
-// when that holder first uses it. After an unguarded read, the former holder can still
-// write, and the new holder then overwrites that update.
-//
-// Choose the guard by where the data is. The lock can be in any store.
-//
-//   - [SQL.Do] guards a transaction in PostgreSQL, MySQL, MariaDB or SQLite.
-//   - [SQL.CheckTx] guards a transaction of GORM, ent, go-zero, sqlx or bun.
-//   - [github.com/holdfast-go/holdfast/fence/pgxfence] guards a pgx transaction.
-//   - [github.com/holdfast-go/holdfast/fence/redisfence] guards Redis commands and scripts.
-//   - [Handler] guards an HTTP handler, and [Client] sends it the token.
-//   - [Memory.Run] and [SQL.Run] guard any function.
-//
-// Those calls are the writer's form, for the lease of a mutex or of a write lock. With a
-// read lock, use the reader's form, whose name starts with R, such as [SQL.RDo]. It rejects
-// only a token below that of a writer, so concurrent readers pass in any order. A writer's
-// token must not be below that of any writer or reader.
-//
-// A guard accepts the same token any number of times, so it does not detect repeated
-// requests. An invalid argument is reported as holdfast.ErrInvalid. This package links
-// no database driver.
 package fence
 
 import (
@@ -88,4 +61,7 @@ func FromEnv() (Lease, error) {
 // Raise the epoch when you move to another lock store, or when a store's tokens have
 // started again. Guards then accept the new holders and reject the remaining old ones.
 // The result does not fit a float64, so put it in JSON as a string.
+//
+// Listings of holders and runs, handles and HOLDFAST_HELD have the store's own tokens, without the
+// epoch. "holdfast unlock --token" accepts a token with or without the epoch.
 func WithEpoch(lease Lease, epoch uint8) Lease { return token.WithEpoch(lease, epoch) }

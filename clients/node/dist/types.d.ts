@@ -23,6 +23,22 @@ export interface Hold {
      * transaction of Prisma, Drizzle or Knex, a pg client, a mysql2 connection, or a function that runs a
      * statement and returns its rows. It throws StaleError if a later holder has been there, and else
      * LostError if the lease has ended. After any error, write nothing more, and roll back.
+     *
+     * If you catch an error and write on, nothing commits with the transaction of an ORM or query builder,
+     * or with a function. With a pg client or a mysql2 connection, the earlier writes are rolled back, but
+     * the later ones can commit. With something that is in no transaction, or that the fence does not
+     * accept, all writes can commit. On MySQL, the client warns of a function that prepares its statements.
+     *
+     * A failure in a savepoint or a nested block may undo only that part. On MySQL, the library may instead
+     * report that its savepoint is gone. The code "invalid" means that there is no transaction or no table,
+     * that the lease is a semaphore's, or that a MySQL server refuses savepoints.
+     *
+     * Fenced readers run one at a time. A read lease is checked only against writers, but locks the row
+     * too. On PostgreSQL above READ COMMITTED, and with MariaDB's innodb_snapshot_isolation, any concurrent
+     * fence can cause a serialization failure, so retry the transaction.
+     *
+     * All holders must use the same table, which Go's guard shares. The option table selects another than
+     * holdfast_fence, such as "app.tokens".
      */
     fence(transaction: object | ((statement: string) => unknown), options?: FenceOptions): Promise<void>;
 }

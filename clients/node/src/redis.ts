@@ -24,6 +24,20 @@ export interface Fencer {
  * Runs a command on one key through a client of ioredis or node-redis, and returns the reply as Redis
  * sends it. Use it for reads too, and only for reads with a read lease. Instead of running the command,
  * it throws LostError if the lease has ended, or StaleError if a later holder has used the key.
+ *
+ * The reply is that of a script: HGETALL gives a flat list, and SET gives OK. An integer is exact only
+ * below 2^53; beyond that, the call fails with the code "inexact" after the command has run. The command
+ * cannot block, and takes fewer than 8,000 arguments. If the library resends a command whose reply was
+ * lost, INCR can count twice, and StaleError can follow a first copy that has run.
+ *
+ * A read lease is checked only against writers. A lease on several names is "invalid", like a
+ * semaphore's; nest a lock for each name, always in the same order. On a cluster, a key with "}" needs a
+ * hash tag, or its tokens would be in another slot.
+ *
+ * For bytes, give ioredis a command such as "getBuffer", and use withTypeMapping in node-redis. A
+ * keyPrefix counts as part of the key, and works only if the full key has a hash tag, as in
+ * `app:{stock}:42`. Otherwise the call fails with "invalid"; pass a client without a prefix, and the full
+ * key.
  */
 export async function fenceRedis(
   lease: Hold,

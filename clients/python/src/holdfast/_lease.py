@@ -105,6 +105,28 @@ class Lease:
         and returns its rows. This raises StaleError if a later holder has been there, and else LostError
         if the lease has ended. After any error, write nothing more, and roll back.
         The table must exist; see fence_schema.
+
+        If you catch an error and write on, nothing commits with an ORM's transaction, a function, a
+        connection given to fence_async, or a cursor inside Django's atomic or psycopg's transaction. With
+        any other cursor, the earlier writes are rolled back, but the later ones can commit. With something
+        that is in no transaction, or that the fence does not accept, all writes can commit.
+
+        A failure in a savepoint or a nested block may undo only that part. On MySQL, the library may
+        instead report that its savepoint is gone. The code "invalid" means that there is no transaction or
+        no table, that the lease is a semaphore's, or that a MySQL server refuses savepoints.
+
+        Fenced readers run one at a time. A read lease is checked only against writers, but locks the row
+        too. On PostgreSQL above READ COMMITTED, and with MariaDB's innodb_snapshot_isolation, any
+        concurrent fence can cause a serialization failure, so retry the transaction.
+
+        All holders must use the same table, which Go's guard shares. The option table selects another than
+        holdfast_fence, such as "app.tokens".
+
+        The fence uses a Session's default database. With binds, pass
+        session.connection(bind_arguments={"mapper": Invoice}), with the model that you will write; under
+        asyncio, await that first. sqlite3 waits only 5 s for another transaction, unless connect has a
+        timeout. asyncpg keeps at most about 150 of the fence's statements for each connection, and the
+        other supported libraries keep none.
         """
         Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
 
@@ -117,6 +139,15 @@ class Lease:
 
         Use it for reads too, and only for reads with a read lease. Instead of running the command, this
         raises LostError if the lease has ended, or StaleError if a later holder has used the key.
+
+        The reply is that of a script: HGETALL gives a flat list, and SET gives OK. An integer is exact only
+        below 2^53; beyond that, the call fails with the code "inexact" after the command has run. The
+        command cannot block, and takes fewer than 8,000 arguments. If the library resends a command whose
+        reply was lost, INCR can count twice, and StaleError can follow a first copy that has run.
+
+        A read lease is checked only against writers. A lease on several names is "invalid", like a
+        semaphore's; nest a lock for each name, always in the same order. On a cluster, a key with "}" needs
+        a hash tag, or its tokens would be in another slot.
         """
         return FencedCommand(self, client, command, key, *args).run()
 
