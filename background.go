@@ -15,6 +15,10 @@ import (
 // parent's leases, so a call with it waits for those locks like any other caller.
 //
 // A holder that does wait for such a call waits for itself, and no deadlock is reported.
+//
+// The client warns of a reentrant call whose context comes from context.WithoutCancel. If the
+// holder waits for that call, as for a clean-up, the call is safe; pass [Lease.Context] to avoid
+// the warning.
 func WithoutLeases(parent context.Context) context.Context {
 	return leaselessContext{context.WithoutCancel(parent)}
 }

@@ -26,6 +26,8 @@ const MaxValueBytes = 4096
 //
 // The leader holds the [Mutex] of the same name, so its [Lease] has a fencing token and a
 // context that ends if it is deposed. It resigns with [Lease.Unlock].
+//
+// While a plain Mutex or another library holds that mutex, there is no leader.
 type Election struct {
 	lock Mutex
 }
@@ -250,6 +252,9 @@ func (e *Election) Leader(ctx context.Context) (Leader, error) {
 // done, the client is closed, or ElectionOptions.Patience runs out.
 //
 // The observers of one client share their requests.
+//
+// Observers notice a crashed leader only when its lock expires. After the store has lost its data,
+// they may miss the new leader for up to 35 s.
 func (e *Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
 	return func(yield func(Leader, error) bool) {
 		if err := e.check(ctx); err != nil {

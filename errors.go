@@ -44,6 +44,7 @@ var (
 	ErrExhausted = errors.New("no attempt left")
 	// ErrKind means that the value stored under the name is not a lock of this kind, or
 	// is a semaphore with another limit. See [LimitError].
+	// It can last for an hour after a leader has resigned, a latch has opened or a job was reset.
 	ErrKind = driver.ErrKind
 	// ErrUnavailable means that the store did not reply, or failed in a way that no
 	// other error describes.

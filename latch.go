@@ -77,6 +77,9 @@ func (l *Latch) CountDown(ctx context.Context) (remaining int, err error) {
 }
 
 // Clear opens the latch whatever its count, so that its waiters proceed.
+//
+// The waiters cannot tell that from the last count-down. The command "holdfast unlock --yes NAME"
+// does the same.
 func (l *Latch) Clear(ctx context.Context) error {
 	_, err := l.update(ctx, driver.ClearLatch, 0)
 	return wrapContext(ctx, "clear latch", l.Name(), err)

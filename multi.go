@@ -20,6 +20,8 @@ const MaxNames = 1000
 //
 // Every Multi acquires its names in byte order, so callers cannot deadlock each other,
 // whatever order they give. While a call waits for one name, it holds those before it.
+//
+// Each name takes one round trip. On Redis Cluster, the names need no common hash tag.
 type Multi struct {
 	client *Client
 	names  []string // sorted and distinct

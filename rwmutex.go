@@ -17,6 +17,9 @@ import (
 //
 // A [Mutex] of the same name excludes readers and writers. Only an RWMutex excludes the
 // read-write locks of Redisson and Curator, because they ignore a mutex.
+//
+// A program can therefore change from a Mutex while others still use one. On PostgreSQL and MySQL,
+// give that Mutex the option Fair, or it overtakes other waiters.
 type RWMutex struct {
 	read, write Mutex
 }

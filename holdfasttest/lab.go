@@ -17,6 +17,9 @@
 // In a testing/synctest bubble, timing is exact and a 30-second TTL elapses instantly.
 // Create and close the Lab inside the bubble. Outside a bubble the Lab runs in real
 // time, so use TTLs of a second or less.
+//
+// To test on a real store, set Dir in the options of sqlitestore to t.TempDir(). The Redis store
+// and redisfence also work on github.com/alicebob/miniredis, where FastForward expires a lock.
 package holdfasttest
 
 import (

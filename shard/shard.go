@@ -6,6 +6,15 @@
 // Rare states, such as a slow departure, are announced by holds on the semaphore GROUP/notices.
 // A wrong view of the group can spoil the balance, but not the exclusion, which is that of any
 // [holdfast.Mutex].
+//
+// Once the group has settled and no shard fails, the workers' shares differ by at most one shard. A
+// slow function does not delay the other shards. With Options.Retry, a worker on which all shards
+// fail leaves its share unserved. If an outage is too long for the TTL, the functions' contexts
+// end, and the group forms again when the store is back. All workers need the same number of
+// shards, because one key would otherwise belong to two shards.
+//
+// "holdfast show GROUP/7" names the holder of shard 7, and the console shows a group as one row.
+// The shards of a crashed worker count as served until their locks expire.
 package shard
 
 import (

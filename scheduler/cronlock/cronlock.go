@@ -53,6 +53,12 @@ func Wrap(locks *holdfast.Client, name string, o *Options, j cron.Job) cron.Job 
 // [cron.Recover] can handle it.
 //
 // Func sends no request. An invalid argument is logged as [holdfast.ErrInvalid] at each tick.
+//
+// Each tick has a lock of its own, such as report@07, which each machine names from its own clock.
+// Ticks are skipped while the previous run continues. With AtLeast, a crash does not free the job
+// earlier, except on SQLite. Redlock limits AtLeast to its max_ttl, and etcd rounds AtLeast up, to
+// at least two seconds. The error of a skip matches [holdfast.ErrHeld]. Any other error means that
+// perhaps no machine ran the tick.
 func Func(locks *holdfast.Client, name string, o *Options, fn func(ctx context.Context, lease *holdfast.Lease) error) cron.Job {
 	if o == nil {
 		o = new(Options)

@@ -60,6 +60,10 @@ func NewJobs(c *cron.Cron, locks *holdfast.Client) *Jobs {
 // describes spec, whose default zone is the scheduler's.
 //
 // Add sends no request, and reports an invalid argument or a repeated name as [holdfast.ErrInvalid].
+//
+// Add reads spec as Debian's cron does. That differs from the scheduler's own parser in two
+// ways. A job for 02:30 still runs when daylight saving time skips 02:30, and */2 in one day field
+// does not override the other day field.
 func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Context, run *holdfast.Run) error) (cron.EntryID, error) {
 	o = cmp.Or(o, new(JobOptions))
 	log := orDefault(o.Logger)

@@ -35,6 +35,7 @@ type ElectorOptions struct {
 // after each loss. It is safe for concurrent use.
 //
 // It does not keep a job from overlapping itself on the leader; use gocron.WithSingletonMode.
+// gocron does not tell an elector when a job ends, and ignores lockers if it has an elector.
 type Elector struct {
 	election *holdfast.Election
 	value    string
@@ -108,6 +109,8 @@ func (e *Elector) check() error {
 // returns fn's error, joined with the reason if the lease was lost.
 //
 // Name the job with gocron.WithName, because all such tasks have the same default name.
+//
+// If renewals fail, fn has a tenth of the TTL to return.
 func (e *Elector) Task(fn func(ctx context.Context, lease *holdfast.Lease) error) gocron.Task {
 	return gocron.NewTask(func(ctx context.Context) error {
 		t, err := e.startTask()

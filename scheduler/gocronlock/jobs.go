@@ -62,6 +62,14 @@ func NewJobs(s gocron.Scheduler, locks *holdfast.Client) *Jobs {
 // Add sends no request, and reports an invalid argument or a repeated name as [holdfast.ErrInvalid].
 // For a tick that does not run here, an AfterLockError listener gets the error of
 // [holdfast.Once.Start].
+//
+// The error of an ordinary skip matches [holdfast.ErrNotDue], and gocron's monitors count a Skip.
+// RunNow and WithStartImmediately run the current tick unless it has run already. To change a job,
+// remove it and add it again.
+//
+// Add reads spec as Debian's cron does. That differs from the scheduler's own parser in two
+// ways. A job for 02:30 still runs when daylight saving time skips 02:30, and */2 in one day field
+// does not override the other day field.
 func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Context, run *holdfast.Run) error, options ...gocron.JobOption) (gocron.Job, error) {
 	o = cmp.Or(o, new(JobOptions))
 	log := cmp.Or(o.Logger, slog.Default())

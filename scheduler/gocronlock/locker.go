@@ -48,6 +48,11 @@ type LockerOptions struct {
 // less than a second late, so prefer [Jobs]. Give each job a name of its own with gocron.WithName,
 // because the default is the name of its function. Ticks that are less than 50 ms apart may be
 // skipped.
+//
+// Each tick has a lock of its own, such as report@07, which each machine names from its own clock.
+// Ticks are skipped while the previous run continues. With AtLeast, a crash does not free the job
+// earlier, except on SQLite. Redlock limits AtLeast to its max_ttl, and etcd rounds AtLeast up, to
+// at least two seconds.
 type Locker struct {
 	prefix string
 	log    *slog.Logger
