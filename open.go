@@ -38,6 +38,42 @@ func Register(scheme string, open Opener) {
 // The program must import the store's package:
 //
 //	import _ "github.com/holdfast-go/holdfast/store/sqlitestore"
+//
+// # Passwords and files
+//
+// Holdfast first tries a password from a file or variable without surrounding white space and
+// quotes, and then as written.
+//
+// A pipe or a descriptor such as /dev/fd/63 is read only once.
+//
+// During a rotation, Holdfast keeps the last good value. That covers a file that is missing, empty
+// or cut off, a key that does not match its certificate, and a new password that the server
+// refuses.
+//
+// Certificates and keys are PEM or DER. A key must not be encrypted, except with PostgreSQL's
+// sslpassword. A file may have up to 4 MiB, in UTF-8, UTF-16 or Windows-1252, with a byte order
+// mark and any line endings. A leading ~/ is the home directory.
+//
+// # Several servers
+//
+// With several servers, Open, Ping and the command can take longer than timeout. Each server gets
+// the whole timeout, or two thirds of it on MySQL. To stop sooner, use the context or --wait.
+//
+// Holdfast tries every address of a host name. TLS verifies the name, not the address.
+//
+// # Placeholders
+//
+// The command warns of what looks like a pattern or a placeholder in a URL, but not of braces in a
+// Redis prefix or around a GUID. The warning goes to standard error, and the exit code does not
+// change.
+//
+// # Secrets in errors and output
+//
+// An error never quotes a malformed URL. Of a valid URL, output shows only the scheme, user, hosts,
+// path and the parameters that are known not to be secret. In a Redis URL, a user without a
+// password is masked too, because some clients put the password there.
+//
+// A password in place of a host, as in redis://PASSWORD, cannot be recognized.
 func Open(ctx context.Context, url string, o *Options) (*Client, error) {
 	open, cleanURL, err := findOpener(url)
 	if err != nil {

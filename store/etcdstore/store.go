@@ -1,16 +1,3 @@
-// Package etcdstore keeps locks in etcd 3.4 or later. Importing it registers the URL
-//
-//	etcd://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...][/PATH][?PARAMETERS]
-//
-// The parameters are prefix, timeout, password_file, tls, tls_ca, tls_cert, tls_key,
-// tls_server_name and tls_insecure. See docs/stores/etcd.md. With one address, the client replaces
-// a connection that stays silent after a timeout while a new one answers.
-//
-// Without a path, a name means the same lock as in "etcdctl lock" and
-// concurrency.NewMutex. With the path /locks, the name "a" means their "/locks/a".
-// Those mutexes also exclude the readers and writers of a [holdfast.RWMutex], and
-// the holders of a [holdfast.Semaphore].
-// Waiting clients are served in order of arrival, and tokens are etcd revisions.
 package etcdstore
 
 import (

@@ -1,13 +1,3 @@
-// Package k8sstore keeps locks in the Leases of a Kubernetes namespace. Importing it registers
-// the URL
-//
-//	kubernetes://[NAMESPACE][?PARAMETERS]
-//
-// and its short form k8s://. The parameters are kubeconfig, context, server, expiry and timeout.
-// In a pod none is needed, and the namespace defaults to the pod's. See docs/stores/kubernetes.md.
-//
-// A name that is a valid Lease name means the same lock as in the leader election of client-go,
-// which this package does not import.
 package k8sstore
 
 import (

@@ -1,9 +1,3 @@
-// Package kvstore builds a store with every kind of lock from a server that has only a
-// consistent read and a conditional write. The stores for Kubernetes, S3 and MongoDB use it.
-// It is for store authors, who implement [Backend] and test it with package kvtest.
-//
-// Each name has one record, with its latest token, its holds and its queue. An operation reads
-// the record, changes it, and writes it back unless another client has written it meanwhile.
 package kvstore
 
 import (

@@ -1,12 +1,3 @@
-// Package mongostore keeps locks in MongoDB 4.4 or later. Importing it registers the URLs
-//
-//	mongodb://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...][/DATABASE][?PARAMETERS]
-//	mongodb+srv://[USER[:PASSWORD]@]NAME[/DATABASE][?PARAMETERS]
-//
-// The parameters are those of MongoDB's drivers, and collection, timeout, password_file,
-// tls_ca, tls_cert, tls_key, tls_server_name and tls_insecure. See docs/stores/mongodb.md.
-//
-// Writes wait for a majority and reads are linearizable, whatever the URL or the client says.
 package mongostore
 
 import (

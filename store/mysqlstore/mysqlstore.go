@@ -1,16 +1,3 @@
-// Package mysqlstore keeps locks in a table in MySQL or MariaDB.
-//
-// Importing it registers the URL scheme mysql with [holdfast.Open]:
-//
-//	mysql://USER:PASSWORD@HOST:PORT/DATABASE?table=holdfast_locks&tls=true
-//	mysql://USER@/DATABASE?socket=/run/mysqld/mysqld.sock
-//
-// The scheme can also be mariadb, mysql2, trilogy, mysql+DRIVER or mariadb+DRIVER, and may follow
-// jdbc: or r2dbc:.
-//
-// A lock is a row that expires by the server's clock, so it survives a broken
-// connection. The first lock creates the tables; [Schema] returns the SQL for creating
-// them in advance. See docs/stores/mysql.md for all parameters and the server's settings.
 package mysqlstore
 
 import (

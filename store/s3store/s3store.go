@@ -1,10 +1,3 @@
-// Package s3store keeps locks in a bucket of Amazon S3, or of a compatible server that has
-// conditional writes. Importing it registers the URL
-//
-//	s3://[ACCESS_KEY[:SECRET_KEY]@]BUCKET[/PREFIX][?PARAMETERS]
-//
-// docs/stores/s3.md lists the parameters. What the URL leaves out comes from the usual AWS
-// variables, files and roles.
 package s3store
 
 import (

@@ -1,16 +1,3 @@
-// Package zkstore keeps locks in ZooKeeper 3.6 or later. It shares them with Curator's
-// InterProcessMutex, InterProcessReadWriteLock and InterProcessSemaphoreV2, kazoo's locks
-// and go-zookeeper's Lock.
-//
-// Importing the package registers the schemes zookeeper and zk with [holdfast.Open]:
-//
-//	zookeeper://[USER:PASSWORD@]HOST[:PORT][,HOST[:PORT]...][/PATH][?PARAMETERS]
-//
-// The parameters are session_timeout, timeout, password_file, tls, tls_ca, tls_cert,
-// tls_key, tls_server_name and tls_insecure. The lock NAME is the node PATH/NAME.
-//
-// A client's locks end with its ZooKeeper session. After a crash, they are therefore
-// free after the session timeout, whatever their TTL.
 package zkstore
 
 import (
