@@ -264,3 +264,14 @@ func TestRecipeForALeaderTakesNoTurnAfterALateDetach(t *testing.T) {
 		leader.wantNoWorkAfter(leader.wake, "LostError")
 	})
 }
+
+// A LostError in place of SystemExit would make a program stand by, and then lead again.
+func TestRecipeForALeaderExitsAtSIGTERMAfterItsLockHasExpired(t *testing.T) {
+	eachLeader(t, []leaderProgram{{"python", "plain"}, {"python", "fenced"}}, func(s *recipeService, command string) {
+		leader, standby := s.startLeaderAndStandby(command, s.url)
+		leader.hang("turn")
+		standby.awaitWrite()
+		servertest.Check(s, syscall.Kill(int(leader.pid.Load()), syscall.SIGTERM))
+		leader.wantEnd("stopped")
+	})
+}

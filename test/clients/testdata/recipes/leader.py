@@ -47,12 +47,17 @@ def detach_and_report(lease: holdfast.Lease, detach: Any = holdfast.Lease.detach
 
 
 holdfast.Lease.detach = detach_and_report
-names: dict[str, Any] = {"locks": locks, "take_turn": take_turn, "take_fenced_turn": take_fenced_turn}
+names: dict[str, Any] = {
+    "holdfast": holdfast,
+    "locks": locks,
+    "take_turn": take_turn,
+    "take_fenced_turn": take_fenced_turn,
+}
 for file in ("leader.py", "fenced_leader.py"):
     exec(pathlib.Path(file).read_text(), names)
 forms = {"plain": names["lead"], "fenced": names["lead_fenced"], "renewed": lead_with_renewals}
 
-signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 try:
     report(f"ready?{os.getpid()}")
     forms[os.environ["FORM"]](float(os.environ["TTL"]))
