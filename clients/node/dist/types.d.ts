@@ -65,7 +65,11 @@ export interface MultiLease extends Hold {
     /** The fencing token of the only name. With several, this throws. */
     readonly token: bigint;
 }
-/** A lease from acquire. It works with `await using`, and does not keep the program alive. */
+/**
+ * A lease from acquire. It works with `await using`, and does not keep the program alive. If you drop it
+ * without a release, it stays renewed, and you get a warning when it is garbage-collected. Holdfast does
+ * not know which code is nested in it, so a second call for its name waits, and warns after some seconds.
+ */
 export interface Releasable extends Scoped {
     /** Throws LostError if the lease had ended before. Further calls have the same result. */
     release(): Promise<void>;
@@ -78,7 +82,11 @@ export interface FenceOptions {
 export interface Options {
     /** How long the lock outlasts a holder that has crashed. The default is 30,000. */
     ttlMs?: number;
-    /** How long to wait before HeldError is thrown. The default is no limit, and 0 tries once. */
+    /**
+     * How long to wait before HeldError is thrown. The default is no limit, and 0 tries once. If the store is
+     * unreachable, a call retries for this long, and then throws UnavailableError. By default, it retries for
+     * one TTL, or fails at once if the store has never replied.
+     */
     waitMs?: number;
     /** When the lease ends even if it is renewed. The default is never. */
     maxHoldMs?: number;
@@ -103,12 +111,13 @@ export interface TickOptions extends Options {
     /** How often the tick or the period may be tried. The default is 1. */
     attempts?: number;
 }
-/** The default TTL is that of the lease that was detached. */
+/** The default TTL is that of the detached lease. A shorter one applies only once the lock's remaining time has passed. */
 export type AdoptOptions = Omit<Options, "wait" | "waitMs">;
 export interface ConnectOptions {
     /**
      * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
-     * expire, because a child process may still work.
+     * expire, because a child process may still work. `sqlite:` frees them without the option. Neither way
+     * works if the agent is killed too, for example with its container.
      */
     releaseAtExit?: boolean;
 }
@@ -138,9 +147,17 @@ export interface Locks {
     /**
      * Runs work under a mutex, and returns its result. If the lease is lost first, `lease.signal` is aborted,
      * and this throws LostError once work has ended.
+     *
+     * A nested call for the same name fails with the code deadlock. There is no reentrant lock, because a
+     * nested call that nobody awaits would run beside the holder.
+     *
+     * A stream that work returns runs after the release. This warns of that once, if it recognizes the stream.
      */
     withLock<T>(this: void, name: string, work: Work<T>, options?: MutexOptions): Promise<T>;
-    /** Takes all of the names or none. */
+    /**
+     * Takes all of the names or none, one after another in a fixed order. While the call waits for one name,
+     * it holds the earlier names. If it loses one of those, it starts again.
+     */
     withLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: MutexOptions): Promise<T>;
     /** Like withLock, but beside other readers. */
     withReadLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
@@ -148,16 +165,29 @@ export interface Locks {
     /** Like withLock, for a name that also has readers. */
     withWriteLock<T>(this: void, name: string, work: Work<T>, options?: Options): Promise<T>;
     withWriteLock<T>(this: void, names: string | readonly string[], work: Work<T, MultiLease>, options?: Options): Promise<T>;
-    /** Like withLock, but holds one or more of `limit` permits. All callers must give the same limit. */
+    /**
+     * Like withLock, but holds one or more of `limit` permits. All callers must give the same limit.
+     * A nested call gets the code deadlock only if the enclosing functions leave too few permits.
+     */
     withSemaphore<T>(this: void, name: string, limit: number, work: Work<T>, options?: SemaphoreOptions): Promise<T>;
-    /** Like withLock, but as the leader of an election, who publishes `value`. A blocked event loop loses it. */
+    /**
+     * Like withLock, but as the leader of an election, who publishes `value`. A leader whose event loop stays
+     * blocked is replaced within its TTL.
+     */
     withElection<T>(this: void, name: string, value: string, work: Work<T>, options?: Options): Promise<T>;
     /**
      * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
-     * Work that throws counts as a failed attempt. In an outage, this waits about two TTLs for the outcome's record.
+     * Work that throws counts as a failed attempt. In an outage, this waits about two TTLs for the outcome's record,
+     * and warns if the job may run again. The call's `signal` ends that wait, and the agent keeps trying.
+     *
+     * When a run is due, the call waits for an earlier run that is still going. Even `waitMs: 0` waits for 3 s
+     * before it throws HeldError.
      */
     withTick<T>(this: void, name: string, schedule: string, work: Work<T>, options?: TickOptions): Promise<T>;
-    /** Like withTick, but runs work only if `everyMs` has passed since the last run began. */
+    /**
+     * Like withTick, but runs work only if `everyMs` has passed since the last run began. A run is due up to
+     * a tenth of the period early.
+     */
     withOnce<T>(this: void, name: string, everyMs: number, work: Work<T>, options?: TickOptions): Promise<T>;
     /** Like withLock, for a lock that was detached. A handle works once. After that or its expiry, this throws LostError. */
     withAdopted<T>(this: void, handle: string, work: Work<T>, options?: AdoptOptions): Promise<T>;

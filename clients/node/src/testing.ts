@@ -8,7 +8,13 @@ import { PrivateStore } from "./private";
 import { holdAsOther } from "./run";
 import type { Releasable, TestStore, TestStoreOptions } from "./types";
 
-/** Returns an empty store in memory. Until it is closed, it also serves the module's functions and all clients. */
+/**
+ * Returns an empty store in memory. Until it is closed, it also serves the module's functions and all clients.
+ * Neither fake timers nor nock affect leases. The periods of withOnce run in real time too, so make them settings.
+ *
+ * A test on a real server must release its locks. All clients of one URL share an agent, so a forgotten lease
+ * can make the next test wait, even after FLUSHDB and a new connect.
+ */
 export function testStore(): TestStore;
 /** The same with options. */
 export function testStore(options?: TestStoreOptions): TestStore;

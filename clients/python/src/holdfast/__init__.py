@@ -7,6 +7,17 @@
         charge(lease.token)
 
 The module's own functions use the agent in HOLDFAST_AGENT, or else the store in HOLDFAST_STORE.
+
+Limits:
+
+* A lease that you drop without a release stays renewed. You get a warning.
+* A suspended generator keeps its lock, and under ``async with``, a loss cancels the generator's consumer.
+* A lease stays with its process. In a forked child, ``check`` raises LostError. Leases, locks and clients
+  from connect cannot be pickled.
+* The agent is a child process, so wait for your own children by their IDs, not with ``os.wait()``.
+* If you keep a lease after the application's import has ended, uWSGI needs two flags. Without --lazy-apps,
+  the master keeps the lease, and the workers that it forks can hang. Without --enable-threads, an older
+  uWSGI stops the renewals while a worker is idle.
 """
 
 from ._client import Client, Holder, Leader, connect

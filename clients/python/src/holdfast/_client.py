@@ -78,6 +78,13 @@ class Client:
         wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
         max_hold: when the lease ends even if it is renewed. The default is never.
 
+        If the store is unreachable, a call retries for its ``wait``, and then raises UnavailableError.
+        Without a ``wait``, it retries for one TTL, or fails at once if the store has never replied.
+
+        A block that asks for the name of an enclosing block fails with the code "deadlock". So does a child
+        task, but another thread waits like any caller. Holdfast does not know which code is nested in a lease
+        from acquire, so a second call for that name waits, and warns after 5 s.
+
         With ``reentrant``, a block or decorated function shares the lease of an enclosing block of the same
         thread, greenlet or task, if that holds all of its names exclusively. Only the outermost block
         releases the lease. If it is lost, an inner block raises LostError.
@@ -108,7 +115,10 @@ class Client:
         return self._lock(name, {"kind": "write"}, options)
 
     def semaphore(self, name: Name, limit: int, *, permits: int = 1, **options: Unpack[Options]) -> Lock:
-        """Return a lock on some of ``limit`` permits. All callers must give the same limit."""
+        """Return a lock on some of ``limit`` permits. All callers must give the same limit.
+
+        A nested call gets the code "deadlock" only if the enclosing blocks leave too few permits.
+        """
         return self._lock(name, {"kind": "permit", "limit": limit, "permits": permits}, options)
 
     def elect(self, name: Name, value: str = "", **options: Unpack[Options]) -> Lock:
@@ -119,10 +129,14 @@ class Client:
         """Return a lock that one caller gets for each tick of a cron expression. The others get NotDueError.
 
         A block that raises an exception counts as a failed attempt. After the last one, callers get an
-        Error with the code "exhausted".
+        Error with the code "exhausted". The lock does not allow acquire.
+
+        When a run is due, the call waits for an earlier run that is still going. Even ``wait=0`` waits for
+        3 s before it raises HeldError.
 
         The end of the block waits until the outcome is recorded, for up to two TTLs in an outage. An
-        interrupt or a cancellation ends that wait, and the agent keeps trying.
+        interrupt or a cancellation ends that wait, and the agent keeps trying. If the outcome is lost, a
+        warning says that the job may run again.
         """
         return self._lock(name, {"kind": "once", "schedule": schedule, "attempts": attempts}, options)
 
@@ -132,6 +146,7 @@ class Client:
         """Return a lock that one caller gets in each period of ``every`` seconds, used like a tick's.
 
         A period begins with a run. A failed run uses it up too, unless ``attempts`` allows more.
+        A run is due up to a tenth of the period early.
         """
         if every is None:
             raise TypeError("every must be a number of seconds")
@@ -197,6 +212,8 @@ def connect(url: str | PydanticURL, *, release_at_exit: bool = False) -> Client:
 
     With ``release_at_exit``, that agent frees this client's locks when the process has exited, also after a
     signal or a crash. Otherwise they expire, which gives a subprocess that still works more time.
+    ``sqlite:`` frees them without the option, so it suits Django's runserver and other servers that reload.
+    Neither way works if the agent is killed too.
     """
     if not isinstance(release_at_exit, bool):
         raise TypeError("release_at_exit must be True or False")

@@ -176,6 +176,7 @@ class Lease:
 
         Nothing renews the lock, which lasts for one TTL. A block then ends without a release. After an Error
         with the code "invalid", the lease continues. After any other, the lock is released or expires.
+        Whoever has the handle can take or release the lock.
         """
         return complete(self._detach(None))
 

@@ -55,6 +55,9 @@ class Lock:
 
     Any number of threads and tasks may use one object. A block that ends after its lease was lost raises
     LostError. ``async with`` also cancels the block.
+
+    A stream that a block or a decorated function returns runs after the release. The decorator warns of that
+    once, but a block cannot.
     """
 
     def __init__(

@@ -4,6 +4,12 @@
 
     with holdfast.testing.store() as locks, locks.busy("lock:invoice:42"):
         assert send_invoice(42) == "try again later"
+
+* To imitate an outage, use a mock with ``side_effect=holdfast.UnavailableError``. The errors need no message.
+* The periods of ``once`` run in real time, even under freezegun, so make them settings.
+* A forked child gets a test store of its own.
+* A test on a real server must release its locks. All clients of one URL share an agent, so a forgotten lease
+  can make the next test wait, even after FLUSHDB and a new connect.
 """
 
 import contextlib
