@@ -46,6 +46,17 @@
 //
 // The RWMutex of etcd's package experimental/recipes is not shared, and its keys give ErrKind.
 //
+// # Differences from etcd's clients
+//
+//   - A token is the revision at which the holder joined the queue, but ETCD_LOCK_REV and
+//     Mutex.Header can give a later revision. Do not fence one resource with both. After
+//     one token with an epoch, the resource rejects all of etcd's revisions.
+//   - etcd's clients are not notified of a revocation. "holdfast unlock --now" frees their
+//     lock, but does not stop their work.
+//   - Goroutines of one Holdfast client exclude each other, and have one entry in the queue
+//     between them. Mutexes of one etcd session do not exclude each other.
+//   - When etcd's clients ask for a, they also wait for a holder of a/b. Holdfast does not.
+//
 // # Lease checkpoints
 //
 // If you have turned on etcd's lease checkpoints, keep the TTL of renewed locks at five minutes or

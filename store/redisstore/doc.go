@@ -15,6 +15,72 @@
 // layout shares locks with clients that use SET key value NX PX, such as redsync,
 // bsm/redislock and redis-py.
 //
+// docs/migrate has the steps for each library. These cases are rare:
+//
+//   - With peers=python-redis-lock or peers=spring, Unlock notifies that library's waiters
+//     in a second, best-effort request. Those waiters are not notified of an expiry, the
+//     end of a minimum hold, or a revocation. In pub-sub mode, Spring's waiters therefore
+//     sleep until their own timeout after a holder crashes.
+//   - A revocation frees another library's lock if the key's value looks like that of a
+//     known library; see README.md. Any other value needs --unrecognized or
+//     RevokeOptions.Unrecognized.
+//   - Some clients silently reacquire an expired lock when they extend it: redsync with
+//     WithSetNXOnExtend, RedLock.net, redlock-rb without extend_only_if_locked, aioredlock,
+//     go-zero, and redis-semaphore's RedlockMutex. They take only a free key, but data that
+//     they read before the expiry may be stale.
+//
+// # Redisson's locks
+//
+//   - RFairLock and a mutex exclude each other, but Redisson's waiters sleep until the TTL
+//     ends, and may never get a busy lock. MutexOptions.Fair has a separate queue.
+//   - RSpinLock and a mutex exclude each other, but Redisson does not wake Holdfast's
+//     waiters.
+//   - A downgrade of a read-write lock works as in Java, or with Lease.Downgrade. An
+//     upgrade returns ErrDeadlock instead of waiting forever. The readers of either library
+//     can starve the other's writers. If an ACL user lacks the permissions for Redisson's
+//     readers, the two libraries' readers exclude each other, and neither wakes the other's
+//     waiters.
+//   - You can remove tokens=redisson once Java no longer uses the names. Stop all clients
+//     of those names first, because the first of Holdfast's own tokens makes the shared
+//     counter's tokens stale.
+//   - If a client has already fenced with an epoch, no shared counter can reach its tokens.
+//     Keep that epoch on all Holdfast clients, and add it in Java too: for epoch=1, fence
+//     with token + (1L << 53), and for epoch=2 with token + (2L << 53). Then run the repair
+//     in docs/migrate/java-fence.md, which leaves the epoch out of the counter.
+//
+// # Redisson's semaphores
+//
+// Permits are not shared with RSemaphore or RPermitExpirableSemaphore; README.md says why.
+// Their calls correspond to these:
+//
+//   - acquire(n) and release are Do, or Acquire and then Lease.Unlock, which releases all
+//     n. tryAcquire is TryAcquire or TryDo. A release without an acquire is not supported.
+//   - A permit's lease time is SemaphoreOptions.TTL, which is renewed unless NoRenew is
+//     set. updateLeaseTime is Lease.Extend.
+//   - "holdfast show" replaces availablePermits. In place of addPermits or setPermits, pass
+//     another limit once nobody holds or waits.
+//
+// If a short pause is acceptable, a migration can keep the name: stop the Java side, and
+// delete Redisson's semaphore. While one library has the name, the other fails, Holdfast
+// with ErrKind and Redisson with WRONGTYPE. Remove Java's trySetPermits and release for
+// that name. A leftover call takes the name whenever Holdfast's semaphore is idle, and
+// keeps the name until you delete the key.
+//
+// # Redisson's latches
+//
+// Either library can set a latch, count down and wait. trySetCount, countDown, await,
+// getCount and delete are Set, CountDown, Wait, Count and Clear. Redisson's waiters do not
+// poll, so they need the message on Redisson's channel.
+//
+//   - Clear also wakes Redisson's waiters. After Redisson's delete, Holdfast's waiters
+//     proceed and Redisson's do not.
+//   - If Redisson sets a latch again just after the latch has opened, a waiter of either
+//     library can miss the opening. Use a new name for each round, or set the latch from
+//     Holdfast.
+//   - The commands ls, show and unlock know only the latches that Holdfast has set, because
+//     the others look like any stored number.
+//   - In a cluster, Redisson cannot use a latch whose name has a hash tag.
+//
 // # URLs
 //
 //	redis://USER:PASSWORD@HOST:PORT/DATABASE

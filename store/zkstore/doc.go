@@ -12,6 +12,15 @@
 // A client's locks end with its ZooKeeper session. After a crash, they are therefore
 // free after the session timeout, whatever their TTL.
 //
+// # Other libraries
+//
+// A token is a zxid. Tokens and minimum holds apply only to Holdfast's clients. A client
+// has one entry in the queue, however many of its goroutines wait.
+//
+// A revocation notifies a Curator lock that has called makeRevocable. Other libraries'
+// holders keep the lock. "holdfast unlock --now" frees the lock, but does not stop their
+// work.
+//
 // # Permissions
 //
 // New nodes get a copy of the path's ACL, which a client reads once per connection.
