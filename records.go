@@ -89,6 +89,8 @@ func (r Record) Runs() []RunInfo {
 
 // Record returns the record with the given name, or [ErrNotHeld] if there is none. A latch that
 // another library has set has none, because it cannot be told from any other number.
+//
+// A scheduled job's record has its last 20 runs, which are kept until 90 days after the next tick.
 func (c *Client) Record(ctx context.Context, name string) (Record, error) {
 	found, err := c.findRecord(ctx, name)
 	if err == nil && found.Kind == "" {

@@ -15,6 +15,21 @@
 //
 // Every route but /healthz and the login needs Options.Token, as a bearer token or through a
 // browser's session.
+//
+// # Details of the pages
+//
+// A wait for a job counts as a problem only after an hour, and a wait for a leader never counts. To
+// find another library's lock on Redis, search for the exact name. The timeline and the charts miss
+// a lock that is held only between two refreshes, and start anew at a restart. Waiters are
+// "unknown" if the store cannot count them.
+//
+// Overdue, failed and paused jobs come first, and the others are in the order of their crontab. To
+// change several jobs, search for a pattern or choose a state, and use the buttons above the list.
+//
+// The console asks before a change, and changes nothing if the state has changed since it was
+// shown. Each attempt is logged with its outcome and the visitor's address. Store passwords and
+// full owner IDs are never shown. After a visitor has signed out, other consoles and a restarted
+// console still accept a copy of the cookie.
 package console
 
 import (

@@ -1,4 +1,19 @@
 // Package outage has the formula by which the doctor, the drill and the manual choose a TTL.
+//
+// # Rare cases
+//
+// On a slow store, calls fail after the URL's timeout, and Unlock after 3 s. A call that times out
+// can also cost the client its connection, and a slow login can then make the next renewal too
+// late. On Kubernetes, S3 and MongoDB, a client can keep about a hundred locks if every reply takes
+// 5 s.
+//
+// A TTL of 5 s speeds up a busy lock on Redis, because a new holder needs one more round trip to
+// get a longer TTL. It gains nothing for a read-write lock, and little if the work takes 20 ms or
+// more and Redis is at most 1 ms away.
+//
+// On ZooKeeper, a holder renews every tenth of the session timeout. On Redlock, the TTL may not
+// exceed max_ttl. On SQLite, the locks of a killed private agent last for their TTL, because the
+// agent's program may still be working.
 package outage
 
 import "time"

@@ -1,7 +1,13 @@
 // Package otelmonitor reports a client's locks as OpenTelemetry metrics and spans.
 //
-// Add the result of [New] to holdfast.Options.Monitors. docs/guides/monitoring.md lists the metrics,
-// spans and attributes.
+// Add the result of [New] to holdfast.Options.Monitors. docs/guides/monitoring.md lists the metrics
+// and spans.
+//
+// Both spans have the attributes holdfast.lock.name and holdfast.lock.kind, and after a grant
+// holdfast.owner and holdfast.token. A span has the status Error and an error.type if
+// holdfast.outcome is "error" or "deadlock", if holdfast.cause is set and is neither "closed" nor
+// "max_hold", or if the release has failed. A span is recorded when it ends, so a call that is
+// still waiting shows only in the metrics.
 package otelmonitor
 
 import (

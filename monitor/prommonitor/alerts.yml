@@ -85,6 +85,7 @@ groups:
 
       # Without a console, all other alerts of this group end. One that was never scraped is not missed,
       # and one that is retired is missed for a day.
+      # After you retire a console or rename its scrape job, silence the old "job" label for that day.
       - alert: HoldfastConsoleDown
         expr: count by (job) (count_over_time(holdfast_store_up[1d])) unless count by (job) (holdfast_store_up)
         for: 3m
@@ -112,6 +113,9 @@ groups:
 
       # In the next four rules, last_over_time keeps an alert firing while a few scrapes or
       # reads of the store fail.
+      # This one ends with the next scheduled run, a pause or, except with --overlap, a successful
+      # "holdfast cron --run" with the deployed crontab. For a deleted job that is not forgotten,
+      # it lasts for 90 days from the first missed tick.
       - alert: HoldfastJobOverdue
         expr: last_over_time(holdfast_store_job_overdue[5m]) == 1
         for: 1m
@@ -149,6 +153,7 @@ groups:
 
       # The gauge is also 1 while a group's only replica restarts. "for" exceeds the range, so that does
       # not fire even if the console restarts with it.
+      # The alert also ends if all jobs are paused, and two minutes after they are forgotten.
       - alert: HoldfastCronAbandoned
         expr: last_over_time(holdfast_store_cron_abandoned[2m]) == 1
         for: 5m

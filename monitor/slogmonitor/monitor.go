@@ -1,7 +1,19 @@
 // Package slogmonitor writes a client's events to a [slog.Logger].
 //
 // Add the result of [New] to holdfast.Options.Monitors. Routine events have the level Debug,
-// so a healthy program logs nothing by default. docs/guides/monitoring.md lists the levels.
+// so a healthy program logs nothing by default.
+//
+// Each message starts with "holdfast:". Its attributes are lock, kind, owner, fencing_token,
+// outcome, cause, waited, held and error, where they apply.
+//
+//	Debug  requested, acquired, released, given back, stood back, standing by
+//	Info   subscription up
+//	Warn   acquire failed, release failed, renewal failed, renewed late, subscription down,
+//	       staying out, misused
+//	Error  deadlocked
+//
+// The levels of "not acquired" and "lost" depend on the outcome and the cause, as listed in
+// docs/guides/monitoring.md.
 package slogmonitor
 
 import (

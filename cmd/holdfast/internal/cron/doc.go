@@ -44,4 +44,20 @@
 // only while its group has a live replica and another job without --each, so that a file that was
 // emptied by mistake does not silence the alerts. A removed job that returns catches up its latest
 // tick. Its older ticks count as missed, and do not make it overdue.
+//
+// If the replicas were replaced instead of reloaded, or the file is now empty, a deleted job
+// becomes overdue, because the deletion may have been a mistake.
+//
+// # Retries, waits and pauses
+//
+// Retries prefer another replica, and back off from one second to one minute. With --on-lost warn,
+// another replica may start a job again that has lost its lock, so a longer --ttl is better.
+//
+// If the server is short of connections, jobs wait for up to half the time to their next tick. A
+// job that still waits at its next tick has missed a tick. With --overlap, a tick is missed if it
+// cannot start within half the interval. --watch cannot tell that a file was cut off at the end of
+// a line.
+//
+// A pause of a pattern applies to the jobs that exist then, and not to ones that are added or
+// renamed later. Resuming a pattern resumes every match, including jobs that were paused earlier.
 package cron

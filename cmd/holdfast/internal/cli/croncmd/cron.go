@@ -1,5 +1,8 @@
 // Package croncmd implements "holdfast cron". Package [crontab] reads its file, and package cron
 // decides when to start a job.
+//
+// In the JSON log, the tick of a line with @reboot is the daemon's start. An output event goes to
+// the same stream as the job's line, and a long line is split to fit 4 KiB.
 package croncmd
 
 import (

@@ -77,4 +77,12 @@ a command that its shell would misread, a misspelled variable, and a comment or
 flag of holdfast without effect. They run nothing for that, and show at most 40
 problems. Only errors refuse the file.
 
-A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.`
+A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.
+
+If both day fields are restricted, a job runs when either matches. If one starts
+with *, both must match. Kubernetes reads */2 differently, so write 1-31/2.
+Quartz numbers the weekdays one higher, so use names such as FRI, which FRI#3
+and FRIL always need. Holdfast warns if machines disagree on the time zone.
+
+If @reboot starts a server, omit & so that the server gets SIGTERM, and do not
+give the daemon --max-hold, which would stop the server.`

@@ -14,6 +14,10 @@
 //     does not exceed the floor, a token has gone back.
 //   - A drill is blurred if this process stalled during an interruption or just before it, so
 //     that the length of the pause is uncertain.
+//
+// If standard output fails, the remaining events and the result go to standard error, followed by
+// an error event. Exit code 0 then becomes 3. The events staying_out and quarantine count neither
+// as a pause nor as a stranded lock.
 package drillcmd
 
 import (

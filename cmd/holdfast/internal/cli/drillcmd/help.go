@@ -13,6 +13,16 @@ const drillExamples = `  holdfast drill --store redis://proxy.example --for 5m
 
 const drillNotes = `A drill tests only mutexes, through this release's clients from a URL.
 
+After a plain SENTINEL FAILOVER, your own go-redis client can admit a second
+holder while the drill finds nothing. A long move of a Redis Cluster's slot
+spares mutexes, but ends read-write locks and permits. In a cluster with more
+than eight masters, some get no lock. etcd restarts all TTLs after an outage, so
+avoid stranded locks there with a TTL that outlasts the pause.
+
+Give --name if the URL has tokens=redisson, where each name leaves a key
+forever. If a Role or a bucket policy lists its locks, give holdfast init
+--print a --lock for each of drill:1 to drill:8, and use --name drill.
+
 The result:
   longest pause     the longest interruption: a time in which requests failed,
                     or took more than 1s (2s on Kubernetes, S3 and MongoDB)

@@ -37,6 +37,9 @@ On Redis, a lock is listed one second after it is acquired, and only if its
 holder uses Holdfast. A PATTERN without * and ? finds any lock. If a server of a
 cluster is down, ls lists the locks on the others and exits with 69.
 
+On Redis, ls lists up to about 25,000 locks for each client. Show cannot see the
+waiters of Redlock, of a latch, or of most other libraries.
+
 States:
   held     the lock is in use
   revoked  the lock was revoked, but the holder has not released it yet
@@ -86,4 +89,11 @@ foreign, permits}, where client is like holder. A job has runs, a list of up to
 20 objects like last_run, the latest first. Its manual runs and failures to
 start are in other_runs, and last_failure may have output. If the name is not
 held, the error event on standard error has the queue, a job's fields or a
-latch's count.`
+latch's count.
+
+A manual run appears in last_run only if it has counted for the tick. For a run
+with a tick, due is the following tick, and period the time between the two. The
+earlier entries of runs lack period and pid, and have due only with a tick.
+Their details are cut to 200 bytes. Before a job's first run, schedule is the
+one that cron has loaded. A mutex is a leader's if its leader has the same
+token, apart from the epoch.`

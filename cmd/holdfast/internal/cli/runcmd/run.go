@@ -1,5 +1,13 @@
 // Package runcmd implements "holdfast run" and "holdfast elect", which run a command while
 // they hold a lock. Package [proc] starts and signals the command's processes.
+//
+// Names are compared byte by byte, without Unicode normalization, so "Backup" and "backup" are two
+// locks. Anyone who can list locks sees their names and labels. The --value of elect can have 4,096
+// bytes.
+//
+// On Redlock, --at-least can be at most max_ttl, which is five minutes by default.
+//
+// With --also, the job's JSON events have the first name, and the others name the lock concerned.
 package runcmd
 
 import (

@@ -36,6 +36,14 @@ a lost lock. --also does not work with --shared, --write, --limit or --at-least.
 Runs with --fair get the lock in their order of arrival. Use it for all runs of
 a NAME, because others may pass them. A redlock:// store does not support it.
 
+--no-wait never overtakes a queue of waiters, so the run can fail although the
+lock is free.
+
+--limit can be 10,000, and --permits 1,000. --limit 1 is a semaphore too, so it
+does not mix with plain runs. A nested run with --limit can wait forever, so
+prefer one run with --permits. If a lock of --also is lost, the other locks stay
+held until COMMAND has ended.
+
 Examples:
   # Build in parallel, but never while the cache is being cleaned.
   holdfast run --shared cache -- ./build
@@ -115,6 +123,9 @@ or with --json. Without --attempts, it does so even if the last run failed.
 holdfast show NAME prints the last runs. --every does not work with --schedule,
 --shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
 
+The period can be one second to 366 days. You can switch from --every to
+--schedule one machine at a time.
+
 Examples:
   # Refresh an index before a build, but at most once an hour.
   holdfast run --every 1h index -- ./refresh-index`
@@ -127,7 +138,19 @@ Processes that COMMAND leaves behind when it exits continue without the lock.
 Signals go to the process group of COMMAND, or with --no-group-signals to
 COMMAND alone. If COMMAND ends after a signal, its other processes get
 --kill-grace to exit and are then killed, before the lock is released. If run
-itself is killed, a watchdog process kills them at once. Daemons are spared.`
+itself is killed, a watchdog process kills them at once. Daemons are spared.
+
+If run is suspended, as by SIGSTOP, the watchdog kills COMMAND just before the
+lock expires, except on Windows and with --on-lost warn. If a process survives
+SIGKILL, run reports it and leaves the lock to expire.
+
+Any process of COMMAND can overlap with the next holder if the machine is
+paused, or if both run and its watchdog are killed or stopped. When both are
+killed, Linux still kills the outermost command's process group. On other Unix
+systems, processes outside that group can overlap too, and so can the children
+of a killed nested run's command.
+
+For a server that reloads on SIGHUP, add --no-group-signals.`
 
 const lostLockTopic = `If the lock is lost, COMMAND and its descendants get SIGTERM and then SIGKILL.
 When renewals fail, that happens before the lock expires. When the store itself
@@ -136,7 +159,15 @@ loses the lock, as in a failover, another holder may start first. With
 still applies. A suspended run loses its lock after the TTL.
 
 Except with --on-lost warn, a run whose lock was lost exits with 76. So does a
-run that reaches --max-hold.`
+run that reaches --max-hold.
+
+If the store has lost a lock, a waiting run stays out, because the last holder
+may still be working. On Redis, that wait usually ends early when the holder of
+a mutex or write lock releases it. To end the wait yourself, make sure that all
+earlier holders have stopped, and restart the waiting process. If it uses a
+shared agent, restart the agent instead, and repeat the calls that fail. On
+Redis, holdfast run NAME -- sleep 1 admits all waiters without a restart. Do not
+use that for a semaphore, whose calls fail while a mutex has the same name.`
 
 const environmentTopic = `Environment of COMMAND:
   HOLDFAST_NAME    The lock name.
@@ -152,6 +183,10 @@ const environmentTopic = `Environment of COMMAND:
 const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the
 same NAME uses the outer lock and ignores lock flags such as --max-hold. The
 lock lasts until all such runs end. They do not take turns.
+
+The outer run cannot wait on Windows, or for a run outside its job, as in a
+container that was given HOLDFAST_HELD. Such an inner run checks the store four
+times a second, and treats the end of the outer lock as a loss.
 
 Inside a run with --shared, they must use --shared too. With --limit, each
 nested run acquires its own permits. With --also, outer runs must hold all of
@@ -174,7 +209,11 @@ lost, exited, released, held, skipped, warning and error. With --also, each lock
 has its own acquired, nested and released events.`
 
 const flockTopic = `As in flock(1), the -- is optional if the line is unambiguous, and -n, -w, -E,
--c, -s and -x work. NAME is not a file, and does not exclude flock itself.`
+-c, -s and -x work. NAME is not a file, and does not exclude flock itself.
+
+The long forms of those flags work too, and -c works only on Unix. Add -E 1 to
+get flock's exit code for a held lock. Unlike with flock on Linux, new readers
+wait behind a waiting writer.`
 
 const electionsTopic = `If the leader loses its lock, COMMAND and its descendants get SIGTERM and then
 SIGKILL, as in holdfast run. A second later elect campaigns again, and it starts

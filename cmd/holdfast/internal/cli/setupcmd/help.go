@@ -5,7 +5,12 @@ import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only
 write is to acquire, renew and release a few locks named holdfast:doctor*. On S3
-it also tests conditional writes on a scratch object.`
+it also tests conditional writes on a scratch object.
+
+It checks eviction, persistence, replication, free space, clocks and
+permissions. For Sentinel, Redis Cluster and MongoDB, it also gives the TTL that
+outlasts a failover. It sees one moment from one machine, and cannot tell how
+your programs use their locks. A proxy in front of Redis is always unchecked.`
 
 const doctorExamples = `  holdfast doctor --store redis://redis.example
   holdfast doctor --json | jq -r 'select(.severity == "critical").found'

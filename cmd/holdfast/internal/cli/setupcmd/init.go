@@ -1,5 +1,9 @@
 // Package setupcmd implements "holdfast init" and "holdfast doctor", which prepare and check
 // a store.
+//
+// The doctor takes eight test locks, whose token counters stay behind. It does not create a missing
+// SQLite, PostgreSQL, MySQL or ZooKeeper store. It tests permissions by trying commands, so each
+// missing permission leaves an entry in the ACL LOG of Redis.
 package setupcmd
 
 import (

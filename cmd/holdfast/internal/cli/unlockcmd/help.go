@@ -42,6 +42,11 @@ code 76, and a program that uses the library sees its lease end. The lock stays
 held until the holder releases it or the TTL expires, so the holder has time to
 stop. A holder that does not use Holdfast is not notified and keeps running.
 
+The holder notices by its next renewal, and on Redis normally within a second.
+The holder of a detached lock is not notified, although holdfast renew then
+fails. You need --now for a resting lock, and for another library's lock that
+has no TTL or is in etcd.
+
 If the lock has readers or is a semaphore, unlock revokes all holders that it
 finds, or the one that --owner or --token selects. Later ones are not affected.
 
