@@ -20,7 +20,8 @@ var (
 )
 
 // A release that looks for such data costs the server up to two more commands, so only the first
-// dataCheckBurst of a busy client do, and then about one in each dataCheckInterval.
+// dataCheckBurst of a busy client do, and then about one in each dataCheckInterval. A SET that
+// overwrites the lock therefore ends in ErrLost, but not always with a warning.
 const (
 	dataCheckBurst    = 10
 	dataCheckInterval = time.Second
