@@ -67,7 +67,7 @@ type MutexOptions struct {
 	TTL time.Duration
 
 	// NoRenew disables renewal, so the lease ends within one TTL. By default the lock
-	// is renewed every third of the TTL.
+	// is renewed every third of the TTL. Once the lease has ended, Extend and Unlock return ErrLost.
 	NoRenew bool
 
 	// MaxHold ends the lease this long after the grant, so that a hung job cannot keep

@@ -10,7 +10,7 @@
 //
 // A lock is a row that expires by the server's clock, so it survives a broken
 // connection. The first lock creates the tables; [Schema] returns the SQL for creating
-// them in advance. See docs/stores/mysql.md for all parameters and the server's settings.
+// them in advance. See docs/stores/mysql.md for the main parameters and the server's settings.
 //
 // # Parameters
 //

@@ -16,7 +16,7 @@
 //
 // The scheme can also be postgresql+DRIVER, postgis, pgsql, pgx or pgx5, and may follow jdbc: or
 // r2dbc:. Of several hosts, the first that accepts writes is used. HOLDFAST_POSTGRES_PASSWORD comes
-// before libpq's sources of a password, and files follow the rules in docs/stores/urls.md.
+// before libpq's sources of a password, and files follow the rules of [holdfast.Open].
 //
 //   - Without a schema in table, the tables are in the first schema of the search path. The first
 //     lock creates a missing schema, unless another schema has lock tables; "holdfast init" then does.

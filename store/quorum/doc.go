@@ -27,7 +27,7 @@
 // steps leave the first with less than a majority. One step is enough if the hold is
 // on a bare majority, as during a partition. A holder that is paused past its deadline
 // can also overlap with the next, so the protected resource should check the token.
-// docs/stores/redlock.md compares a quorum with a single server.
+// docs/stores/redlock.md says how to run a quorum of Redis servers.
 //
 // Semaphores and read-write locks are not supported. Different holders can have
 // different majorities, so the counts on the nodes do not bound the total. Elections

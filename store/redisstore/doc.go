@@ -107,8 +107,8 @@
 //   - max_ttl and quarantine, for redlock
 //
 // The schemes valkey, valkeys and unix and the URL parameters of go-redis are accepted
-// too. See docs/stores/urls.md for details, and docs/stores/redis.md for the required ACL
-// permissions.
+// too; see "URLs of other clients" below. docs/stores/urls.md has the rules that all stores
+// share, and docs/stores/redis.md the required ACL permissions.
 //
 // # Limits
 //

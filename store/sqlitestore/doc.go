@@ -53,8 +53,8 @@
 //
 // On Linux, a backup that reads a pipe- file as root blocks, and takes a client's notifications.
 //
-// For example, a detached lock can protect that very reboot, and its handle stays valid. To free
-// such a lock without the handle, use "holdfast unlock --now".
+// A detached lock survives a reboot, because the lock may be protecting that very reboot. Its
+// handle stays valid. To free such a lock without the handle, use "holdfast unlock --now".
 //
 // Time in suspend counts toward a period, but not toward a TTL. On FreeBSD it counts toward
 // neither, and the same may be true of a virtual machine whose host sleeps.

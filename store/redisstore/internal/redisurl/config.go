@@ -1,5 +1,5 @@
 // Package redisurl turns the URLs of the Redis store into clients. Their syntax is in
-// docs/stores/urls.md. No error from this package contains a password.
+// the comment of package redisstore. No error from this package contains a password.
 package redisurl
 
 import (
