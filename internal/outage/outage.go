@@ -11,9 +11,10 @@
 // get a longer TTL. It gains nothing for a read-write lock, and little if the work takes 20 ms or
 // more and Redis is at most 1 ms away.
 //
-// On ZooKeeper, a holder renews every tenth of the session timeout. On Redlock, the TTL may not
-// exceed max_ttl. On SQLite, the locks of a killed private agent last for their TTL, because the
-// agent's program may still be working.
+// On ZooKeeper, a holder renews every tenth of the session timeout, and its default time to stop is
+// a tenth of the TTL or of that timeout, whichever is shorter. On Redlock, the TTL may not exceed
+// max_ttl. On SQLite, the locks of a killed private agent last for their TTL, because the agent's
+// program may still be working.
 package outage
 
 import "time"

@@ -3,6 +3,8 @@
 //
 // In the JSON log, the tick of a line with @reboot is the daemon's start. An output event goes to
 // the same stream as the job's line, and a long line is split to fit 4 KiB.
+//
+// The command of --on-failure inherits the daemon's environment, and never delays a job.
 package croncmd
 
 import (

@@ -2,7 +2,8 @@
 // the store, except that jobs can pause, resume and forget jobs.
 //
 // The times of jobs are in the local zone. The digests of replicas do not show a change to the
-// command of a named job. Lists and alerts never show a job's command.
+// command of a named job. Lists and alerts never show a job's command. Of a schedule with seven
+// fields, jobs prints only the first six.
 package inspectcmd
 
 import (
