@@ -5,12 +5,7 @@ import "github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 const doctorHelp = `Doctor checks a store's settings and state for problems that could lose or
 refuse locks. It explains each risk and prints the setting to change. Its only
 write is to acquire, renew and release a few locks named holdfast:doctor*. On S3
-it also tests conditional writes on a scratch object.
-
-It checks eviction, persistence, replication, free space, clocks and
-permissions. For Sentinel, Redis Cluster and MongoDB, it also gives the TTL that
-outlasts a failover. It sees one moment from one machine, and cannot tell how
-your programs use their locks. A proxy in front of Redis is always unchecked.`
+it also tests conditional writes on a scratch object.`
 
 const doctorExamples = `  holdfast doctor --store redis://redis.example
   holdfast doctor --json | jq -r 'select(.severity == "critical").found'
@@ -18,7 +13,12 @@ const doctorExamples = `  holdfast doctor --store redis://redis.example
   # For cron, print nothing if all checks pass.
   holdfast doctor --quiet`
 
-const doctorNotes = `Severities:
+const doctorNotes = `Doctor checks eviction, persistence, replication, free space, clocks and
+permissions. For Sentinel, Redis Cluster and MongoDB, it also gives the TTL that
+outlasts a failover. It sees one moment from one machine, and cannot tell how
+your programs use their locks. A proxy in front of Redis is always unchecked.
+
+Severities:
   CRITICAL   locks can be lost or refused in the current state
   WARNING    a fault, such as a restart, would lose or refuse locks
   unchecked  this user may not run the check, or the server does not tell
