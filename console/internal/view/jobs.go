@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/duration"
-	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/output/shellquote"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -169,18 +169,9 @@ func runCommand(r holdfast.Record) string {
 		if Text(word) != word || strings.HasPrefix(word, "-") { // It could not be copied from the page, or would be a flag.
 			return ""
 		}
-		words[i] = shellWord(word)
+		words[i] = shellquote.Word(word)
 	}
 	return "holdfast cron --run " + strings.Join(words, " ")
-}
-
-var plainWord = lazyregexp.New(`^[\w./:@-]+$`)
-
-func shellWord(word string) string {
-	if plainWord().MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // PauseID identifies the pause of a job in a form. It returns "" if the job is not paused.

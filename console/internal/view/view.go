@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
+	"github.com/holdfast-go/holdfast/internal/output/shellquote"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -92,6 +93,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"defaultName": timeline.HasDefaultName, "replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
+		"setting": shellquote.Setting,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)

@@ -1,9 +1,13 @@
 package view
 
 import (
+	"html"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 func TestDiagramIsARing(t *testing.T) {
@@ -19,6 +23,23 @@ func TestDiagramIsARing(t *testing.T) {
 				t.Errorf("with %d members, box %d is misplaced: %+v", n, i, g.Boxes)
 			}
 			taken[[2]int{b.X, b.Y}] = true
+		}
+	}
+}
+
+func TestDoctorQuotesOnlyLinesForRedisCLI(t *testing.T) {
+	finding := holdfast.Finding{Severity: holdfast.Warning, Settings: []driver.Setting{
+		{Where: "redis-cli", Line: "ACL SETUSER app +info +cluster|info"},
+		{Where: "redis.conf", Line: `rename-command FLUSHALL ""`},
+	}}
+	content := snapshot.Result[[]holdfast.Finding]{Value: []holdfast.Finding{finding}}
+	page, err := Render(Page{Template: "doctor", Content: content})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"ACL SETUSER app +info '+cluster|info'", `rename-command FLUSHALL ""`} {
+		if !strings.Contains(html.UnescapeString(string(page)), want) {
+			t.Errorf("the page lacks %s", want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/output/shellquote"
 )
 
 const (
@@ -46,7 +47,7 @@ func Report(findings []holdfast.Finding, sanitize func(string) string, width int
 			column = max(column, len(s.Where))
 		}
 		for _, s := range f.Settings {
-			fmt.Fprintf(&b, "%*s%-*s  %s\n", reportMargin, "", column, s.Where, sanitize(s.Line))
+			fmt.Fprintf(&b, "%*s%-*s  %s\n", reportMargin, "", column, s.Where, sanitize(shellquote.Setting(s)))
 		}
 		b.WriteString("\n")
 	}
