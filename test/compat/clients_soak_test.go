@@ -58,6 +58,9 @@ func TestReleaseClients(t *testing.T) {
 		if v.has(v080) {
 			wrappers["escape"] = ""
 		}
+		if v.has(v090) {
+			wrappers["nested"] = ""
+		}
 		for file, wrapper := range wrappers {
 			t.Run(string(v)+"/node/"+file, func(t *testing.T) {
 				t.Parallel()

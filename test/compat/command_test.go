@@ -58,6 +58,7 @@ var commandTests = map[version]map[string]func(*testing.T, cli){
 		"missed-key": testKeyOfMissedTicks, "misuse": testMisuseWarnings, "doctor": testClusterFailoverTime,
 	},
 	v080: {"missed-before-run": testTicksMissedBeforeAManualRun},
+	v090: {"postgres-urls": testOryPoolURL},
 }
 
 // testCommand runs the tests of all releases up to v, each on a new SQLite store.

@@ -133,7 +133,9 @@ func testFixtures(t *testing.T, v version, dir string) {
 	options := holdfast.Options{Timeout: testutil.Timeout}
 	kinds := kindsOf(v)
 	// These releases changed little besides the common records, so the gate checks few stores.
-	few, brief := map[version][]storeKind{v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}, v080: {hashKind}}[v]
+	few, brief := map[version][]storeKind{
+		v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}, v080: {hashKind}, v090: {sqliteKind, hashKind},
+	}[v]
 	if brief = brief && !testutil.Soak; brief {
 		kinds = few
 	}

@@ -21,6 +21,7 @@ const (
 	v060    version = "v0.6.0"
 	v070    version = "v0.7.0"
 	v080    version = "v0.8.0"
+	v090    version = "v0.9.0"
 	current version = "current"
 )
 

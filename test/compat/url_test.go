@@ -213,6 +213,13 @@ func testPostgresDriverURLs(t *testing.T, c cli) {
 	c.sameLocks(t, serverValues(t, pgtest.Shared(t).DatabaseURL(t)), urls...)
 }
 
+func testOryPoolURL(t *testing.T, c cli) {
+	c.sameLocks(t, serverValues(t, pgtest.Shared(t).DatabaseURL(t)),
+		"postgres://$DB?timeout=1m",
+		"postgres://$DB?timeout=1m&max_conns=20&max_idle_conns=4&max_conn_lifetime=1h&max_conn_idle_time=5m",
+	)
+}
+
 func testMySQLDriverURLs(t *testing.T, c cli) {
 	server := mysqltest.Shared(t)
 	values := serverValues(t, server.URL(t))
