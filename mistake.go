@@ -11,7 +11,7 @@ import (
 )
 
 // A mistake is a use of a lock that ends exclusion or loses data, although no call fails.
-// Released programs may rely on its effect, so it is only reported.
+// It is only reported.
 type mistake uint8
 
 const (
