@@ -32,7 +32,9 @@ type Doctor struct {
 	PublishMode func() pubsub.Mode // valid after a handshake
 	Sentinels   sentinel.Config    // zero unless the URL names sentinels
 
-	ShortCounters bool // no option sets the TTL of token counters
+	ShortCounters  bool // no option sets the TTL of token counters
+	NoPause        bool // the store grants locks at once after a restart
+	AcceptEviction bool // the store grants locks on a server that may evict any key
 }
 
 // Diagnose runs all checks. It fails only if it cannot examine any master.

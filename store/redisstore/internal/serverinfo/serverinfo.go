@@ -49,6 +49,27 @@ func (f Fields) TooOld() bool {
 // Promoted reports whether the server has taken over from another master.
 func (f Fields) Promoted() bool { return strings.Trim(f["master_replid2"], "0") != "" }
 
+// Eviction says which keys a server may delete when its memory is full.
+type Eviction int
+
+const (
+	NoEviction     Eviction = iota
+	EvictsExpiring          // only keys with a TTL
+	EvictsAny
+)
+
+// Eviction classifies the server's policy. Managed services hide settings, so a missing
+// limit counts as a limit, and a missing policy as their usual one, volatile-lru.
+func (f Fields) Eviction() Eviction {
+	switch policy := f["maxmemory_policy"]; {
+	case policy == "noeviction", f["maxmemory"] == "0":
+		return NoEviction
+	case strings.HasPrefix(policy, "allkeys-"):
+		return EvictsAny
+	}
+	return EvictsExpiring
+}
+
 // A Replica describes one replica, as reported by its master.
 type Replica struct {
 	Addr   string
@@ -57,7 +78,8 @@ type Replica struct {
 	Behind int64 // bytes that it has not acknowledged
 }
 
-// Replicas returns the server's replicas.
+// Replicas returns the server's replicas. It skips the placeholder at port 0, which Redis
+// Cloud and Azure Managed Redis show even without replication.
 func (f Fields) Replicas() (replicas []Replica) {
 	sent := f.Int("master_repl_offset")
 	for i := 0; ; i++ {
@@ -69,6 +91,9 @@ func (f Fields) Replicas() (replicas []Replica) {
 		for pair := range strings.SplitSeq(line, ",") {
 			name, value, _ := strings.Cut(pair, "=")
 			r[name] = value
+		}
+		if r["port"] == "0" {
+			continue
 		}
 		replicas = append(replicas, Replica{
 			Addr: net.JoinHostPort(r["ip"], r["port"]), State: r["state"],
