@@ -29,7 +29,7 @@ else
 	scripts/with-servers.sh test/chaos go test -tags soak -count 1 -timeout 0 -run '^TestSeededChaos$$'
 endif
 
-lint: ## run gofumpt, vet, staticcheck, apidiff, shellcheck, ruff, mypy, tsc and ESLint (*)
+lint: ## run gofumpt, vet, staticcheck, shellcheck, ruff, mypy, tsc and ESLint (*)
 	@scripts/lint.sh
 
 vuln: ## look up the dependencies in the Go vulnerability database

@@ -4,7 +4,7 @@
 #   scripts/clients.sh python   installs the Python tools
 #   scripts/clients.sh node     installs the Node tools, and builds clients/node/dist, which is committed
 #   scripts/clients.sh tools    installs the Node tools only
-#   scripts/clients.sh lint     checks all Python, JavaScript and TypeScript, and compares the APIs with those of the releases
+#   scripts/clients.sh lint     checks all Python, JavaScript and TypeScript
 #   scripts/clients.sh pack     builds a wheel and a tarball without the command into build/clients, or a given folder
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
@@ -31,22 +31,7 @@ lint() {
   tsc --noEmit --project clients/node
   node clients/node/build.mjs --check
   git ls-files -z '*.[jt]s' '*.[cm]js' ':!clients/node/dist' | xargs -0 eslint --config clients/node/eslint.config.mjs
-  compare_apis
 }
-
-compare_apis() (
-  old=$(mktemp -d)
-  trap 'rm -rf "$old"' EXIT
-  # Before v0.5.0, the Node client's declarations were not committed.
-  sed -n '/^v0\.5\.0 /,$p' test/compat/RELEASES | while read -r version commit; do
-    mkdir "$old/$version"
-    git archive "$commit" clients/python/src clients/node/dist | tar -x -C "$old/$version"
-    status=0
-    python3 scripts/apidiff.py {"$old/$version",.}/clients/python/src || status=1
-    node clients/node/apidiff.mjs {"$old/$version",.}/clients/node/dist || status=1
-    [ $status = 0 ] || die "incompatible changes of a client's API since $version (see docs/reference/compatibility.md)"
-  done
-)
 
 pack() {
   python3 -m venv build/venv

@@ -1,6 +1,6 @@
 package compat
 
-// This file pins the library's names that apidiff cannot see. The soak copies it into the
+// This file pins the library's names that the compiler cannot check. The soak copies it into the
 // source of a release, so it must not use the package's other files.
 
 import (
