@@ -11,7 +11,7 @@ source scripts/areas.sh
 
 [ -z "${STORE:-}" ] || die "make release-check takes no STORE; select with AREA or SERVERS"
 # The fleets of compat would starve the tests in the background, so it comes last.
-areas=(interop:750 versions:1400 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 compat:1900 mutants:1100 model:115 platforms:560 macos:480)
+areas=(interop:750 versions:1400 dependencies:400 proxies:65 packages:650 systemd:170 emulation:490 bench:100 compat:900 mutants:1100 model:115 platforms:560 macos:480)
 computing='mutants model platforms macos'
 flags=(-tags soak -p 1 -timeout 90m)
 ! full || flags+=(-timeout 3h)

@@ -19,7 +19,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # The compatibility checks build the releases' commits.
           persist-credentials: false
       # Another user owns the checkout, and some tests run git with a home directory of their own.
       - run: git config --system --add safe.directory '*'

@@ -116,8 +116,8 @@ func TestFenceSendsNoMoreStatementsThanBeforeWithoutGalera(t *testing.T) {
 			n, _ := strconv.Atoi(session.must(t, "BEGIN", sent))
 			return n
 		}
-		if now, before := count(currentFencers(t)), count(v070Fencers(t)); now == 0 || now > before {
-			t.Errorf("%s has sent %d statements, and %d in v0.7.0", language, now, before)
+		if now, before := count(currentFencers(t)), count(releasedFencers(t)); now == 0 || now > before {
+			t.Errorf("%s has sent %d statements, and %d in the last release", language, now, before)
 		}
 	}
 }

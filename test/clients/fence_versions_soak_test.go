@@ -11,14 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
-var (
-	v050Fencers = fencersOf("d28376b")  // has no test for an old snapshot
-	v060Fencers = fencersOf("7efa6117") // has added the checksum for that test
-	v070Fencers = fencersOf("70bd0ce8") // makes that test only in a late fence
-	v080Fencers = fencersOf("2e4855f8") // takes no snapshot in a leading fence on Galera
-)
-
-func TestFenceSharesItsTableWithReleases(t *testing.T) {
+func TestFenceSharesItsTableWithTheLastRelease(t *testing.T) {
 	t.Parallel()
 	write := append([]string{"write-lock stock", "BEGIN", "fence stock"}, increment("stock")...)
 	write = append(write, "COMMIT", "BEGIN", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
@@ -28,7 +21,7 @@ func TestFenceSharesItsTableWithReleases(t *testing.T) {
 			s, db := newShop(t, server)
 			const rounds = 20
 			work := map[fencerSession][][]string{}
-			for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), v070Fencers(t), v080Fencers(t), currentFencers(t)} {
+			for _, build := range []fencerBuild{releasedFencers(t), currentFencers(t)} {
 				for _, language := range fencerLanguages {
 					session := s.startFencer(language, build).connect(t)
 					for range rounds {
@@ -57,7 +50,7 @@ func wantOldSnapshot(t *testing.T, session fencerSession) {
 	session.must(t, "ROLLBACK", "BEGIN", "fence stock", "COMMIT", "unlock stock")
 }
 
-func TestFenceRefusesASnapshotFromBeforeAnyVersionsWrite(t *testing.T) {
+func TestFenceRefusesASnapshotFromBeforeEitherVersionsWrite(t *testing.T) {
 	t.Parallel()
 	const lookUp = "SELECT COUNT(*) FROM counter"
 	for _, server := range mysqlShopServers {
@@ -66,7 +59,7 @@ func TestFenceRefusesASnapshotFromBeforeAnyVersionsWrite(t *testing.T) {
 				s, _ := newShop(t, server)
 				session := s.startFencer(language, currentFencers(t)).connect(t)
 				session.must(t, "lock order")
-				for _, build := range []fencerBuild{v050Fencers(t), v060Fencers(t), v070Fencers(t), v080Fencers(t), currentFencers(t)} {
+				for _, build := range []fencerBuild{releasedFencers(t), currentFencers(t)} {
 					other := s.startFencer("go", build).connect(t)
 					for _, start := range [][]string{{"BEGIN", lookUp}, {"BEGIN", lookUp, "fence order"}, {"BEGIN", "fence order", lookUp}} {
 						session.must(t, start...)
@@ -87,7 +80,7 @@ func TestFenceOfAnAdopterRefusesASnapshotFromBeforeTheHandover(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			s, _ := newShop(t, "mysql")
 			worker := s.startFencer(language, currentFencers(t)).connect(t)
-			for _, build := range []fencerBuild{v060Fencers(t), v070Fencers(t), v080Fencers(t), currentFencers(t)} {
+			for _, build := range []fencerBuild{releasedFencers(t), currentFencers(t)} {
 				view := s.startFencer(language, build).connect(t)
 				detach := func() string { return view.must(t, "lock stock", "BEGIN", "fence stock", "COMMIT", "detach stock") }
 				worker.must(t, "BEGIN", lookUp)

@@ -31,13 +31,10 @@ var fencerLanguages = []string{"go", "python", "node"}
 // A fencerBuild is a source tree with its Go fencer.
 type fencerBuild struct{ tree, program string }
 
-// fencersOf returns a function that builds the fencers of a commit, or for "" those of the checkout.
-func fencersOf(commit string) func(testing.TB) fencerBuild {
+// fencersOf returns a function that builds the fencers of a source tree.
+func fencersOf(tree func(testing.TB) string) func(testing.TB) fencerBuild {
 	return servertest.Once(func(tb testing.TB) fencerBuild {
-		b := fencerBuild{root, servertest.Dir(tb) + "/fencer"}
-		if commit != "" {
-			b.tree = servertest.SourceTree(tb, commit)
-		}
+		b := fencerBuild{tree(tb), servertest.Dir(tb) + "/fencer"}
 		build := exec.Command("go", "-C", b.tree, "build", "-o", b.program, root+"/test/clients/testdata/fence/fencer/main.go")
 		if out, err := build.CombinedOutput(); err != nil {
 			tb.Fatalf("%v\n%s", err, out)
@@ -46,7 +43,10 @@ func fencersOf(commit string) func(testing.TB) fencerBuild {
 	})
 }
 
-var currentFencers = fencersOf("")
+var (
+	currentFencers  = fencersOf(func(testing.TB) string { return root })
+	releasedFencers = fencersOf(releasedTree)
+)
 
 func (s *site) startFencer(language string, b fencerBuild) (f fencer) {
 	program := map[string]string{"go": b.program, "python": "python3 fencer.py", "node": "node fencer.mjs"}[language]

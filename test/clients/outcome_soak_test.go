@@ -16,18 +16,12 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
-// releasedTree returns the source of a release, whose Node client is built.
-func releasedTree(t *testing.T, version string) string {
+// releasedTree returns the source of the last release.
+func releasedTree(tb testing.TB) string {
 	releases, err := os.ReadFile(root + "/test/compat/RELEASES")
-	servertest.Check(t, err)
-	_, rest, _ := strings.Cut(string(releases), version)
-	tree := servertest.SourceTree(t, strings.Fields(rest)[0])
-	if _, err := os.Stat(tree + "/clients/node/dist"); err == nil { // It is committed since v0.5.0.
-		return tree
-	}
-	siteAt(t, "", root, binDir(t)).run(`tools=$ROOT/clients/node/node_modules
-		"$tools/.bin/tsc" --noCheck --typeRoots "$tools/@types" --project '` + tree + `/clients/node'`)
-	return tree
+	servertest.Check(tb, err)
+	fields := strings.Fields(string(releases))
+	return servertest.SourceTree(tb, fields[len(fields)-1])
 }
 
 // A job is a tick or a period for which two machines run the same script.
@@ -72,18 +66,17 @@ func (j *job) checkOneSuccess(t *testing.T) {
 func TestJobSucceedsOnceIfTheStoreRestartsAsItEnds(t *testing.T) {
 	const downtime = 15 * time.Second
 	testutil.NeedCommand(t, "python3")
-	testutil.NeedCommand(t, "npm")
+	testutil.NeedCommand(t, "node")
 	t.Parallel()
 	redis, signals := stores.Named("redis").StartWith(t, stores.Options{Durable: true}), t.TempDir()
-	v040, v050, bin := releasedTree(t, "v0.4.0"), releasedTree(t, "v0.5.0"), binDir(t)
+	released, bin := releasedTree(t), binDir(t)
 	var jobs []*job
-	for _, c := range []struct{ clients, tree, kind, agents string }{
-		{"current", root, "tick", "private shared"},
-		{"current", root, "period", "private shared"},
-		{"v0.5.0", v050, "tick", "private shared"},
-		{"v0.4.0", v040, "tick", "shared"},
+	for _, c := range []struct{ clients, tree, kind string }{
+		{"current", root, "tick"},
+		{"current", root, "period"},
+		{"released", released, "tick"},
 	} {
-		for agent := range strings.FieldsSeq(c.agents) {
+		for _, agent := range []string{"private", "shared"} {
 			for interpreter, script := range map[string]string{"python3": "job.py", "node": "job.cjs"} {
 				url := stores.WithParam(redis.URL, "prefix="+servertest.Name())
 				j := &job{site: siteAt(t, url, c.tree, bin), name: strings.Join([]string{c.clients, c.kind, interpreter, agent}, "/")}

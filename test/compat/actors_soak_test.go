@@ -19,12 +19,12 @@ var actors = map[string]string{
 	"node":   "node ../clients/testdata/actor.cjs",
 }
 
-// startActor starts a program with the current clients, with the command of a release on its PATH.
-func startActor(t *testing.T, agent version, url, command string) *process {
+// startActor starts a program with the current clients, with the latest release's command on its PATH.
+func startActor(t *testing.T, url, command string) *process {
 	t.Helper()
 	testutil.NeedCommand(t, "python3")
 	testutil.NeedCommand(t, "node")
-	env := []string{"PATH=" + filepath.Dir(agent.command(t)) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + moduleRoot + "/clients/python/src"}
+	env := []string{"PATH=" + filepath.Dir(latest.command(t)) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + moduleRoot + "/clients/python/src"}
 	return cli{"env", url}.start(t, "", append(env, strings.Fields(command)...)...)
 }
 
@@ -42,74 +42,27 @@ func (p *process) ask(t *testing.T, request, want string) {
 // The clients' own tests, which the other checks run, need a shared agent.
 func TestReleasedPrivateAgentsServeTheClients(t *testing.T) {
 	t.Parallel()
-	for _, v := range releasesSince(v050) {
-		for language, actor := range actors {
-			for _, kind := range []storeKind{sqliteKind, hashKind} {
-				t.Run(string(v)+"/"+language+"/"+kind.name, func(t *testing.T) {
-					t.Parallel()
-					url := kind.url(t)
-					p := startActor(t, v, url, actor)
-					p.ask(t, "1 lock k,m ttl=6", `^1 granted`)
-					p.ask(t, "2 read m wait=7", `^2 +held`)
-					p.ask(t, "1 end", `^1 ok`)
-					p.ask(t, "3 tick job schedule=@yearly attempts=2", `^3 granted \d+ 1`)
-					p.ask(t, "3 fail", `^3 +WorkError`)
-					p.ask(t, "4 tick job schedule=@yearly attempts=2", `^4 granted \d+ 2`)
-					p.ask(t, "4 end", `^4 ok`)
-					p.ask(t, "5 tick job schedule=@yearly attempts=2", `^5 +not_due`)
-					if v.has(v060) {
-						handle := readFile(t, cli{current.command(t), url}.run(t, 0, "acquire --quiet --ttl 10m handed").output)
-						p.ask(t, "6 adopt "+strings.TrimSpace(handle), `^6 granted`)
-						p.ask(t, "6 detach", `^6 .*hf1_`)
-						p.ask(t, "7 once period every=3600", `^7 granted`)
-						p.ask(t, "7 end", `^7 ok`)
-						p.ask(t, "8 once period every=3600", `^8 +not_due`)
-					}
-					p.release(t)
-				})
-			}
-		}
-	}
-}
-
-// With an agent of v0.4.0 or v0.5.0, each later call names that as the cause, and takes or ends no lock.
-func TestNewCallsNameTheAgentThatLacksThem(t *testing.T) {
-	t.Parallel()
-	const cause = `.*agent.*v0\.5\.0`
-	for _, agent := range []struct {
-		version
-		kind, wrapper string
-	}{{v040, "shared", "holdfast agent --"}, {v050, "shared", "holdfast agent --"}, {v050, "private", ""}} {
-		for language, actor := range actors {
-			t.Run(fmt.Sprintf("%s/%s/%s", agent.version, agent.kind, language), func(t *testing.T) {
+	for language, actor := range actors {
+		for _, kind := range []storeKind{sqliteKind, hashKind} {
+			t.Run(language+"/"+kind.name, func(t *testing.T) {
 				t.Parallel()
-				url := hashKind.url(t)
-				operator := cli{current.command(t), url}
-				handle := strings.TrimSpace(readFile(t, operator.run(t, 0, "acquire --ttl 10m handed").output))
-				p := startActor(t, agent.version, url, agent.wrapper+" "+actor)
-
-				p.ask(t, "1 lock k", `^1 granted`)
-				p.ask(t, "1 detach", `^1 +invalid: `+cause)
-				p.ask(t, "1 check", `^1 valid`)
+				url := kind.url(t)
+				p := startActor(t, url, actor)
+				p.ask(t, "1 lock k,m ttl=6", `^1 granted`)
+				p.ask(t, "2 read m wait=7", `^2 +held`)
 				p.ask(t, "1 end", `^1 ok`)
-
-				p.ask(t, "2 adopt "+handle, `^2 +invalid: `+cause)
-				operator.run(t, 0, "release", handle)
-
-				p.ask(t, "3 once job every=3600", `^3 +invalid: `+cause)
-				operator.run(t, 0, "run --every 1h --skip-exit 9 job -- true")
-
-				if agent.kind == "private" {
-					p.ask(t, "4 lock k release_at_exit", `^4 granted`)
-					p.ask(t, "4 end", `^4 ok`)
-					if !regexp.MustCompile(`(?i)release_?at_?exit` + cause).MatchString(readFile(t, p.output)) {
-						t.Errorf("no warning in:\n%s", readFile(t, p.output))
-					}
-				}
+				p.ask(t, "3 tick job schedule=@yearly attempts=2", `^3 granted \d+ 1`)
+				p.ask(t, "3 fail", `^3 +WorkError`)
+				p.ask(t, "4 tick job schedule=@yearly attempts=2", `^4 granted \d+ 2`)
+				p.ask(t, "4 end", `^4 ok`)
+				p.ask(t, "5 tick job schedule=@yearly attempts=2", `^5 +not_due`)
+				handle := readFile(t, cli{current.command(t), url}.run(t, 0, "acquire --quiet --ttl 10m handed").output)
+				p.ask(t, "6 adopt "+strings.TrimSpace(handle), `^6 granted`)
+				p.ask(t, "6 detach", `^6 .*hf1_`)
+				p.ask(t, "7 once period every=3600", `^7 granted`)
+				p.ask(t, "7 end", `^7 ok`)
+				p.ask(t, "8 once period every=3600", `^8 +not_due`)
 				p.release(t)
-				if strings.Contains(readFile(t, p.output), handle) {
-					t.Error("the output shows the handle")
-				}
 			})
 		}
 	}

@@ -11,69 +11,59 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
+// TestCommand runs each of commandTests on a new SQLite store.
 func TestCommand(t *testing.T) {
 	t.Parallel()
-	testCommand(t, current, currentCommand(t))
-}
-
-// commandTests pin what each release added to the command's interface. The soak runs them
-// against the releases too, so they cannot drift along with the code.
-var commandTests = map[version]map[string]func(*testing.T, cli){
-	v010: {
-		"flags": testFlags, "exit-codes": testExitCodes, "run-json": testRunJSON,
-		"lock-json": testLockJSON, "redis-json": testRedisJSON, "doctor": testDoctor, "urls": testRedisURLs,
-	},
-	v020: {
-		"flags": testKindFlags, "flock": testFlockSyntax, "exit-codes": testKindExitCodes,
-		"shared-json": testSharedJSON, "permit-json": testPermitJSON, "reserved-json": testReservedJSON, "also": testAlso,
-		"leader-json": testLeaderJSON, "every-json": testEveryJSON, "latch-json": testLatchJSON, "handle-json": testHandleJSON,
-		"init-json": testInitJSON, "deadlock-json": testDeadlockJSON, "break-deadlock": testBreakDeadlock,
-		"console-routes": testConsoleRoutes, "console-json": testConsoleJSON,
-		"redis-urls": testOtherClientsURLs, "postgres-urls": testPostgresURLs, "mysql-urls": testMySQLURLs,
-		"zookeeper-urls": testZooKeeperURLs, "etcd-urls": testEtcdURLs,
-	},
-	v030: {
-		"flags": testJobFlags, "tick-events": testTickEvents, "job-json": testJobJSON, "watch-json": testWatchJSON,
-		"unrecognized": testUnrecognizedData, "console-jobs": testConsoleJobs,
-		"postgres-urls": testPostgresDriverURLs, "mysql-urls": testMySQLDriverURLs,
-		"kubernetes-urls": testKubernetesURLs, "s3-urls": testS3URLs, "mongodb-urls": testMongoDBURLs,
-	},
-	v040: {
-		"flags": testServiceFlags, "agent": testAgentAPI, "cron-names": testCronNames, "cron-json": testCronJSON,
-		"epoch": testEpoch, "claims": testClaims, "urls": testEncodedURLs,
-	},
-	v050: {
-		"flags": testFailureFlags, "pauses": testPausesAndManualRuns, "cron-reports": testCronReports, "job-json": testJobStateJSON,
-		"batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
-		"staying-out": testStayingOut, "urls": testPythonAndNodeURLs,
-	},
-	v060: {
-		"jobs": testJobSelection, "console-replicas": testConsoleReplicas, "digest": testCrontabDigest, "repair": testRepair,
-		"overdue": testOverdueTick, "agent": testAgentFeatures, "doctor": testPlannedFailoverCheck, "urls": testPythonTLSURLs,
-	},
-	v070: {
-		"drill": testDrill, "drill-recovery": testDrillRecovery, "drill-outage": testDrillOutage, "drill-ttl": testDrillTTL,
-		"drill-erasure": testDrillErasure, "drill-stranded": testDrillStranded, "drill-quarantine": testDrillQuarantine,
-		"drill-names": testDrillNames, "reboot": testReboot, "orphans": testOrphansAndRefusals, "overdue-run": testOverdueManualRun,
-		"missed-key": testKeyOfMissedTicks, "misuse": testMisuseWarnings, "doctor": testClusterFailoverTime,
-	},
-	v080: {"missed-before-run": testTicksMissedBeforeAManualRun},
-	v090: {"postgres-urls": testOryPoolURL},
-}
-
-// testCommand runs the tests of all releases up to v, each on a new SQLite store.
-func testCommand(t *testing.T, v version, bin string) {
-	for _, added := range releases {
-		if !v.has(added) {
-			break
-		}
-		for name, test := range commandTests[added] {
-			t.Run(string(added)+"/"+name, func(t *testing.T) {
-				t.Parallel()
-				test(t, cli{bin, sqliteKind.start(t).url})
-			})
-		}
+	bin := currentCommand(t)
+	for name, test := range commandTests {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, cli{bin, sqliteKind.start(t).url})
+		})
 	}
+}
+
+// commandTests pin the command's interface. A change that fails one needs an upgrade step in the
+// changelog, if the manual shows what has changed.
+var commandTests = map[string]func(*testing.T, cli){
+	"flags": testFlags, "exit-codes": testExitCodes, "run-json": testRunJSON, "lock-json": testLockJSON,
+	"redis-json": testRedisJSON, "doctor": testDoctor, "planned-failover-check": testPlannedFailoverCheck,
+	"cluster-failover-time": testClusterFailoverTime,
+
+	"agent-api": testAgentAPI, "agent-batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
+	"agent-features": testAgentFeatures, "misuse-warnings": testMisuseWarnings,
+
+	"service-flags": testServiceFlags, "cron-names": testCronNames, "cron-json": testCronJSON, "reboot": testReboot,
+
+	"drill": testDrill, "drill-names": testDrillNames, "drill-recovery": testDrillRecovery, "drill-outage": testDrillOutage,
+	"drill-ttl": testDrillTTL, "drill-erasure": testDrillErasure, "drill-stranded": testDrillStranded,
+	"drill-quarantine": testDrillQuarantine,
+
+	"job-flags": testJobFlags, "tick-events": testTickEvents, "job-json": testJobJSON, "watch-json": testWatchJSON,
+	"unrecognized-data": testUnrecognizedData, "console-jobs": testConsoleJobs,
+
+	"kind-flags": testKindFlags, "flock-syntax": testFlockSyntax, "kind-exit-codes": testKindExitCodes,
+	"shared-json": testSharedJSON, "permit-json": testPermitJSON, "reserved-json": testReservedJSON, "also": testAlso,
+	"leader-json": testLeaderJSON, "every-json": testEveryJSON, "latch-json": testLatchJSON, "handle-json": testHandleJSON,
+	"init-json": testInitJSON, "deadlock-json": testDeadlockJSON, "break-deadlock": testBreakDeadlock,
+
+	"job-selection": testJobSelection, "console-replicas": testConsoleReplicas, "crontab-digest": testCrontabDigest,
+	"repair": testRepair, "overdue-tick": testOverdueTick, "orphans-and-refusals": testOrphansAndRefusals,
+	"overdue-manual-run": testOverdueManualRun, "ticks-missed-before-a-manual-run": testTicksMissedBeforeAManualRun,
+	"key-of-missed-ticks": testKeyOfMissedTicks,
+
+	"failure-flags": testFailureFlags, "pauses-and-manual-runs": testPausesAndManualRuns, "cron-reports": testCronReports,
+	"job-state-json": testJobStateJSON, "staying-out": testStayingOut,
+
+	"epoch": testEpoch, "claims": testClaims,
+
+	"console-routes": testConsoleRoutes, "console-json": testConsoleJSON,
+
+	"redis-urls": testRedisURLs, "other-clients-urls": testOtherClientsURLs, "postgres-urls": testPostgresURLs,
+	"mysql-urls": testMySQLURLs, "zookeeper-urls": testZooKeeperURLs, "etcd-urls": testEtcdURLs,
+	"postgres-driver-urls": testPostgresDriverURLs, "ory-pool-url": testOryPoolURL, "mysql-driver-urls": testMySQLDriverURLs,
+	"kubernetes-urls": testKubernetesURLs, "s3-urls": testS3URLs, "mongodb-urls": testMongoDBURLs,
+	"encoded-urls": testEncodedURLs, "python-and-node-urls": testPythonAndNodeURLs, "python-tls-urls": testPythonTLSURLs,
 }
 
 func testFlags(t *testing.T, c cli) {

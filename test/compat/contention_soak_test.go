@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
 )
 
@@ -22,23 +21,8 @@ const goroutines = 4 // in each contender
 // A fleet has the version of each contender.
 type fleet []version
 
-// mixedFleet has two contenders of the current code and of each release since the given one.
-func mixedFleet(since version) fleet {
-	return slices.Repeat(append(fleet{current}, releases[slices.Index(releases, since):]...), 2)
-}
-
-// fleets returns the mixed fleet, and for a sample of its releases one in which a single
-// contender of the release faces four current ones, and the reverse.
-func fleets(kind storeKind) map[string]fleet {
-	all, since := map[string]fleet{"all": mixedFleet(kind.added)}, releases[slices.Index(releases, kind.added):]
-	for _, v := range sample.Pick(kind.name+"/one", 1, since) {
-		all["one-"+string(v)] = fleet{v, current, current, current, current}
-	}
-	for _, v := range sample.Pick(kind.name+"/four", 1, since) {
-		all["four-"+string(v)] = fleet{current, v, v, v, v}
-	}
-	return all
-}
+// evenFleet has as many contenders of the latest release as current ones.
+var evenFleet = fleet{current, latest, current, latest}
 
 var fleetSlots = make(chan struct{}, 2)
 
@@ -58,15 +42,19 @@ func scheduleFleet(t *testing.T, kind storeKind) {
 	}
 }
 
-// Clients take tickets and pass the lock between their goroutines. Those of v0.1.0 do
-// neither, and must still get turns.
+// Clients pass the lock between their goroutines, and those of the other version must still get turns.
 func TestMixedContention(t *testing.T) {
+	fleets := map[string]fleet{
+		"even":     evenFleet,
+		"one-old":  {latest, current, current, current, current},
+		"four-old": {current, latest, latest, latest, latest},
+	}
 	for _, kind := range storeKinds {
-		for name, f := range fleets(kind) {
+		for name, f := range fleets {
 			// With the default TTL, a release on Redis grants the lock to the next waiter. The long
 			// one outlasts the test, so expiry cannot hide a missed release.
 			ttls := []string{"30s", "1h"}
-			if name != "all" {
+			if name != "even" {
 				ttls = sample.Pick(kind.name+"/"+name, 1, ttls)
 			}
 			for _, ttl := range ttls {
@@ -90,11 +78,7 @@ func TestMixedContentionOfKinds(t *testing.T) {
 			}
 			t.Run(kind.name+"/"+workload, func(t *testing.T) {
 				scheduleFleet(t, kind)
-				since := v020
-				if kind.added.has(v020) {
-					since = kind.added
-				}
-				holds := mixedFleet(since).contend(t, kind.url(t), workload, "30s")
+				holds := evenFleet.contend(t, kind.url(t), workload, "30s")
 				if needs != queues && !slices.ContainsFunc(holds, func(h hold) bool { return h.besideOtherVersion }) {
 					t.Error("the versions never held the lock together")
 				}
@@ -103,15 +87,14 @@ func TestMixedContentionOfKinds(t *testing.T) {
 	}
 }
 
-// On SQL servers, a crowd of current clients stands in a line, which a release's clients ignore.
+// On SQL servers, a crowd of clients stands in a line, which both versions must share.
 func TestMixedCrowd(t *testing.T) {
-	last := releases[len(releases)-1]
 	for _, kind := range storeKinds {
 		if kind.name != "postgres" && kind.name != "mysql" {
 			continue
 		}
 		for _, old := range []int{1, 16, 31} {
-			f := slices.Concat(slices.Repeat(fleet{current}, 32-old), slices.Repeat(fleet{last}, old))
+			f := slices.Concat(slices.Repeat(fleet{current}, 32-old), slices.Repeat(fleet{latest}, old))
 			for _, workload := range []string{"mutex", "fair"} {
 				t.Run(fmt.Sprintf("%s/%s/%d-old", kind.name, workload, old), func(t *testing.T) {
 					f.contend(t, kind.url(t), workload, "30s")
@@ -127,47 +110,8 @@ func TestMixedContentionAheadOfClock(t *testing.T) {
 		t.Run(kind.name, func(t *testing.T) {
 			scheduleFleet(t, kind)
 			s := kind.start(t)
-			seedCounter(t, cli{kind.added.command(t), s.url}, s, "job", tokenBase)
-			checkGrowing(t, s.base, []int64{mixedFleet(kind.added).contend(t, s.url, "mutex", "1h")[0].token})
-		})
-	}
-}
-
-// releaseACL has the rules that v0.1.0 documents for each layout, with prefix=app:.
-var releaseACL = map[string]string{
-	"hash": `~app:* &app:* &redisson_lock__channel:{app:* &redisson_lock__channel:app:*
-		+time +eval +evalsha +hlen +hkeys +hexists +hset +hdel +get +set +pttl +pexpire
-		+publish +subscribe +unsubscribe +ping +type +hget +info
-		+zadd +zremrangebyscore +zrange +zrem +del +mget +pubsub|numsub`,
-	"string": `~app:* &app:*
-		+time +eval +evalsha +get +set +del +pttl +pexpire
-		+publish +subscribe +unsubscribe +ping +type +info
-		+zadd +zremrangebyscore +zrange +zrem +mget +pubsub|numsub`,
-}
-
-// The soak repeats this test on each version of the server.
-func TestVersionReleaseACL(t *testing.T) {
-	for layout, rules := range releaseACL {
-		t.Run(layout, func(t *testing.T) {
-			server := redistest.Start(t, redistest.Spec{})
-			setUser := []any{"ACL", "SETUSER", "app", "reset", "on", ">secret"}
-			for rule := range strings.FieldsSeq(rules) {
-				// Before Redis 7, a user has all channels unless they are reset.
-				if rule[0] != '&' || redistest.AtLeast(7) {
-					setUser = append(setUser, rule)
-				}
-			}
-			server.Do(setUser...)
-			url := "redis://app:secret@" + server.Addr() + "?prefix=app:&layout=" + layout
-			checkLocalHandoff(t, fleet{current, current, current}.contend(t, url, "mutex", "1h"))
-			since := v010
-			if !redistest.AtLeast(6, 2) { // v0.1.0 refuses older servers.
-				since = v020
-			}
-			checkLocalHandoff(t, mixedFleet(since).contend(t, url, "mutex", "30s"))
-			if denied := server.Do("ACL", "LOG").([]any); len(denied) > 0 {
-				t.Errorf("the server denied requests: %v", denied)
-			}
+			seedCounter(t, cli{latest.command(t), s.url}, s, "job", tokenBase)
+			checkGrowing(t, s.base, []int64{evenFleet.contend(t, s.url, "mutex", "1h")[0].token})
 		})
 	}
 }

@@ -5,7 +5,6 @@ package compat
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,21 +15,19 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/sample"
 )
 
-// TestMixedCron replaces the replicas of a release one by one, with a manual run before each step, and
-// then goes back to that release.
+// TestMixedCron replaces the replicas of the latest release one by one, with a manual run before each
+// step, and then goes back to that release.
 func TestMixedCron(t *testing.T) {
-	for _, v := range releasesSince(v040) {
-		for _, kind := range sample.Pick(t.Name(), 3, sampleKinds(t, v, storeKinds, records, 3)) {
-			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
-				besideFewFleets(t) // A stopping replica has only 2 s to put that on record.
-				url := kind.url(t)
-				testRollingUpgrade(t, v, cli{v.command(t), url}, cli{current.command(t), url})
-			})
-		}
+	for _, kind := range sample.Pick(t.Name(), 3, withFeature(storeKinds, records)) {
+		t.Run(kind.name, func(t *testing.T) {
+			besideFewFleets(t) // A stopping replica has only 2 s to put that on record.
+			url := kind.url(t)
+			testRollingUpgrade(t, cli{latest.command(t), url}, cli{current.command(t), url})
+		})
 	}
 }
 
-func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
+func testRollingUpgrade(t *testing.T, old, upgraded cli) {
 	const gap = 3 * time.Second
 	dir := t.TempDir()
 	runs, crontab, manual := filepath.Join(dir, "runs"), filepath.Join(dir, "crontab"), filepath.Join(dir, "manual")
@@ -65,10 +62,8 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 		})
 		stop(replicas[i])
 		start(upgraded)
-		if v.has(v060) {
-			checkReplicasAgree(t, old)
-			checkReplicasAgree(t, upgraded)
-		}
+		checkReplicasAgree(t, old)
+		checkReplicasAgree(t, upgraded)
 	}
 	for i := range 3 {
 		awaitTicks()
@@ -76,7 +71,7 @@ func testRollingUpgrade(t *testing.T, v version, old, upgraded cli) {
 		stop(replicas[3+i])
 	}
 	awaitTicks()
-	checkNoAlarm(t, v, upgraded.url)
+	checkNoAlarm(t, upgraded.url)
 	reported := map[string]bool{}
 	for _, p := range replicas[6:] {
 		stop(p)
@@ -144,65 +139,15 @@ func checkReplicasAgree(t *testing.T, c cli) {
 	}
 }
 
-// checkNoAlarm checks a group whose current replicas have all given way to three of v.
-func checkNoAlarm(t *testing.T, v version, url string) {
-	live := 0
-	if v.has(v060) { // Earlier replicas are not on record.
-		live = 3
-	}
+// checkNoAlarm checks a group whose current replicas have all given way to three of the release.
+func checkNoAlarm(t *testing.T, url string) {
 	c, err := holdfast.Open(t.Context(), url, nil)
 	must(t, err)
 	defer c.Close(t.Context())
 	records, err := c.Records(t.Context())
 	must(t, err)
 	groups := timeline.Groups(records)
-	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != live || groups[0].Abandoned {
+	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != 3 || groups[0].Abandoned {
 		t.Errorf("after the rollback, the jobs are %+v and the groups %+v", records, groups)
 	}
-}
-
-// A release that rewrites a group drops the fields that it does not know.
-func TestOlderCommandReadsAndWritesTheGroupOfANewerCron(t *testing.T) {
-	url, crontab := sqliteKind.url(t), filepath.Join(t.TempDir(), "crontab")
-	old, upgraded := cli{v060.command(t), url}, cli{current.command(t), url}
-	must(t, os.WriteFile(crontab, []byte("# holdfast: --name job\n@yearly true\n# holdfast: --each\n@yearly true\n@reboot true\n"), 0o644))
-	daemon := upgraded.start(t, "cron --json g", crontab)
-	daemon.event(t, "loaded")
-	must(t, os.WriteFile(crontab, []byte("nonsense\n"), 0o644))
-	must(t, daemon.cmd.Process.Signal(syscall.SIGHUP))
-	isRefused := func() bool {
-		groups := upgraded.run(t, 0, "jobs --json --replicas g").objects(t)
-		return slices.ContainsFunc(groups, func(g object) bool { return g["reload_refused"] == true })
-	}
-	pollCommand(t, "the refusal is on record", isRefused)
-	checkFields(t, old.run(t, 0, "jobs --json --replicas g").withField(t, "replicas"), "live=1")
-
-	old.run(t, 0, "jobs --pause g/job")
-	checkFields(t, upgraded.run(t, 0, "jobs --json g/job").withField(t, "state"), "paused=true")
-	pollCommand(t, "the next sign of life has restored the refusal", isRefused)
-}
-
-// An older daemon must not repeat a tick for which a manual run has counted.
-func TestOlderCronSeesARepair(t *testing.T) {
-	dir := t.TempDir()
-	url := sqliteKind.url(t)
-	old, upgraded := cli{v050.command(t), url}, cli{current.command(t), url}
-	script, runs, crontab := filepath.Join(dir, "job"), filepath.Join(dir, "runs"), filepath.Join(dir, "crontab")
-	must(t, os.WriteFile(script, []byte("#!/bin/sh\necho ran >>"+runs), 0o644))
-	must(t, os.WriteFile(crontab, []byte("# holdfast: --name job\n"+time.Now().Add(5*time.Second).Format("5 4 15 * * * * ")+script+"\n"), 0o644))
-	daemon := old.start(t, "cron --json g", crontab)
-	daemon.event(t, "unstarted")
-	pollCommand(t, "that is on record", func() bool {
-		return upgraded.run(t, 0, "jobs --json g/job").withField(t, "state")["failed"] == true
-	})
-
-	must(t, daemon.cmd.Process.Signal(syscall.SIGSTOP)) // It would race the operator to the repaired script.
-	must(t, os.Chmod(script, 0o755))
-	upgraded.run(t, 0, "cron --run job g", crontab)
-	must(t, daemon.cmd.Process.Signal(syscall.SIGCONT))
-	time.Sleep(20 * time.Second) // Its pause between two tries is shorter.
-	must(t, daemon.cmd.Process.Signal(syscall.SIGTERM))
-	daemon.wait(t, 0)
-	checkSame(t, "the runs", strings.Fields(readFile(t, runs)), []string{"ran"})
-	checkFields(t, old.run(t, 0, "jobs --json g/job").withField(t, "state"), "state=succeeded")
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,10 +38,10 @@ const moduleRoot = "../.."
 var currentCommand = servertest.Once(func(tb testing.TB) string { return build(tb, moduleRoot, "./cmd/holdfast") })
 
 // build compiles a program in a source tree and returns the binary's path.
-func build(tb testing.TB, tree, dir string, flags ...string) string {
+func build(tb testing.TB, tree, dir string) string {
 	tb.Helper()
 	bin := filepath.Join(tb.TempDir(), filepath.Base(dir))
-	runTool(tb, "go", slices.Concat([]string{"-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin}, flags, []string{dir})...)
+	runTool(tb, "go", "-C", tree, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, dir)
 	return bin
 }
 

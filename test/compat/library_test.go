@@ -1,7 +1,6 @@
 package compat
 
-// This file pins the library's names that the compiler cannot check. The soak copies it into the
-// source of a release, so it must not use the package's other files.
+// This file pins the library's names that the compiler cannot check.
 
 import (
 	"context"

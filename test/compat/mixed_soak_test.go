@@ -23,28 +23,23 @@ func seedCounter(t *testing.T, c cli, s store, name string, token int64) {
 
 func TestMixedVersions(t *testing.T) {
 	t.Parallel()
-	for _, v := range releases {
-		// Any four stores include one with records and handles.
-		for _, kind := range sampleKinds(t, v, storeKinds, mutexes, 4) {
-			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
-				t.Parallel()
-				s := kind.start(t)
-				old, now := cli{v.command(t), s.url}, cli{currentCommand(t), s.url}
-				seedCounter(t, old, s, "job", tokenBase)
-				for name, pair := range map[string][2]cli{"release-first": {old, now}, "current-first": {now, old}} {
-					t.Run(name, func(t *testing.T) {
-						testHandOver(t, kind, s.base, pair[0], pair[1])
-						if v.has(v020) {
-							testSharedState(t, kind, name, pair[0], pair[1])
-						}
-						if v.has(v030) && kind.has(records) {
-							testSharedTicks(t, name+"-tick", pair[0], pair[1])
-						}
-					})
-				}
-				t.Run("counter", func(t *testing.T) { testCounter(t, s.base, old, now, old, now) })
-			})
-		}
+	for _, kind := range storeKinds {
+		t.Run(kind.name, func(t *testing.T) {
+			t.Parallel()
+			s := kind.start(t)
+			old, now := cli{latest.command(t), s.url}, cli{currentCommand(t), s.url}
+			seedCounter(t, old, s, "job", tokenBase)
+			for name, pair := range map[string][2]cli{"release-first": {old, now}, "current-first": {now, old}} {
+				t.Run(name, func(t *testing.T) {
+					testHandOver(t, kind, s.base, pair[0], pair[1])
+					testSharedState(t, kind, name, pair[0], pair[1])
+					if kind.has(records) {
+						testSharedTicks(t, name+"-tick", pair[0], pair[1])
+					}
+				})
+			}
+			t.Run("counter", func(t *testing.T) { testCounter(t, s.base, old, now, old, now) })
+		})
 	}
 }
 
@@ -114,7 +109,7 @@ func testHandOver(t *testing.T, kind storeKind, base int64, a, b cli) {
 	// The wait ends before Redis's fallback poll, so only a notification can succeed.
 	waiter := b.start(t, "run --json --wait 20s job -- true")
 	waiter.event(t, "waiting")
-	if kind.has(waiterCount) {
+	if kind.has(queues) {
 		pollCommand(t, "the waiter is counted", func() bool { return a.show(t, "job")["waiters"] == 1.0 })
 	}
 	holder.release(t)

@@ -10,18 +10,16 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
-// The released calls of the current Node client work under the agent of each release.
+// The released calls of the current Node client work under the agent of the latest release.
 func TestNodeClientUnderReleasedAgents(t *testing.T) {
 	t.Parallel()
 	testutil.NeedCommand(t, "node")
-	for _, v := range releasesSince(v040) {
-		bin := v.command(t)
-		for _, kind := range []storeKind{sqliteKind, hashKind} {
-			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
-				t.Parallel()
-				path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
-				cli{"env", kind.url(t)}.run(t, 0, "", path, bin, "agent", "--", "node", "../../clients/node/test/client.test.mjs")
-			})
-		}
+	bin := latest.command(t)
+	for _, kind := range []storeKind{sqliteKind, hashKind} {
+		t.Run(kind.name, func(t *testing.T) {
+			t.Parallel()
+			path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
+			cli{"env", kind.url(t)}.run(t, 0, "", path, bin, "agent", "--", "node", "../../clients/node/test/client.test.mjs")
+		})
 	}
 }

@@ -12,28 +12,23 @@ import (
 )
 
 // pastShortLife is longer than a ticket or a reservation of a few seconds, and shorter than
-// the 10 s after which v0.2.0 refreshes a ticket or renews a hold with the default TTL.
+// the 10 s after which a hold with the default TTL is renewed.
 const pastShortLife = 7 * time.Second
 
-// forQueues runs test on each store for each kind of lock that takes a ticket, with each release
-// that has tickets as a and the current command as b, and the reverse. The flags make a run
-// exclude all others.
+// forQueues runs test on each store for each kind of lock that takes a ticket, with the latest
+// release as a and the current command as b, and the reverse. The flags make a run exclude
+// all others.
 func forQueues(t *testing.T, kinds []storeKind, test func(t *testing.T, a, b cli, flags string)) {
 	t.Parallel()
-	for _, v := range releases {
-		if !v.has(v020) {
-			continue
-		}
-		old, now := v.command(t), currentCommand(t)
-		for flags, needs := range map[string]feature{"--fair": queues, "--write": readWrite, "--limit=1": semaphores} {
-			for _, kind := range sampleKinds(t, v, kinds, needs, 1) {
-				for name, bins := range map[string][2]string{"release-first": {old, now}, "current-first": {now, old}} {
-					t.Run(fmt.Sprintf("%s/%s/%s/%s", v, kind.name, needs, name), func(t *testing.T) {
-						t.Parallel()
-						url := kind.url(t)
-						test(t, cli{bins[0], url}, cli{bins[1], url}, flags+" --ttl 30s")
-					})
-				}
+	old, now := latest.command(t), currentCommand(t)
+	for flags, needs := range map[string]feature{"--fair": queues, "--write": readWrite, "--limit=1": semaphores} {
+		for _, kind := range withFeature(kinds, needs) {
+			for name, bins := range map[string][2]string{"release-first": {old, now}, "current-first": {now, old}} {
+				t.Run(fmt.Sprintf("%s/%s/%s", kind.name, needs, name), func(t *testing.T) {
+					t.Parallel()
+					url := kind.url(t)
+					test(t, cli{bins[0], url}, cli{bins[1], url}, flags+" --ttl 30s")
+				})
 			}
 		}
 	}
@@ -79,26 +74,4 @@ func TestMixedGranteeIsCutOff(t *testing.T) {
 		a.run(t, 0, "run "+flags+" job -- sh -c", `! kill -0 "$0"`, job)
 		grantee.event(t, "lost")
 	})
-}
-
-// A plain waiter of a release may leave less in the store, but must not pass for nobody.
-func TestReleasedWaiterIsCountedOrUnknown(t *testing.T) {
-	t.Parallel()
-	for _, v := range releases {
-		oldBin, nowBin := v.command(t), currentCommand(t)
-		for _, kind := range sampleKinds(t, v, storeKinds, mutexes, 4) {
-			t.Run(fmt.Sprintf("%s/%s", v, kind.name), func(t *testing.T) {
-				t.Parallel()
-				url := kind.url(t)
-				old, now := cli{oldBin, url}, cli{nowBin, url}
-				old.hold(t, "job")
-				old.request(t, "job")
-				counted := kind.has(waiterCount) || v.has(v030) && kind.has(queues)
-				pollCommand(t, "the waiter is noticed", func() bool {
-					shown := now.show(t, "job")
-					return shown["waiters"] == 1.0 || !counted && shown["waiters_unknown"] == true
-				})
-			})
-		}
-	}
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
+// latest is the release whose clients must exclude the current ones.
+var latest = releases[len(releases)-1]
+
 // built has the results of once, by name.
 var built sync.Map
 
@@ -38,11 +41,11 @@ func (v version) tree(t *testing.T) string {
 	})
 }
 
-// program compiles a program against v. The version is also a build tag.
+// program compiles a program against v.
 func (v version) program(t *testing.T, dir string) string {
 	t.Helper()
 	tree := v.tree(t)
-	return once(t, string(v)+dir, func(tb testing.TB) string { return build(tb, tree, dir, "-tags", string(v)) })
+	return once(t, string(v)+dir, func(tb testing.TB) string { return build(tb, tree, dir) })
 }
 
 func (v version) command(t *testing.T) string {
@@ -51,18 +54,4 @@ func (v version) command(t *testing.T) string {
 		return currentCommand(t)
 	}
 	return v.program(t, "./cmd/holdfast")
-}
-
-func TestReleaseCommand(t *testing.T) {
-	t.Parallel()
-	for _, v := range releases {
-		t.Run(string(v), func(t *testing.T) { testCommand(t, v, v.command(t)) })
-	}
-}
-
-func TestReleaseLibrary(t *testing.T) {
-	t.Parallel()
-	tree := latest.tree(t)
-	must(t, os.WriteFile(filepath.Join(tree, "test", "compat", "library_test.go"), []byte(readFile(t, "library_test.go")), 0o644))
-	runTool(t, "go", "-C", tree, "test", "-vet=off", "-count=1", "./test/compat")
 }

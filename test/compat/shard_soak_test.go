@@ -16,17 +16,15 @@ import (
 
 func TestMixedShards(t *testing.T) {
 	t.Parallel()
-	for _, v := range releasesSince(v040) {
-		for _, kind := range sampleKinds(t, v, storeKinds, semaphores, 2) {
-			t.Run(string(v)+"/"+kind.name, func(t *testing.T) {
-				t.Parallel()
-				testMixedShards(t, v, kind.url(t))
-			})
-		}
+	for _, kind := range withFeature(storeKinds, semaphores) {
+		t.Run(kind.name, func(t *testing.T) {
+			t.Parallel()
+			testMixedShards(t, kind.url(t))
+		})
 	}
 }
 
-func testMixedShards(t *testing.T, v version, url string) {
+func testMixedShards(t *testing.T, url string) {
 	const shards = 11 // The versions must agree on who gets the remainder.
 	const ttl = 30 * time.Second
 	dir := t.TempDir()
@@ -56,12 +54,12 @@ func testMixedShards(t *testing.T, v version, url string) {
 			t.Errorf("a shard has moved in a settled group (%v)", err)
 		}
 	}
-	a := join(v, "a")
+	a := join(latest, "a")
 	awaitBalance("a")
 	b := join(current, "b")
 	awaitBalance("a", "b")
 	checkRest()
-	c, d, e := join(v, "c"), join(current, "d"), join(v, "e")
+	c, d, e := join(latest, "c"), join(current, "d"), join(latest, "e")
 	awaitBalance("a", "b", "c", "d", "e")
 	checkRest()
 	a.release(t)

@@ -36,7 +36,6 @@ const (
 	handles      feature = "handles"
 	localHandoff feature = "local-handoff"
 	revokeNotice feature = "revoke-notice" // without it, a holder learns of a revocation when it renews
-	waiterCount  feature = "waiter-count"  // for a mutex without Fair, before v0.3.0
 )
 
 func (k storeKind) has(f feature) bool { return !slices.Contains(strings.Fields(k.lacks), string(f)) }
@@ -45,7 +44,7 @@ func (k storeKind) has(f feature) bool { return !slices.Contains(strings.Fields(
 // which SQLite measures expiry.
 const longTTL = 10 * 365 * 24 * time.Hour
 
-const quorumLacks = "read-write semaphores queues records handles local-handoff waiter-count"
+const quorumLacks = "read-write semaphores queues records handles local-handoff"
 
 var (
 	sqliteKind = storeKind{"sqlite", v010, startSQLite, ""}
@@ -56,7 +55,7 @@ var (
 	// would hide an ignored counter. token_ttl=0 prevents that.
 	quorumKind   = storeKind{"quorum", v010, startRedis(3, "&token_ttl=0&max_ttl="+longTTL.String()), quorumLacks}
 	etcdKind     = storeKind{"etcd", v020, startEtcd, "local-handoff revoke-notice"}
-	postgresKind = storeKind{"postgres", v020, startPostgres, "waiter-count revoke-notice"}
+	postgresKind = storeKind{"postgres", v020, startPostgres, "revoke-notice"}
 
 	// The soak adds the stores on conditional writes.
 	storeKinds = []storeKind{
@@ -64,7 +63,7 @@ var (
 		// Here counters expire, and the nodes keep marks for groups of names.
 		{"quorum-marks", v020, startRedis(3, "&max_ttl="+longTTL.String()), quorumLacks},
 		postgresKind,
-		{"mysql", v020, startMySQL, "waiter-count revoke-notice"},
+		{"mysql", v020, startMySQL, "revoke-notice"},
 		{"zookeeper", v020, startZooKeeper, "handles local-handoff"},
 		etcdKind,
 	}

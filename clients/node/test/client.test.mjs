@@ -1,5 +1,5 @@
 // These tests need an agent, and the command on the PATH. test/clients runs them.
-// They also pass with an agent of v0.4.0.
+// They also pass with the last release's agent.
 
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";

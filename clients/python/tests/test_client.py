@@ -1,4 +1,4 @@
-"""The calls that also work with an agent of v0.4.0. test/clients runs these tests under an agent."""
+"""The calls that also work with the last release's agent. test/clients runs these tests under an agent."""
 
 import asyncio
 import contextlib

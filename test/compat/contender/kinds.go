@@ -1,5 +1,3 @@
-//go:build !v0.1.0
-
 package main
 
 import (
@@ -8,14 +6,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	_ "github.com/holdfast-go/holdfast/store/etcdstore"
-	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
-	_ "github.com/holdfast-go/holdfast/store/postgresstore"
-	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
-func init() {
-	workloads["fair"], workloads["read-write"], workloads["permits"] = fair, readWrite, permits
+func mutex(c *holdfast.Client, ttl time.Duration, _ int) (lockFunc, int) {
+	return c.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Lock, exclusive
 }
 
 func fair(c *holdfast.Client, ttl time.Duration, _ int) (lockFunc, int) {

@@ -1,5 +1,5 @@
 // Contender locks one name from several goroutines until its standard input ends. It is
-// built against each release and the current code.
+// built against the latest release and the current code.
 //
 //	contender LOG ID GOROUTINES WORKLOAD TTL
 //
@@ -18,8 +18,15 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
+	_ "github.com/holdfast-go/holdfast/store/k8sstore"
+	_ "github.com/holdfast-go/holdfast/store/mongostore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
+	_ "github.com/holdfast-go/holdfast/store/s3store"
 	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 // exclusive is the weight of a hold that no other may overlap.
@@ -37,9 +44,7 @@ type lockFunc func(context.Context) (*holdfast.Lease, error)
 type workload func(c *holdfast.Client, ttl time.Duration, goroutine int) (lock lockFunc, weight int)
 
 var workloads = map[string]workload{
-	"mutex": func(c *holdfast.Client, ttl time.Duration, _ int) (lockFunc, int) {
-		return c.Mutex("job", &holdfast.MutexOptions{TTL: ttl}).Lock, exclusive
-	},
+	"mutex": mutex, "fair": fair, "read-write": readWrite, "permits": permits,
 }
 
 func main() {

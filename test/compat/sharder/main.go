@@ -1,5 +1,5 @@
 // Sharder is a worker of the shard group "group" until its standard input ends. It is built
-// against each release since v0.4.0 and the current code.
+// against the latest release and the current code.
 //
 //	sharder DIRECTORY ID SHARDS TTL
 //
