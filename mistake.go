@@ -17,7 +17,6 @@ type mistake uint8
 const (
 	droppedLease mistake = iota
 	sharedHold
-	dataAtKey
 	mistakeCount
 )
 
@@ -62,10 +61,7 @@ func (c *Client) reportMistake(ctx context.Context, m mistake, e Event) {
 
 // reportEngineMistake implements engine.Config.Warn.
 func (c *Client) reportEngineMistake(ctx context.Context, e engine.Event) {
-	switch {
-	case e.Kind == engine.Misused:
-		c.reportMistake(ctx, dataAtKey, c.newEvent(e))
-	case !c.observed(): // an observer gets Leaked for every dropped lease
+	if !c.observed() { // an observer gets Leaked for every dropped lease
 		c.reportMistake(ctx, droppedLease, Event{Name: e.Name, Err: errDroppedLease})
 	}
 }

@@ -60,7 +60,7 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 		if m.blocked != nil {
 			limits.Blocked = *m.blocked
 		}
-		return m.client.engine.Lock(ctx, key, cfg, limits)
+		return m.client.engine.Lock(ctx, key, cfg, &limits)
 	})
 }
 

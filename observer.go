@@ -113,7 +113,6 @@ var engineEventKinds = [...]EventKind{
 	engine.SubscriptionUp:       SubscriptionUp,
 	engine.SubscriptionDown:     SubscriptionDown,
 	engine.StayingOut:           StayingOut,
-	engine.Misused:              Misused,
 }
 
 func (c *Client) emitEngineEvent(ctx context.Context, e engine.Event) { c.emit(ctx, c.newEvent(e)) }

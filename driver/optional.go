@@ -117,11 +117,9 @@ type ClientInfo struct {
 // Event is an asynchronous notification from a store to the engine.
 type Event struct {
 	Kind  EventKind
-	Name  string // Lost, Revoked and Misused only
-	Owner string // Lost, Revoked and Misused only
+	Name  string // Lost and Revoked only
+	Owner string // Lost and Revoked only
 	Err   error
-
-	LockKind Kind // Misused only
 }
 
 // EventKind is the type of an Event.
@@ -133,7 +131,6 @@ const (
 	Revoked                               // an operator revoked a hold
 	SubscriptionUp                        // notifications work again
 	SubscriptionDown                      // notifications failed; waiters fall back to polling
-	Misused                               // the application has written to a hold's key; Err gives the remedy
 )
 
 // Host is a Store that keeps a client registry or sends events.

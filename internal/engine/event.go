@@ -36,7 +36,6 @@ const (
 	SubscriptionUp
 	SubscriptionDown
 	StayingOut // Err is a *HeldError
-	Misused    // only for Config.Warn
 )
 
 // emit calls the observer. The caller must not hold a mutex.
@@ -96,8 +95,6 @@ func (e *Engine) Notify(ev driver.Event) {
 		e.emit(context.Background(), Event{Kind: SubscriptionUp, Err: ev.Err})
 	case driver.SubscriptionDown:
 		e.emit(context.Background(), Event{Kind: SubscriptionDown, Err: ev.Err})
-	case driver.Misused:
-		e.warnOfMisuse(ev)
 	case driver.Lost, driver.Revoked:
 		cause := driver.ErrRevoked
 		if ev.Kind == driver.Lost {
@@ -108,17 +105,4 @@ func (e *Engine) Notify(ev driver.Event) {
 			h.noteReport()
 		}
 	}
-}
-
-// warnOfMisuse passes on a store's report. The hold is unknown if it was lost or detached.
-func (e *Engine) warnOfMisuse(ev driver.Event) {
-	h := e.holds.find(ev.Name, ev.Owner)
-	if h == nil {
-		e.warn(context.Background(), Event{Kind: Misused, Name: ev.Name, Owner: ev.Owner, LockKind: ev.LockKind, Err: ev.Err})
-		return
-	}
-	h.mu.Lock()
-	after := h.warnLaterLocked(Misused, ev.Err)
-	h.mu.Unlock()
-	after.run()
 }

@@ -21,6 +21,8 @@ type fairGroup struct {
 
 	busy   *driver.Busy // the latest holder, for calls that give up in the backlog; may be nil
 	busyAt time.Time
+
+	recoveryEnd time.Time // of the latest recovery that has refused a request
 }
 
 // maxSharedSending limits the first requests in flight for one read lock or semaphore.

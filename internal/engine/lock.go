@@ -34,8 +34,8 @@ type WaitLimits struct {
 func (l WaitLimits) Expired() bool { return !l.Deadline.IsZero() && !time.Now().Before(l.Deadline) }
 
 // Lock waits in the lock's local queue until it acquires the lock, ctx is done or a
-// limit is reached.
-func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits) (*Handle, error) {
+// limit is reached. It moves limits.Deadline by the time that a recovery of the store has taken.
+func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits *WaitLimits) (*Handle, error) {
 	var firstUnusable time.Time
 	for {
 		h, err := e.acquire(ctx, key, cfg, limits)
@@ -62,12 +62,12 @@ func (e *Engine) Lock(ctx context.Context, key Key, cfg HoldConfig, limits WaitL
 }
 
 // acquire joins the queue and waits for one grant.
-func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits WaitLimits) (*hold, error) {
+func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits *WaitLimits) (*hold, error) {
 	// A caller cannot watch its Patience during an inline request, so the request must
 	// time out first.
 	timeout := cfg.requestTimeout(e.timeout)
 	inline := e.canSendInline(ctx) && (limits.Patience < 0 || limits.Patience > timeout)
-	w, mustRun, err := e.queues.enqueue(ctx, key, cfg, limits, inline)
+	w, mustRun, err := e.queues.enqueue(ctx, key, cfg, *limits, inline)
 	if err != nil {
 		return nil, err
 	}
@@ -93,12 +93,16 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits Wa
 const minPatienceCheck = 50 * time.Millisecond
 
 // await waits for w's result. If the wait ends first, it removes w from its queue.
-func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold, error) {
+func (e *Engine) await(ctx context.Context, w *waiter, limits *WaitLimits) (*hold, error) {
 	var deadline <-chan struct{}
+	var deadlineTimer *timerq.Timer
 	if !limits.Deadline.IsZero() {
-		t := e.timers.After(time.Until(limits.Deadline))
-		defer t.Stop()
-		deadline = t.Fired()
+		deadlineTimer = e.timers.After(time.Until(limits.Deadline))
+		deadline = deadlineTimer.Fired()
+		defer func() {
+			deadlineTimer.Stop()
+			e.queues.takeExcuse(w, &limits.Deadline)
+		}()
 	}
 	// One timer serves the Patience and the WaitWatcher, so that short waits need no other.
 	left, untilLong := timerq.Never, timerq.Never
@@ -128,6 +132,11 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 		case <-ctx.Done():
 			err = e.queues.cancelError(w, lockerr.FromContext(ctx))
 		case <-deadline:
+			if e.queues.takeExcuse(w, &limits.Deadline) {
+				deadlineTimer = e.timers.After(time.Until(limits.Deadline))
+				deadline = deadlineTimer.Fired()
+				continue
+			}
 			deadline = nil
 			e.queues.expire(w)
 		case cause := <-abort:
@@ -135,7 +144,7 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits WaitLimits) (*hold
 		case <-timer.Fired():
 			if untilLong != timerq.Never {
 				if untilLong = longWait - time.Since(w.since); untilLong <= 0 {
-					abort, endWatch = e.watchLongWait(w, limits)
+					abort, endWatch = e.watchLongWait(w, *limits)
 					untilLong = timerq.Never
 				}
 			}
@@ -172,9 +181,14 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 	}
 	started := run(func(context.Context) {
 		h, err := req.sendSoon(ctx, caller)
+		if err != nil {
+			h, err = req.afterRecovery(ctx, caller, err)
+		}
 		err = lockerr.RetryUntil(ctx, req.last.NotAfter, err, func(context.Context) (err error) {
 			req.retrying = true
-			h, err = req.send(req.values, caller, false)
+			if h, err = req.send(req.values, caller, false); err != nil {
+				h, err = req.afterRecovery(ctx, caller, err)
+			}
 			return err
 		})
 		if err != nil {

@@ -29,6 +29,7 @@ type requester struct {
 	queued   bool         // the store may have a ticket for the owner
 	ticket   bool         // the latest reply confirmed that ticket
 	retrying bool         // requests keep the deadline of the previous one
+	excused  bool         // see afterRecovery
 
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter

@@ -19,6 +19,7 @@ type storeStatus struct {
 	pendingSince time.Time   // when the first request since the last grant or Busy was sent
 	err          error       // the last error since then
 	fullSince    time.Time   // when the store became full; zero unless err is ErrFull
+	recoveryEnd  time.Time   // zero unless err is from lockerr.Recovering
 	slot         *pacer.Slot // nil unless the next request waits in line
 	admitted     *pacer.Slot // nil unless the request in flight has waited in line
 	current      bool        // the acquisition waits because of busy or err, and knows of no change

@@ -27,6 +27,9 @@ type waiter struct {
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
 	blocked      func() // see WaitLimits; nil unless it is still to be called
+
+	excusedUntil time.Time     // the end of its first recovery, or zero; see excuseLocked
+	excused      time.Duration // the time that is still to be added to its deadline
 }
 
 type result struct {
@@ -73,6 +76,7 @@ func (s *queueSet) enqueue(ctx context.Context, key Key, cfg HoldConfig, limits 
 	q.arrivals++
 	w.queue, w.number, w.firstOutcome = q, q.arrivals, q.firstOutcomeLocked()
 	q.waiters.push(w)
+	w.joinRecoveryLocked()
 	if limits.Blocked != nil && q.outcomes >= w.firstOutcome {
 		limits.Blocked()
 	} else if limits.Blocked != nil {

@@ -13,18 +13,39 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 // Try implements driver.Store.
 func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	if s.witness != nil {
+		return s.tryWitnessed(ctx, r)
+	}
+	return s.try(ctx, r)
+}
+
+func (s *Store) try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	if r.Handoff {
 		if g, ok := s.notifiedGrant(ctx, r); ok {
 			return g, nil
 		}
 	}
-	return s.acquire(ctx, r, s.sendAcquire)
+	var life *transport.Life
+	g, err := s.acquire(ctx, r, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (reply script.Reply, err error) {
+		if err = s.checkEviction(ctx, n, keys.Lock); err != nil {
+			return reply, err
+		}
+		if life, err = s.transport.Life(ctx, n); err != nil {
+			return reply, err
+		}
+		return s.sendAcquire(ctx, n, keys, r, life)
+	})
+	if err == nil {
+		registry.HoldOf(g.Hold).StandIn().Granted(life)
+	}
+	return g, err
 }
 
 // A sendFunc sends one acquire or proposal to a node.
@@ -101,6 +122,12 @@ func (s *Store) acquireOn(ctx context.Context, n *transport.Node, keys keyspace.
 			g := s.grant(n, r, token, sent, ttl)
 			g.Copies = reply.Resent
 			return g, nil
+		case "unshadowed":
+			return driver.Grant{}, s.unshadowedError(ctx, r, &reply)
+		case "evicted":
+			if left := script.TTL(reply.Int(2)); left <= shadowSlack && !retried && s.tasks.Sleep(ctx, left) == nil {
+				continue
+			}
 		case "late":
 			// Nothing was written. The clock estimate may have been wrong and is now
 			// corrected, so retry once.
@@ -122,6 +149,8 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
 	case "vanished":
 		return s.vanished(r)
+	case "evicted":
+		return s.evictedError(r, reply)
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":
@@ -136,17 +165,37 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 	return reply.Unexpected()
 }
 
-func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (script.Reply, error) {
-	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode())}
-	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r.NotAfter), r.Floor
-	if op.Shared = r.Kind != driver.Mutex; op.Shared {
-		op.Code = acquireCode(r)
+// sendAcquire sends an acquire that may be granted in the given life of n.
+func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request, life *transport.Life) (script.Reply, error) {
+	// A waiter must look for a loss of data at once, because its evidence gets old.
+	paused := life.Paused()
+	if paused && r.After == nil {
+		return script.Reply{}, s.pauseError(r, life)
 	}
+	op := s.acquireOp(n, keys, r, life)
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
 	if r.After != nil {
 		s.checkForLoss(&op, r)
 	}
-	return s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
+	reply, err := s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
+	switch {
+	case err != nil || reply.Resent || reply.Field(0) != "life":
+		return reply, err
+	case paused:
+		return reply, s.pauseError(r, life)
+	}
+	n.LifeEnded(life)
+	return reply, transport.ErrMasterChanged
+}
+
+// acquireOp returns the operation for r, without a ticket.
+func (s *Store) acquireOp(n *transport.Node, keys keyspace.LockKeys, r driver.Request, life *transport.Life) transport.Op {
+	op := transport.Op{LockKeys: keys, Owner: r.Owner, Publish: string(s.publishMode()), Life: life}
+	op.Code, op.Millis, op.NotAfter, op.Floor = strconv.Itoa(s.blockSize(r)), script.Millis(r.TTL), notAfter(n, r.NotAfter), r.Floor
+	if op.Shared = r.Kind != driver.Mutex; op.Shared {
+		op.Code = acquireCode(r)
+	}
+	return op
 }
 
 // blockSize returns the number of tokens to request for r.

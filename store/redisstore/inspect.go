@@ -77,7 +77,7 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 	calls := make([]transport.Call, len(names))
 	for i, name := range names {
 		keys := []string{s.keys.Lock(name), s.keys.Counter(name)}
-		calls[i] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{n.Clock.Now()}}
+		calls[i] = transport.Call{Script: s.scripts.Inspect, Keys: keys, Args: []any{n.Clock.Now(), n.ShadowSetting()}}
 	}
 	var shared []driver.Holding
 	for i, result := range s.transport.RunPipeline(ctx, n, calls) {

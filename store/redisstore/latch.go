@@ -30,6 +30,11 @@ func (s *Store) UpdateLatch(ctx context.Context, u driver.LatchUpdate) (int64, e
 	if err != nil {
 		return 0, err
 	}
+	if u.Op == driver.SetLatch {
+		if err := s.checkEviction(ctx, n, keys[0]); err != nil {
+			return 0, err
+		}
+	}
 	for retried := false; ; retried = true {
 		reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.UpdateLatch, Keys: keys, Args: []any{
 			n.Clock.Now(), notAfter(n, u.NotAfter), op, u.Count, u.ID, script.Millis(driver.LatchMemory), string(s.publishMode()), s.latchChannel(u.Name),

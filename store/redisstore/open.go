@@ -62,6 +62,8 @@ func parseURL(url string) (redisurl.Config, Options, error) {
 		Publish:         Publish(p.Publish),
 		Replicas:        p.Replicas,
 		ReplicasTimeout: p.ReplicasTimeout,
+		NoRestartPause:  p.NoRestartPause,
+		AcceptEviction:  p.AcceptEviction,
 		Client:          holdfast.Options{Timeout: p.Timeout},
 	}
 	return config, o, o.withDefaults().validate(rediserr.FromURL)

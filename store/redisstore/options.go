@@ -99,6 +99,13 @@ type Options struct {
 	// ReplicasTimeout is how long to wait for the replicas. It is capped at three quarters
 	// of a request's remaining time. Defaults to 500 ms.
 	ReplicasTimeout time.Duration
+	// NoRestartPause turns off the pause of two seconds in which a server grants nothing after a
+	// restart, a promotion or a flush. It is for test suites that start many servers. Without the
+	// pause, a lock that the server has lost can get a second holder.
+	NoRestartPause bool
+	// AcceptEviction allows locks on a server whose maxmemory-policy starts with "allkeys-". Such a
+	// server can delete any key, so full memory can give a lock a second holder, or repeat a job.
+	AcceptEviction bool
 	// Client configures the lock client. Defaults to the zero holdfast.Options.
 	Client holdfast.Options
 }

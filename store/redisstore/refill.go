@@ -2,11 +2,9 @@ package redisstore
 
 import (
 	"context"
-	"strconv"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
@@ -20,10 +18,9 @@ func (s *Store) Refill(ctx context.Context, r driver.Request) (first, last int64
 	if err != nil {
 		return 0, 0, err
 	}
-	reply, err := s.transport.Acquire(ctx, n, &transport.Op{
-		LockKeys: keys, Code: strconv.Itoa(s.blockSize(r)), Owner: r.Owner, Millis: script.Millis(r.TTL),
-		Publish: string(s.publishMode()), NotAfter: notAfter(n, r.NotAfter), Floor: r.Floor, Ticket: refillTicket,
-	}, nil)
+	op := s.acquireOp(n, keys, r, n.KnownLife())
+	op.Ticket = refillTicket
+	reply, err := s.transport.Acquire(ctx, n, &op, nil)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -31,6 +28,8 @@ func (s *Store) Refill(ctx context.Context, r driver.Request) (first, last int64
 	switch {
 	case reply.Importing: // see confirmGrant
 		return 0, 0, storeutil.Temporary("the lock's slot is moving")
+	case !ok && reply.Text(0) == "life":
+		return 0, 0, storeutil.Temporary("the server may have lost data")
 	case !ok && reply.Text(0) == "gone":
 		return 0, 0, driver.ErrGone
 	case !ok && reply.Text(0) == "corrupt":

@@ -21,7 +21,11 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	keys := s.keys.All(h.Name)
 	detached := s.registry.MayBeDetached(h)
 	r, err := s.release(ctx, keys, h, detached)
-	if r.Freed && h.Rest == 0 && h.Kind != driver.Permit {
+	stoodIn := false
+	if err == nil {
+		stoodIn, err = s.releaseStandIn(ctx, keys, h)
+	}
+	if (r.Freed || stoodIn) && h.Rest == 0 && h.Kind != driver.Permit {
 		s.wakePeers(ctx, keys.Lock)
 	}
 	if r.Freed && h.Rest == 0 && detached {
@@ -58,9 +62,6 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	} else if h.TTL > script.LongTTL || expires.Sub(now) > script.LongTTL { // Extend does not change h.TTL
 		op.Code = "t"
 	}
-	if h.Token != 0 && s.dataChecks.take(now) {
-		op.Code = "?" + op.Code
-	}
 	own.AddDoubt() // The reaper and Unlock may send their releases at once.
 	reply, err := s.sendRelease(ctx, n, &op)
 	if err != nil {
@@ -69,9 +70,8 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 		}
 		return driver.Released{}, err
 	}
-	misuse := s.takeMisuse(&reply)
-	if misuse != nil {
-		s.emit(driver.Event{Kind: driver.Misused, Name: h.Name, Owner: h.Owner, Err: misuse, LockKind: h.Kind})
+	if cause := s.takeDataError(&reply); cause != nil && h.Token != 0 {
+		return driver.Released{Waiters: -1, Unqueued: -1, Cause: cause}, nil
 	}
 	var r driver.Released
 	token, notFound := reply.Field(0).(string)
@@ -94,9 +94,6 @@ func (s *Store) release(ctx context.Context, keys keyspace.LockKeys, h driver.Ho
 	} else {
 		r.Waiters = s.otherWaiters(0, false)
 		r.Token, _ = strconv.ParseInt(token, 10, 64) // 0 if the counter is missing or corrupt
-		if misuse == errOverwritten {
-			r.Cause = misuse
-		}
 	}
 	switch {
 	case r.Freed && reply.Len() > 2:

@@ -11,14 +11,16 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/witness"
 )
 
 // Renew implements driver.Store. It contacts cluster nodes concurrently, so an
 // unresponsive node does not delay the holds on other nodes.
 func (s *Store) Renew(ctx context.Context, holds []driver.Hold, done func(int, driver.Validity, error)) {
-	r := &renewal{s: s, sent: time.Now(), holds: holds, done: done}
+	r := &renewal{s: s, sent: time.Now(), holds: holds, done: done, witness: s.witnessRenewal(ctx, holds)}
 	keys := make([]string, len(holds))
 	for i, h := range holds {
 		keys[i] = s.keys.Lock(h.Name)
@@ -62,10 +64,11 @@ func (s *Store) PatientRenewals() int {
 
 // A renewal is the state of one call of Renew.
 type renewal struct {
-	s     *Store
-	sent  time.Time
-	holds []driver.Hold
-	done  func(int, driver.Validity, error)
+	s       *Store
+	sent    time.Time
+	holds   []driver.Hold
+	done    func(int, driver.Validity, error)
+	witness *witness.Check // may be nil
 }
 
 func (r *renewal) fail(indexes []int, err error) {
@@ -140,12 +143,15 @@ func mayAffectOneKey(err error) bool {
 
 func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 	now := n.Clock.Now()
-	keys, args := make([]string, 0, 2*len(indexes)), make([]any, 0, 2*len(indexes)+1)
+	keys, args := make([]string, 0, 2*len(indexes)), make([]any, 0, 2*len(indexes)+2)
 	args = append(args, now)
 	for _, i := range indexes {
 		h := r.holds[i]
 		keys = append(keys, r.s.keys.Lock(h.Name))
 		args = append(args, h.Owner, script.Millis(h.TTL))
+	}
+	if setting := n.ShadowSetting(); setting != "" {
+		args = append(args, setting)
 	}
 	if shared := r.s.sharedScripts(r.holds[indexes[0]].Kind); shared != nil {
 		for _, i := range indexes {
@@ -179,12 +185,16 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 	n.Clock.Update(serverTime)
 	for j, i := range indexes {
 		ttl, err := renewedTTL(reply, j)
+		if err == nil && r.witness != nil {
+			err = r.witness.Wait(ctx)
+		}
 		switch {
 		case errors.Is(err, driver.ErrGone) && len(indexes) > 1:
 			missing = append(missing, i)
 		case err != nil:
 			if errors.Is(err, driver.ErrGone) {
 				r.s.registry.Missing(r.holds[i].Owner)
+				r.s.keeper.Missing(registry.HoldOf(r.holds[i]).StandIn())
 			}
 			r.done(i, driver.Validity{}, err)
 		default:

@@ -17,19 +17,19 @@ import (
 // Break implements driver.Breaker. A hold without a TTL, which another library may
 // create, requires now to be true, because it would never expire after being revoked.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	id, mode, wantToken, channel := keyspace.ClientID(owner), "", "", ""
+	id, mode, wantToken, channel, removal := keyspace.ClientID(owner), "", "", "", ""
 	if now {
 		mode = "now"
 	}
 	if id != "" { // holds of other libraries have no token
-		wantToken, channel = strconv.FormatInt(token, 10), s.keys.Client(id)
+		wantToken, channel, removal = strconv.FormatInt(token, 10), s.keys.Client(id), s.keys.Removal(name, owner)
 	}
 	// The handshake determines the publish mode.
 	n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake)
 	if err != nil {
 		return err
 	}
-	args := []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode())}
+	args := []any{owner, wantToken, mode, s.keys.Channel(name), channel, name, string(s.publishMode()), removal, n.ShadowSetting()}
 	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Revoke, Keys: []string{s.keys.Lock(name), s.keys.Counter(name)}, Args: args})
 	if err == nil && reply.Text(0) == "other" {
 		if kind, _ := contentKind(reply.Text(1)); kind != 0 {
@@ -88,17 +88,22 @@ func (s *Store) verifyHolds(ifGone driver.EventKind, list func() []driver.Hold) 
 			case errors.Is(err, driver.ErrRevoked):
 				s.emit(e)
 			case !errors.Is(err, driver.ErrGone):
-			case ifGone == driver.Revoked:
-				registry.HoldOf(holds[i]).AddDoubt() // The operator has removed it.
+			case ifGone == driver.Revoked: // The operator has removed it.
+				registry.HoldOf(holds[i]).AddDoubt()
+				registry.HoldOf(holds[i]).StandIn().Retire()
 				s.emit(e)
 			default:
-				e.Kind = ifGone
-				s.tasks.Go(func() {
-					if s.tasks.Sleep(s.tasks.Context(), revocationGrace) == nil {
-						s.emit(e)
-					}
-				})
+				s.emitLost(holds[i])
 			}
 		})
+	})
+}
+
+// emitLost reports a missing hold after revocationGrace.
+func (s *Store) emitLost(h driver.Hold) {
+	s.tasks.Go(func() {
+		if s.tasks.Sleep(s.tasks.Context(), revocationGrace) == nil {
+			s.emit(driver.Event{Kind: driver.Lost, Name: h.Name, Owner: h.Owner})
+		}
 	})
 }

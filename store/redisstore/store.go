@@ -23,7 +23,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/standin"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/witness"
 )
 
 // Store is one client's access to a Redis deployment. It implements driver.Store, Host,
@@ -46,8 +48,8 @@ type Store struct {
 	subscriber *pubsub.Subscriber
 	queue      *queue.Client
 	registry   *registry.Registry
-
-	dataChecks sampler
+	keeper     *standin.Keeper
+	witness    *witness.Witness // nil unless the URL names sentinels
 
 	pinned   atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
 	inQuorum atomic.Bool                   // the store has been used as a quorum node
@@ -122,28 +124,33 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		notify:  func(driver.Event) {},
 		tasks:   task.NewGroup(),
 	}
-	s.profile, s.dataChecks.start = s.Profile(), time.Now()
+	s.profile = s.Profile()
 	markKey := s.keys.Mark()
 	if o.Tokens == RedissonTokens || source == rediserr.FromQuorumURL {
 		markKey = ""
 	}
-	var failover transport.Failover
-	if master != nil {
-		failover = master
-		master.OnMove(s.followMaster)
-	}
-	s.transport = transport.New(rdb, s.tasks, transport.Config{
+	config := transport.Config{
 		Source:          source,
 		Batch:           s.scripts.Batch,
-		Prefix:          o.Prefix,
+		Keys:            s.keys,
 		MarkKey:         markKey,
 		EpochKey:        s.keys.Epoch(),
+		NoPause:         o.NoRestartPause,
 		Replicas:        o.Replicas,
 		ReplicasTimeout: o.ReplicasTimeout,
-		Failover:        failover,
 		OnNewMaster:     func() { s.subscriber.MasterChanged() },
 		OnClusterChange: func() { s.subscriber.Reroute() },
-	})
+	}
+	if source != rediserr.FromQuorumURL {
+		config.HeldLife = func(n *transport.Node) string { return s.keeper.HeldLife(n) }
+		config.OnNewLife = func() { s.keeper.Check() }
+	}
+	if master != nil {
+		s.witness = witness.New(witness.Config{Tasks: s.tasks, Replicas: s.readReplicas, Sentinels: master.InReach})
+		config.Failover, config.OnReplicas = master, s.witness.Observe
+		master.OnMove(s.followMaster)
+	}
+	s.transport = transport.New(rdb, s.tasks, config)
 	s.subscriber = pubsub.New(s.transport, s.tasks, s.onSubscriptionState)
 	if source == rediserr.FromClient {
 		s.subscriber.CloseUnusedAfter(task.MaxUnused)
@@ -155,6 +162,10 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		Keys:        s.keys,
 		OnRevoke:    s.verifyRevocation,
 		OnSubscribe: s.verifyAllHolds,
+		OnTick:      s.watchServers,
+	})
+	s.keeper = standin.New(standin.Config{
+		Server: standInServer{s}, Subscriber: s.subscriber, Tasks: s.tasks, Holds: s.registry.Standing, OnLost: s.emitLost,
 	})
 	s.queue = queue.New(queue.Config{
 		Transport:    s.transport,
@@ -221,7 +232,7 @@ func (s *Store) Ping(ctx context.Context) error {
 		return nil
 	}
 	health, err := s.ping(ctx)
-	return cmp.Or(err, health.CannotLock)
+	return cmp.Or(err, health.CannotLock, s.evictionError(health.Eviction, health.EvictionPolicy))
 }
 
 func (s *Store) ping(ctx context.Context) (transport.Health, error) {
@@ -232,15 +243,17 @@ func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 // and probes the user's permissions on keys that do not exist.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	d := doctor.Doctor{
-		Client:        s.rdb,
-		Transport:     s.transport,
-		Timeout:       s.options.timeout(),
-		Keys:          s.keys,
-		Scripts:       s.scripts,
-		HashLayout:    s.options.Layout == HashLayout,
-		Replicas:      s.options.Replicas,
-		PublishMode:   s.publishMode,
-		ShortCounters: s.options.shortCounters(),
+		Client:         s.rdb,
+		Transport:      s.transport,
+		Timeout:        s.options.timeout(),
+		Keys:           s.keys,
+		Scripts:        s.scripts,
+		HashLayout:     s.options.Layout == HashLayout,
+		Replicas:       s.options.Replicas,
+		PublishMode:    s.publishMode,
+		ShortCounters:  s.options.shortCounters(),
+		NoPause:        s.options.NoRestartPause,
+		AcceptEviction: s.options.AcceptEviction,
 	}
 	if s.master != nil {
 		d.Sentinels = s.master.Config()
@@ -298,6 +311,7 @@ func (s *Store) endRequests(ctx context.Context) error {
 func (s *Store) followMaster() {
 	s.transport.LeaveMaster()
 	s.verifyHolds(driver.Lost, s.registry.HoldsWithTimeLeft)
+	s.keeper.Check()
 }
 
 func (s *Store) onSubscriptionState(err error) {

@@ -3,7 +3,6 @@ package redisstore
 import (
 	"context"
 	"errors"
-	"math"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -19,7 +18,6 @@ func init() {
 		s := store.(*Store)
 		s.subscriber.Join(s.keys.Channel(name), s.publishMode())
 	}
-	bridge.PauseDataChecks = func(store any) { store.(*Store).dataChecks.used.Store(math.MaxInt64) }
 	bridge.Parts = func(store any) (*transport.Transport, *registry.Registry, *queue.Client) {
 		s := store.(*Store)
 		return s.transport, s.registry, s.queue

@@ -24,6 +24,12 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if err != nil {
 		return driver.Grant{}, err
 	}
+	var life *transport.Life // An adoption goes on during the pause, because it needs the hold to be there.
+	if !t.Detached {
+		if life, err = s.transport.Life(ctx, n); err != nil {
+			return driver.Grant{}, err
+		}
+	}
 	if s.renewsCounters(n) {
 		keys = append(keys, s.keys.Counter(from.Name))
 	}
@@ -31,7 +37,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if !t.Detached {
 		channel = s.keys.Channel(from.Name)
 	}
-	args := []any{from.Owner, t.To, script.Millis(t.TTL), channel, string(s.publishMode())}
+	args := []any{from.Owner, t.To, script.Millis(t.TTL), channel, string(s.publishMode()), n.ShadowSetting(), n.Clock.Now()}
 	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Transfer, Keys: keys, Args: args})
 	if err != nil {
 		return driver.Grant{}, err
@@ -48,6 +54,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	}
 	to := driver.Hold{Name: from.Name, Kind: driver.Mutex, Owner: t.To, Token: from.Token, TTL: t.TTL}
 	to.Proof = s.registerTransfer(ctx, t, to, sent, ttl)
+	registry.HoldOf(to).StandIn().Granted(life)
 	return driver.Grant{
 		Hold: to, First: to.Token, Last: to.Token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},

@@ -22,7 +22,11 @@ var (
 
 // Get implements driver.ValueStore.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
-	reply, err := s.read(ctx, s.getCall(name))
+	n, err := s.transport.Route(ctx, s.keys.Value(name), transport.NeedHandshake)
+	if err != nil {
+		return driver.Value{}, err
+	}
+	reply, err := s.transport.Run(ctx, s.withShadow(n, name, s.getCall(name)))
 	if err != nil {
 		return driver.Value{}, err
 	}
@@ -33,14 +37,15 @@ func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
 func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	key, ttl := s.keys.Value(p.Name), script.Millis(p.TTL)
 	// The handshake determines the publish mode.
-	if _, err := s.transport.Route(ctx, key, transport.NeedHandshake); err != nil {
+	n, err := s.transport.Route(ctx, key, transport.NeedHandshake)
+	if err != nil {
 		return driver.Value{}, err
 	}
-	reply, err := s.transport.Run(ctx, transport.Call{
+	reply, err := s.transport.Run(ctx, s.withShadow(n, p.Name, transport.Call{
 		Script: script.PutValue,
 		Keys:   []string{key},
 		Args:   []any{fmt.Sprintf("%019d", p.IfAtMost), fmt.Sprintf("%019d %d %s", p.Version, ttl, p.Data), ttl, string(s.publishMode())},
-	})
+	}))
 	if err != nil {
 		return driver.Value{}, err
 	}

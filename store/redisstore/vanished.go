@@ -21,6 +21,9 @@ const recheckInterval = 500 * time.Millisecond
 
 // checkForLoss makes op, the request of a waiter, look for a loss of data; see vanished.lua.
 func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
+	if r.After.Seen == (evictedHold{}) { // Its shadow decides.
+		return
+	}
 	ms := script.Millis(s.stayOutTime(r))
 	if b := r.After; b.Vanished {
 		holder, _ := b.Seen.(string)

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -39,7 +41,15 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 	if age := time.Duration(n.Clock.Now()-notified.ServerTime) * time.Microsecond; age > r.TTL/10 {
 		return driver.Grant{}, false
 	}
-	return s.grant(n, r, notified.Token, notified.Sent, notified.Life), true
+	// The grant may be from an earlier life, or from a client that ignores the pause. And only an
+	// acquire checks and writes a shadow.
+	life := n.KnownLife()
+	if life == nil || notified.Sent.Before(clock.Later(life.Found, life.PauseEnd)) || n.Shadows() {
+		return driver.Grant{}, false
+	}
+	g := s.grant(n, r, notified.Token, notified.Sent, notified.Life)
+	registry.HoldOf(g.Hold).StandIn().Granted(life)
+	return g, true
 }
 
 // queued completes err, if it is a Busy, with the fields that the queue has added to the reply.

@@ -78,7 +78,7 @@ func forEachLayout(t *testing.T, server func(*testing.T) *redistest.Server, f fu
 
 // url returns the store URL for addr, with the environment's layout and prefix.
 func (e *testEnv) url(addr string, params ...string) string {
-	params = append(params, "layout="+string(e.layout), "prefix="+e.prefix)
+	params = append(params, "layout="+string(e.layout), "prefix="+e.prefix, "restart_pause=off")
 	scheme := "redis"
 	if e.clustered {
 		scheme = "redis+cluster"

@@ -49,7 +49,6 @@ func TestCommandsPerPermit(t *testing.T) {
 	}
 	cycle()
 	checkCheap(t, "a cycle that looks for data", m.Commands(), 16)
-	testhook.PauseDataChecks(store)
 	cycle()
 	checkCheap(t, "a cycle", m.Commands(), 15)
 }

@@ -137,6 +137,29 @@ func Group(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) % 4096 
 // Epoch returns the key of a replicated server's epoch.
 func (k Keys) Epoch() string { return k.Prefix + "{hf:epoch}" }
 
+// Life returns a key for the record of a server's life. The first is in the slot of Epoch. A node of a
+// cluster uses the first that it serves.
+func (k Keys) Life(i int) string {
+	if i == 0 {
+		return k.Epoch() + ":life"
+	}
+	return k.Prefix + "{hf:" + strconv.Itoa(i) + "}:life"
+}
+
+// Removal returns the key that notes that an operator has removed a hold. standin.lua derives it from Queue.
+func (k Keys) Removal(name, owner string) string { return k.Stem(name) + "removed:" + owner }
+
+// ValueShadow returns the key of the copy of a value on a server that evicts.
+func (k Keys) ValueShadow(name string) string { return k.Value(name) + ":shadow" }
+
+// ShadowIndex returns the key of the sorted set of a server's shadows.
+func (k Keys) ShadowIndex() string { return k.Prefix + "{hf:shadows}" }
+
+// SlotShadowIndex is like ShadowIndex, for the shadows in the slot of key.
+func (k Keys) SlotShadowIndex(key string) string {
+	return k.Prefix + "{" + tagFor(Slot(key)) + "}:hf:shadows"
+}
+
 func (k Keys) appendLock(b []byte, name string) []byte {
 	return append(append(b, k.Prefix...), name...)
 }

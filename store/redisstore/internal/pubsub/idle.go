@@ -41,6 +41,16 @@ func (s *Subscriber) Canceled(t *Topic) {
 	t.limitIdle(shortIdleTimeout)
 }
 
+// EndIdle ends the subscription to a channel at once, unless it has users.
+func (s *Subscriber) EndIdle(channel string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t := s.topics[channel]; t != nil {
+		t.limitIdle(0)
+		s.wakeWriter()
+	}
+}
+
 // limitIdle ends an idle subscription within d. The caller must hold the subscriber's
 // mutex.
 func (t *Topic) limitIdle(d time.Duration) {

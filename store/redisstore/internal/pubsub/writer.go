@@ -35,9 +35,10 @@ func (s *Subscriber) retryLater() {
 	time.AfterFunc(task.Jitter(d), s.wakeWriter)
 }
 
-// backoff returns the retry delay after a number of consecutive failures.
+// backoff returns the retry delay after a number of consecutive failures. It stays short, because
+// a flush is noticed only while the holders listen.
 func backoff(failures int) time.Duration {
-	return min(50*time.Millisecond<<min(failures, 5), time.Second)
+	return min(50*time.Millisecond<<min(failures, 5), 400*time.Millisecond)
 }
 
 // writeLoop keeps the subscriptions up to date until none is left or the store is closed.

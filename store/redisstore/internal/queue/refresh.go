@@ -55,19 +55,27 @@ func (c *Client) collect() (due []refresh) {
 		switch age := now.Sub(t.sent); {
 		case t.watch == nil && age > abandonAge:
 			c.remove(t)
-		case t.watch == nil, t.called, t.pending, !t.queued, age < refreshInterval/4:
+		case t.pending, !t.queued:
+		case now.Before(t.keptUntil):
+			due = append(due, c.beginRefresh(t, now))
+		case t.watch == nil, t.called, age < refreshInterval/4:
 		case t.flags.state == polling:
 			t.call()
 		default:
-			c.number(t, now)
-			t.pending = true
-			due = append(due, refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request, t.since))})
+			due = append(due, c.beginRefresh(t, now))
 		}
 	}
 	if c.scheduled = false; len(c.tickets) > 0 {
 		c.schedule()
 	}
 	return due
+}
+
+// beginRefresh returns the next refresh of t. The caller must hold c.mu.
+func (c *Client) beginRefresh(t *ticket, now time.Time) refresh {
+	c.number(t, now)
+	t.pending = true
+	return refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request, t.since))}
 }
 
 // refreshDue refreshes tickets. It contacts cluster nodes concurrently, so an unresponsive

@@ -84,6 +84,7 @@ type ticket struct {
 	token     int64     // of the grant that followed the latest request, or 0
 	granted   bool      // since the latest Busy, a grant was notified
 	grantedAt int64     // the time of that grant, in server milliseconds
+	keptUntil time.Time // see Keep
 	notBefore time.Time // the end of a head start for waiters without tickets
 }
 
@@ -174,6 +175,15 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 	t.fair = t.fair || b.Kind != driver.Mutex
 	if o.Redisson && t.redisson == nil {
 		t.redisson, _ = c.config.Subscriber.Join(c.config.Keys.RWChannel(r.Name), c.config.Mode())
+	}
+}
+
+// Keep refreshes the ticket of an owner until the given time, although the owner does not wait for it.
+func (c *Client) Keep(owner string, until time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if t := c.tickets[owner]; t != nil {
+		t.keptUntil = until
 	}
 }
 

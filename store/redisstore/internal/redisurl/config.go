@@ -36,6 +36,8 @@ type Params struct {
 	Timeout         time.Duration
 	MaxTTL          time.Duration
 	NoQuarantine    bool
+	NoRestartPause  bool
+	AcceptEviction  bool
 }
 
 // IsQuorum reports whether the URL lists the independent servers of a quorum.

@@ -30,6 +30,9 @@ func (p *parser) ownParams() map[string]setter {
 		"db":               func(v storeurl.Param) error { return p.setDB(v.Value) },
 		"password_file":    keep(&p.serverParams.file),
 
+		"restart_pause": p.setRestartPause,
+		"eviction":      p.setEviction,
+
 		"max_ttl":    p.setMaxTTL,
 		"quarantine": p.setQuarantine,
 
@@ -78,6 +81,8 @@ func (s scheme) checkApplies(name string) error {
 		applies, to = s.topology == topologyCluster, "redis+cluster://"
 	case name == "addr":
 		applies, to = s.topology == topologyCluster || s.topology == topologySentinel, "clusters and sentinels"
+	case name == "restart_pause", name == "eviction":
+		applies, to = s.topology != topologyQuorum, "one server, Sentinel and clusters"
 	case name == "max_ttl", name == "quarantine":
 		applies, to = s.topology == topologyQuorum, "redlock://"
 	}
@@ -169,6 +174,22 @@ func (p *parser) setQuarantine(v storeurl.Param) error {
 		return rediserr.Invalid("parameter quarantine is neither on nor off; use on unless no server can have lost a lock")
 	}
 	p.Params.NoQuarantine = v.Value == "off"
+	return nil
+}
+
+func (p *parser) setRestartPause(v storeurl.Param) error {
+	if v.Value != "on" && v.Value != "off" {
+		return rediserr.Invalid("parameter restart_pause is neither on nor off; use on outside of tests")
+	}
+	p.Params.NoRestartPause = v.Value == "off"
+	return nil
+}
+
+func (p *parser) setEviction(v storeurl.Param) error {
+	if v.Value != "refuse" && v.Value != "accept" {
+		return rediserr.Invalid("parameter eviction is neither refuse nor accept; use refuse unless two holders do no harm")
+	}
+	p.Params.AcceptEviction = v.Value == "accept"
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/standin"
 )
 
 // A Hold is what a client knows about one of its holds. It is also the hold's driver.Hold.Proof,
@@ -15,15 +16,20 @@ import (
 type Hold struct {
 	name   string
 	since  time.Time
-	kind   driver.Kind
 	waited bool
+
+	permits, capacity int32
+
+	standIn standin.State
 
 	doubts atomic.Int32 // see AddDoubt
 
 	// The registry's mutex guards the fields below.
+	kind       driver.Kind
 	token      int64
 	expires    time.Time // of the entry; a minimum hold moves it
 	validUntil time.Time // the hold does not expire earlier
+	renewals   *renewals // nil before the first
 	missing    bool      // the server lacked the hold before validUntil
 	listed     bool      // included in the record
 	resting    bool      // released, but kept until the minimum hold ends
@@ -33,6 +39,14 @@ type Hold struct {
 func HoldOf(h driver.Hold) *Hold {
 	own, _ := h.Proof.(*Hold)
 	return own
+}
+
+// StandIn returns the state of the hold's stand-in.
+func (h *Hold) StandIn() *standin.State {
+	if h == nil {
+		return new(standin.State)
+	}
+	return &h.standIn
 }
 
 // AwaitedAt returns the time of the grant if the owner had to wait, and otherwise the zero time.

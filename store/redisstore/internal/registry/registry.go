@@ -30,6 +30,10 @@ type Config struct {
 
 	OnRevoke    func(name string) // called for each revocation message
 	OnSubscribe func()            // called when revocation messages may have been missed
+
+	// OnTick is called at least every holdingInterval while the client has holds or waits where
+	// the master may change, and once after that. holding says whether any hold may need a stand-in.
+	OnTick func(holding bool)
 }
 
 // A Registry tracks the holds of one client and writes its record.
@@ -73,6 +77,7 @@ func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time, 
 	h := r.holds[req.Owner]
 	if h == nil { // otherwise the request was repeated
 		h = &Hold{name: req.Name, kind: req.Kind, token: token, since: time.Now(), waited: waited}
+		h.permits, h.capacity = int32(req.Permits), int32(req.Capacity)
 		r.holds[req.Owner] = h
 		r.activate()
 	}
@@ -101,7 +106,10 @@ func (r *Registry) Renewed(renewed driver.Hold, sent time.Time, ttl time.Duratio
 		return ttl
 	}
 	ttl = min(ttl, max(renewed.TTL, h.expires.Sub(sent)))
-	expires := sent.Add(ttl) // a read-only check can report less than is known
+	expires := sent.Add(ttl)                               // a read-only check can report less than is known
+	if renewed.Token != 0 && expires.After(h.validUntil) { // the store's own checks have no token
+		h.recordRenewal(renewed.TTL)
+	}
 	h.expires, h.validUntil = clock.Later(h.expires, expires), clock.Later(h.validUntil, expires)
 	return ttl
 }
@@ -115,6 +123,7 @@ func (r *Registry) Released(owner string, rest time.Duration) (expires time.Time
 	if h == nil {
 		return expires
 	}
+	h.standIn.Retire()
 	if expires = h.expires; rest > 0 {
 		h.resting, h.expires = true, time.Now().Add(rest)
 		r.changed(h) // the record may need a longer TTL

@@ -13,6 +13,9 @@ import (
 const (
 	// flushInterval is the period of flushLoop and the age at which a hold is listed.
 	flushInterval = 400 * time.Millisecond
+	// holdingInterval is the period of flushLoop while all holds are on record. It is just over
+	// the time for which a reply confirms a server.
+	holdingInterval = 1100 * time.Millisecond
 	// refreshInterval is how often an unchanged record is rewritten.
 	refreshInterval = 10 * time.Second
 	minRecordTTL    = 3 * refreshInterval
@@ -72,9 +75,10 @@ func (r *Registry) flushLoop() {
 			return
 		case <-r.wakeup:
 		case <-timer.C:
-			r.config.Transport.WatchMaster()
+			r.config.OnTick(r.holding())
 			if !r.write(ctx, r.update) && r.deactivateIfIdle(timer) {
 				if !r.keepFlushing() {
+					r.config.OnTick(false)
 					return
 				}
 				continue
@@ -82,6 +86,18 @@ func (r *Registry) flushLoop() {
 		}
 		timer.Reset(flushInterval)
 	}
+}
+
+// holding reports whether any hold may need a stand-in.
+func (r *Registry) holding() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, h := range r.holds {
+		if h.standIn.Life() != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *Registry) keepFlushing() bool {
@@ -101,9 +117,13 @@ func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	inUse := r.inUse()
+	watchAt := time.Now().Add(holdingInterval)
 	next, unlisted := r.writtenAt.Add(refreshInterval), false
 	for _, h := range r.holds {
 		next, unlisted = clock.Earlier(next, h.expires), unlisted || !h.listed
+		if h.standIn.Life() != nil {
+			next = clock.Earlier(next, watchAt)
+		}
 	}
 	r.active = unlisted || r.dirty || r.hasNewWait() || inUse && r.config.Transport.MayFailOver()
 	if !r.active && inUse {

@@ -104,6 +104,7 @@ var (
 	Refresh    = load("lib/time", "lib/counter", "lib/ticket", "refresh")
 	Note       = load("lib/time", "lib/index", "note")
 	Epoch      = load("epoch")
+	Life       = load("lib/time", "lib/probe", "life")
 	Status     = load("lib/time", "lib/probe", "status")
 	Role       = load("lib/probe", "role")
 	Clock      = load("lib/time", "clock")
@@ -114,8 +115,8 @@ var (
 	Trace      = load("lib/counter", "lib/trace", "trace")
 
 	Index    = load("lib/time", "lib/index", "index")
-	GetValue = load("lib/probe", "value/read", "value/get")
-	PutValue = load("lib/probe", "lib/publish", "value/read", "value/put").replicated()
+	GetValue = load("lib/time", "lib/probe", "value/read", "value/get")
+	PutValue = load("lib/time", "lib/probe", "lib/publish", "value/read", "value/put").replicated()
 
 	guard = load("lib/guard")
 )
@@ -145,10 +146,10 @@ func (c Config) newSet() Set {
 	return Set{
 		Batch:    batch,
 		Propose:  c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
-		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "layout", "renew").replicated(),
-		Revoke:   c.load("lib/publish", "lib/probe", "layout", "revoke").withSecondKey(Read),
-		Inspect:  c.load("lib/time", "lib/probe", "layout", "inspect").withSecondKey(Read),
-		Transfer: c.load("lib/counter", "lib/probe", "lib/publish", "layout", "transfer").replicated(),
+		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "lib/shadow", "layout", "renew").replicated(),
+		Revoke:   c.load("lib/publish", "lib/probe", "lib/shadow", "lib/removal", "layout", "revoke").withSecondKey(Read),
+		Inspect:  c.load("lib/time", "lib/probe", "lib/shadow", "layout", "inspect").withSecondKey(Read),
+		Transfer: c.load("lib/time", "lib/counter", "lib/probe", "lib/publish", "lib/shadow", "layout", "transfer").replicated(),
 
 		GetLatch:    latch("latch/get"),
 		UpdateLatch: latch("latch/update").replicated(),
@@ -161,7 +162,7 @@ func (c Config) newSet() Set {
 // loadShared assembles the operations in dir, which need the given files.
 func (c Config) loadShared(dir string, files ...string) Shared {
 	load := func(operation string) Script {
-		return c.load(slices.Concat([]string{"lib/time", "lib/counter", "lib/probe", "lib/publish"}, files, []string{dir + operation})...)
+		return c.load(slices.Concat([]string{"lib/time", "lib/counter", "lib/probe", "lib/publish", "lib/shadow", "lib/removal"}, files, []string{dir + operation})...)
 	}
 	return Shared{Renew: load("renew").replicated(), Revoke: load("revoke"), Inspect: load("inspect")}
 }

@@ -64,6 +64,7 @@ type Report struct {
 	FailingOver bool   // the sentinel is about to promote a replica
 	ID          string // of the sentinel; empty if hidden
 	Peers       []Peer // the other sentinels that are up; nil if hidden
+	Sentinels   int    // how many it knows, with itself and those that are down; 0 if hidden
 
 	DownAfter time.Duration // the setting down-after-milliseconds; 0 if hidden
 
@@ -245,6 +246,9 @@ func (c *client) report(ctx context.Context, pipe redis.Pipeliner, channels []st
 	r.FailingOver = slices.Contains(beforePromotion, state.Val()["failover-state"])
 	if epoch, err := strconv.ParseInt(state.Val()["config-epoch"], 10, 64); err == nil {
 		r.Epoch = epoch
+	}
+	if others, err := strconv.Atoi(state.Val()["num-other-sentinels"]); err == nil {
+		r.Sentinels = others + 1
 	}
 	r.DownAfter, _ = time.ParseDuration(state.Val()["down-after-milliseconds"] + "ms")
 	for i, cmd := range subscriptions {

@@ -52,12 +52,7 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 	}
 	m.mu.Lock()
 	moves, preferred, epoch := m.moves, m.preferred, m.epoch
-	var all []string
-	for _, s := range m.members {
-		if s.mayBeAsked() {
-			all = append(all, s.addr)
-		}
-	}
+	all := m.askableLocked()
 	m.mu.Unlock()
 
 	r, err := m.askPreferred(ctx, preferred)
@@ -81,6 +76,16 @@ func (m *Master) lookUp(ctx context.Context, forDial bool) error {
 		m.discoverLocked()
 	}
 	return nil
+}
+
+// askableLocked returns the addresses of the sentinels that belong to the group.
+func (m *Master) askableLocked() (addrs []string) {
+	for _, s := range m.members {
+		if s.mayBeAsked() {
+			addrs = append(addrs, s.addr)
+		}
+	}
+	return addrs
 }
 
 func (m *Master) askPreferred(ctx context.Context, addr string) (Report, error) {

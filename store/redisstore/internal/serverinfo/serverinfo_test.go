@@ -7,16 +7,16 @@ import (
 
 func TestHiddenSettingsCountAsEviction(t *testing.T) {
 	for info, want := range map[string]Eviction{
-		"maxmemory_policy:noeviction\nmaxmemory:100":   NoEviction,
-		"maxmemory_policy:noeviction":                  NoEviction,
-		"maxmemory_policy:allkeys-lru\nmaxmemory:0":    NoEviction,
-		"maxmemory:0":                                  NoEviction,
+		"maxmemory_policy:noeviction\nmaxmemory:100": NoEviction,
+		"maxmemory_policy:noeviction":                NoEviction,
+		"maxmemory_policy:allkeys-lru\nmaxmemory:0":  NoEviction,
+		"maxmemory:0": NoEviction,
 		"maxmemory_policy:volatile-ttl\nmaxmemory:100": EvictsExpiring,
 		"maxmemory_policy:volatile-lru":                EvictsExpiring,
 		"maxmemory:100":                                EvictsExpiring,
 		"":                                             EvictsExpiring,
-		"maxmemory_policy:allkeys-lfu\nmaxmemory:100":  EvictsAny,
-		"maxmemory_policy:allkeys-random":              EvictsAny,
+		"maxmemory_policy:allkeys-lfu\nmaxmemory:100": EvictsAny,
+		"maxmemory_policy:allkeys-random":             EvictsAny,
 	} {
 		if got := Parse(info).Eviction(); got != want {
 			t.Errorf("%q: got %v, want %v", info, got, want)

@@ -83,9 +83,6 @@ func PauseRefreshes(s *redisstore.Store) {
 	queue.TestHooks{C: q}.PauseRefreshes()
 }
 
-// PauseDataChecks leaves every release of s out of the sample that looks for the application's data.
-func PauseDataChecks(s *redisstore.Store) { bridge.PauseDataChecks(s) }
-
 // Subscribe subscribes s to the releases of a lock until s is closed.
 func Subscribe(s *redisstore.Store, name string) { bridge.Subscribe(s, name) }
 

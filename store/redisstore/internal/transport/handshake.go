@@ -12,12 +12,15 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // Health describes a master that has replied to Ping.
 type Health struct {
-	TimeDenied bool  // scripts may not call TIME
-	CannotLock error // why an acquire would fail now; reads and releases may still work
+	TimeDenied     bool // scripts may not call TIME
+	Eviction       serverinfo.Eviction
+	EvictionPolicy string
+	CannotLock     error // why an acquire would fail now; reads and releases may still work
 }
 
 // Ping performs a handshake with the node of key. If that node of a cluster is down, any
@@ -48,8 +51,8 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 }
 
 func (t *Transport) health(m *masterState) Health {
-	h := Health{TimeDenied: m.timeDenied, CannotLock: rediserr.Classify(cmp.Or(m.writeErr, m.epochErr), t.config.Source)}
-	if have, want := len(m.replicaAddrs), t.config.Replicas; h.CannotLock == nil && m.replID != "" && have < want {
+	h := Health{TimeDenied: m.timeDenied, Eviction: m.eviction, EvictionPolicy: m.evictionPolicy, CannotLock: rediserr.Classify(cmp.Or(m.writeErr, m.epochErr), t.config.Source)}
+	if have, want := len(m.replicas), t.config.Replicas; h.CannotLock == nil && m.replID != "" && have < want {
 		h.CannotLock = fmt.Errorf("%w: %d of %d required replicas are connected; start the others", driver.ErrNotReplicated, have, want)
 	}
 	return h
@@ -81,7 +84,7 @@ func (t *Transport) handshake(ctx context.Context, n *Node, key string) (*master
 	first := ctx
 	if n.mayFailOver.Load() && n.poolStats(false).IdleConns > 0 {
 		var cancel context.CancelFunc
-		first, cancel = context.WithTimeout(ctx, n.patience())
+		first, cancel = context.WithTimeout(ctx, n.Patience())
 		defer cancel()
 	}
 	m, err := t.tryHandshake(first, n, key)
@@ -120,8 +123,13 @@ func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Nod
 		// counts as a failover, so always ask the same shard.
 		statusKey = t.config.EpochKey
 	}
+	if t.config.HeldLife != nil {
+		for m.lifeKey = range t.lifeKeys(n, true) {
+			break
+		}
+	}
 	var err error
-	if m.serverStatus, err = t.queryStatus(ctx, conn, statusKey); err != nil {
+	if m.serverStatus, err = t.queryStatus(ctx, conn, statusKey, m.lifeKey); err != nil {
 		return nil, err
 	}
 	n.Clock.Update(m.micros)
@@ -163,10 +171,19 @@ func (t *Transport) setMaster(n *Node, m *masterState) {
 		b.addLanes(b.limit.restart(m.spareConns))
 	}
 	m.epochText = m.epoch.text()
+	old := n.last.Load()
+	if t.config.HeldLife != nil {
+		m.shadowSetting = t.shadowSetting(m, old)
+		t.noteLife(n, m, old)
+	}
+	if t.config.OnReplicas != nil {
+		t.config.OnReplicas(m.replicas, m.started)
+	}
+	n.last.Store(m)
 	n.master.Store(m)
 	n.Clock.markVerified()
-	old, lost := n.replID.Swap(&m.replID), n.masterLost.Swap(false)
-	if changed := old == nil || *old != m.replID; changed && m.replicated || lost && (changed || m.replID == "") {
+	lost := n.masterLost.Swap(false)
+	if changed := old == nil || old.replID != m.replID; changed && m.replicated || lost && (changed || m.replID == "") {
 		t.tasks.Go(t.config.OnNewMaster)
 	}
 }

@@ -53,6 +53,9 @@ type masterState struct {
 	epochErr   error  // if set, acquires fail, but existing holds are unaffected
 	generation int64  // Transport.generation when the handshake started
 	started    time.Time
+
+	lifeKey       string // where lifeRecord was read
+	shadowSetting string
 }
 
 // initMaster loads the batch script and reads the epoch in one round trip.
@@ -68,10 +71,13 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 		if (serverinfo.Older(m.version, "7.0") || t.hidesServers) && !m.infoDenied && (m.cluster || !n.Sharded()) {
 			m.batch = m.batch.GuardedBy(m.replID)
 		}
+	} else if t.config.HeldLife != nil && m.run != "" {
+		// After a restart, another client may load the script although it could not record the new life.
+		m.batch = m.batch.PinnedTo(cmp.Or(m.replID, m.run))
 	}
 	// The mark shows that other clients use this server, so it probably has the script.
 	// If not, NOSCRIPT causes a second handshake.
-	if first := n.replID.Load() == nil; first && m.mark == markExists && !m.replicated && t.config.Replicas == 0 {
+	if first := n.last.Load() == nil; first && m.mark == markExists && !m.replicated && t.config.Replicas == 0 {
 		return nil
 	}
 	pipe := conn.Pipeline()
@@ -96,7 +102,7 @@ func (t *Transport) initMaster(ctx context.Context, conn dial.Commander, n *Node
 			return wait.Err()
 		}
 		cause, _, _ := strings.Cut(wait.Err().Error(), ", with args")
-		return fmt.Errorf("%w: cannot WAIT for replicas: %s; allow the WAIT command", driver.ErrRefused, cause)
+		return fmt.Errorf("%w: cannot WAIT for replicas: %s; allow the WAIT command, or remove replicas", driver.ErrRefused, cause)
 	}
 	if epoch != nil {
 		m.epoch.Min, m.epochErr = epoch.Int64()

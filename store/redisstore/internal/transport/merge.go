@@ -86,6 +86,7 @@ type groupKey struct {
 	alone        *pendingCall
 	master       *masterState
 	mark         bool
+	header       opHeader
 	publish, tag string
 	run          string // of proposals, the only calls with neither alone nor master
 }
@@ -100,7 +101,7 @@ func groupOf(p *pendingCall, standalone bool) groupKey {
 	if op == nil || op.master == nil {
 		return groupKey{alone: p}
 	}
-	key := groupKey{master: op.master, mark: op.mark, publish: op.Publish}
+	key := groupKey{master: op.master, mark: op.mark, header: op.header, publish: op.Publish}
 	if !standalone {
 		key.tag = keyspace.HashTag(op.Lock)
 	}
@@ -117,7 +118,7 @@ func merge(group []*pendingCall) Call {
 	if last.proposal != nil {
 		merged = mergeProposals(group)
 	} else {
-		merged = Call{Script: last.Script, Args: last.Args[:headerArgs], merged: divide(group)}
+		merged = Call{Script: last.Script, Args: last.Args[:last.op.header.len()], merged: divide(group)}
 		merged.Script.Grants = slices.ContainsFunc(group, func(p *pendingCall) bool { return p.call.Script.Grants })
 	}
 	merged.hooked = last.hooked
@@ -129,7 +130,7 @@ func merge(group []*pendingCall) Call {
 
 // mergedArguments is like arguments, for a result of merge.
 func (c Call) mergedArguments() (args []any, keyCount int) {
-	size := firstKey + 1 + headerArgs
+	size := firstKey + 1 + len(c.Args)
 	for i := range c.merged {
 		size += c.merged[i].words()
 	}

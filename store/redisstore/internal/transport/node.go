@@ -35,15 +35,19 @@ type Node struct {
 
 	handshaking   chan struct{}               // semaphore that lets concurrent callers share a handshake
 	master        atomic.Pointer[masterState] // nil if unknown
-	replID        atomic.Pointer[string]      // from the last handshake; nil before the first
+	last          atomic.Pointer[masterState] // from the last handshake; nil before the first
 	handshakeTime atomic.Int64                // duration of the last handshake
+
+	settling  chan struct{}        // semaphore that lets concurrent callers share a call of life.lua
+	life      atomic.Pointer[Life] // the latest one; nil before the first
+	restarted atomic.Bool          // a handshake has found another run since then
 
 	skews         atomic.Pointer[[]Skew] // of the replicas; nil until measured
 	skewCheckedAt atomic.Int64           // local time in Unix nanoseconds
 }
 
 func (t *Transport) newNode(rdb dial.Client) *Node {
-	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1)}
+	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1), settling: make(chan struct{}, 1)}
 	n.borrowed = t.config.Source == rediserr.FromClient
 	n.batcher = newBatcher(t, n, replication{})
 	if t.config.Replicas > 0 {

@@ -26,6 +26,8 @@ type Op struct {
 	// For an acquire only.
 	NotAfter, Floor int64
 	Ticket          string
+	Life            *Life // in which the lock may be granted
+	StandsIn        bool  // the lock may be granted during the pause
 }
 
 // An opState is an Op that is being sent.
@@ -34,12 +36,31 @@ type opState struct {
 	master *masterState // nil for a release that must not grant
 	mark   bool         // the call declares the token mark
 	now    int64
+	header opHeader
 
 	// Storage for the call. The arguments are pointers to the fields above, because putting a
 	// value into an interface allocates.
 	call Call
 	keys [opKeys + 1]string
-	args [headerArgs + acquireArgs + 1]any
+	args [maxHeaderArgs + acquireArgs + 1]any
+}
+
+// An opHeader has the optional arguments of batch.lua. Those that are empty are not sent.
+type opHeader struct {
+	lifeKey, life              string // life is empty if the call must not grant
+	shadowSetting, shadowIndex string
+}
+
+// len returns the number of arguments before the first series.
+func (h *opHeader) len() int {
+	n := 3
+	if h.lifeKey != "" {
+		n += 3
+	}
+	if h.shadowSetting != "" {
+		n += 3
+	}
+	return n
 }
 
 // opStates holds the states of operations that have succeeded. After an error, another
@@ -50,7 +71,7 @@ var opStates = sync.Pool{New: func() any { return new(opState) }}
 const (
 	opKeys = 3 // the lock, its counter and its queue
 
-	headerArgs, acquireArgs, releaseArgs = 3, 6, 4
+	maxHeaderArgs, acquireArgs, releaseArgs = 9, 6, 4
 
 	epochArg     = 1
 	unknownEpoch = "?"
@@ -74,7 +95,10 @@ func (t *Transport) acquire(ctx context.Context, n *Node, op *Op, piggyback *Cal
 	case m.epochErr != nil:
 		return script.Reply{}, t.handleError(m.epochErr)
 	}
-	s := newOpState(n, m, op)
+	s := t.newOpState(n, m, op)
+	if !n.Shadows() {
+		s.header.shadowSetting, s.header.shadowIndex = "", ""
+	}
 	return t.runOp(ctx, n, t.opCall(s, &s.NotAfter, &s.Floor, &s.Ticket), piggyback)
 }
 
@@ -99,22 +123,34 @@ func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (first script.
 
 func (t *Transport) release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {
 	m := t.validMaster(n)
-	c := t.releaseCall(newOpState(n, m, op))
+	op.Life = n.KnownLife()
+	c := t.releaseCall(t.newOpState(n, m, op))
 	reply, err := t.runOp(ctx, n, c, nil)
 	if err == nil || !errors.Is(err, ErrMasterChanged) {
 		return reply, err
 	}
 	n.master.CompareAndSwap(m, nil)
-	retry := t.releaseCall(newOpState(n, nil, op))
+	retry := t.releaseCall(t.newOpState(n, nil, op))
 	retry.sends = c.sends
 	return t.runOp(ctx, n, retry, nil)
 }
 
-func newOpState(n *Node, m *masterState, op *Op) *opState {
+func (t *Transport) newOpState(n *Node, m *masterState, op *Op) *opState {
 	s := opStates.Get().(*opState)
 	s.Op, s.master, s.mark, s.now = *op, m, n.UsesMark(), n.Clock.Now()
 	if op.Shared {
 		s.Queue = op.Stem()
+	}
+	s.header = opHeader{shadowSetting: n.ShadowSetting()}
+	if s.header.shadowSetting != "" {
+		s.header.shadowIndex = t.ShadowIndex(n, op.Lock)
+	}
+	switch l := op.Life; {
+	case t.config.HeldLife == nil:
+	case l == nil, l.Paused() && !op.StandsIn:
+		s.header.lifeKey = "none"
+	case !l.hidden && !n.Sharded():
+		s.header.lifeKey, s.header.life = l.key, l.record
 	}
 	return s
 }
@@ -136,7 +172,14 @@ func (t *Transport) opCall(op *opState, lastArgs ...any) *Call {
 		c.Script = t.unpinned
 	}
 	c.Keys = append(op.keys[:0], op.Lock, op.Counter)
-	c.Args = append(append(op.args[:0], &op.now, epoch, &op.Publish, &op.Code, &op.Owner, &op.Millis), lastArgs...)
+	c.Args = append(op.args[:0], &op.now, epoch, &op.Publish)
+	if h := &op.header; h.lifeKey != "" {
+		c.Args = append(c.Args, "@", &h.lifeKey, &h.life)
+	}
+	if h := &op.header; h.shadowSetting != "" {
+		c.Args = append(c.Args, "#", &h.shadowSetting, &h.shadowIndex)
+	}
+	c.Args = append(append(c.Args, &op.Code, &op.Owner, &op.Millis), lastArgs...)
 	switch {
 	case op.mark:
 		c.Keys = append(c.Keys, op.Queue, t.config.MarkKey)

@@ -66,7 +66,7 @@ func (t *Transport) probeShards(ctx context.Context, conn dial.Commander, runID 
 	direct := pipe.Info(ctx, "server")
 	probes := make([]*redis.Cmd, shardProbes)
 	for i := range probes {
-		keys := []string{t.config.Prefix + "{hf:probe" + strconv.Itoa(i) + "}"}
+		keys := []string{t.config.Keys.Prefix + "{hf:probe" + strconv.Itoa(i) + "}"}
 		if i == 0 { // a server may refuse keys of different slots even if it has them all
 			keys = append(keys, t.config.EpochKey)
 		}

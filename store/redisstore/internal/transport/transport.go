@@ -31,8 +31,10 @@ import (
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // Config configures a Transport.
@@ -41,9 +43,14 @@ type Config struct {
 	Source rediserr.Source
 
 	Batch    script.Script // loaded into each master by the handshake
-	Prefix   string        // of all keys
+	Keys     keyspace.Keys
 	EpochKey string
 	MarkKey  string // empty if the store keeps no token mark
+
+	// HeldLife returns the ID of a life in which the client has acquired locks that are now on a
+	// node, or "". It is nil on the node of a quorum, which has neither lives nor shadows.
+	HeldLife func(*Node) string
+	NoPause  bool // a new Life has no PauseEnd
 
 	Replicas        int // number of replicas that must acknowledge a grant
 	ReplicasTimeout time.Duration
@@ -56,6 +63,11 @@ type Config struct {
 	OnNewMaster func()
 	// OnClusterChange is called when the slot map may have changed. It must not block.
 	OnClusterChange func()
+	// OnNewLife is called when a node has another Life. It may be nil, and must not block.
+	OnNewLife func()
+	// OnReplicas is called with the replicas that a handshake has found, and the time of its
+	// request. It may be nil, and must not block.
+	OnReplicas func([]serverinfo.Replica, time.Time)
 }
 
 // A Transport sends the requests of one store. It is safe for concurrent use.
@@ -67,7 +79,8 @@ type Transport struct {
 	hidesServers   bool // see HidesServers
 	uncheckedPool  bool // see onOpenConn
 
-	unpinned script.Script // see unpinnedCopy
+	unpinned    script.Script // see unpinnedCopy
+	shadowIndex string
 
 	single  *Node          // nil for a cluster
 	cluster *clusterRouter // nil for a single server
@@ -79,7 +92,7 @@ type Transport struct {
 
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
-	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch)}
+	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch), shadowIndex: config.Keys.ShadowIndex()}
 	t.uncheckedPool = config.Source == rediserr.FromClient || runtime.GOOS == "windows"
 	if _, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(rdb, t.newNode)

@@ -27,39 +27,72 @@ func (t *Transport) WatchMaster() {
 		defer n.watching.Store(false)
 		ctx, cancel := context.WithTimeout(t.tasks.Context(), task.Timeout)
 		defer cancel()
-		if m := n.master.Load(); m != nil {
-			if t.sameMaster(ctx, n, m) {
-				return
-			}
-			n.master.CompareAndSwap(m, nil)
+		if m := n.master.Load(); m == nil || !t.sameMaster(ctx, n, m) {
+			_ = t.ensureHandshake(ctx, n, t.config.EpochKey) // the next check retries
 		}
-		_ = t.ensureHandshake(ctx, n, t.config.EpochKey) // the next check retries
 	})
 }
 
-// sameMaster runs the pinned batch script without arguments, which succeeds only on the
-// master that m describes.
+// CheckLife returns the life of n, the node of key. It asks the server if force is set or no recent
+// reply has confirmed that life. It shares no request with other calls, which may hang on a
+// server that has been replaced.
+func (t *Transport) CheckLife(ctx context.Context, n *Node, key string, force bool) (*Life, error) {
+	m := n.master.Load()
+	confirmed := !force && n.Clock.verifiedWithin(watchInterval) && !n.Sharded()
+	if m == nil || !confirmed && !t.sameMaster(ctx, n, m) {
+		if t.cluster == nil {
+			key = t.config.EpochKey
+		}
+		if _, err := t.handshake(ctx, n, key); err != nil {
+			return nil, err
+		}
+	}
+	return t.settle(ctx, n)
+}
+
+// sameMaster runs the pinned batch script without operations, which succeeds only on the master
+// that m describes. Unless that is still in the same life, it discards m.
 func (t *Transport) sameMaster(ctx context.Context, n *Node, m *masterState) bool {
-	ctx, cancel := context.WithTimeout(ctx, n.patience())
+	ctx, cancel := context.WithTimeout(ctx, n.Patience())
 	defer cancel()
 	defer n.batcher.reserveOrBypass(ctx)()
-	_, err := t.Do(ctx, func(ctx context.Context) (any, error) {
-		cmd := noRetryCmd{Call{Script: m.batch, Keys: m.keys}.evalSHA(ctx)}
+	call, life := Call{Script: m.batch, Keys: m.keys}, n.KnownLife()
+	if life != nil {
+		call.Keys, call.Args = []string{life.key}, []any{""}
+	}
+	record, err := t.Do(ctx, func(ctx context.Context) (any, error) {
+		cmd := noRetryCmd{call.evalSHA(ctx)}
 		if _ = n.rdb.Process(ctx, cmd); fromReplica(cmd.Err()) {
 			n.leaveReplica()
 		}
-		return nil, cmd.Err()
+		return cmd.Result()
 	})
-	if n.observe(ctx, err) != nil {
+	switch {
+	case n.observe(ctx, err) != nil:
 		n.masterLost.Store(true)
-		return false
+	case life != nil && record != life.record:
+		life.outdated.Store(true)
+	default:
+		n.Clock.markVerified()
+		return true
 	}
-	n.Clock.markVerified()
-	return true
+	n.master.CompareAndSwap(m, nil)
+	return false
 }
 
-// patience returns how long a request that is safe to repeat waits on a pooled connection
+// ReplicationInfo returns the reply of n to INFO replication.
+func (t *Transport) ReplicationInfo(ctx context.Context, n *Node) (string, error) {
+	var value any
+	err := t.repeatOnNewMaster(ctx, func() (err error) {
+		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return n.rdb.Info(ctx, "replication").Result() })
+		return n.observe(ctx, err)
+	})
+	info, _ := value.(string)
+	return info, err
+}
+
+// Patience returns how long a request that is safe to repeat waits on a pooled connection
 // before a new one is tried. A master that has failed may never reply.
-func (n *Node) patience() time.Duration {
+func (n *Node) Patience() time.Duration {
 	return 400*time.Millisecond + 2*time.Duration(n.handshakeTime.Load())
 }

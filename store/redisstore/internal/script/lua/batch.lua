@@ -8,20 +8,23 @@
 --        2  "MIN OFFSET" of the epoch (see inline/clock.lua), "" if both are 0, or "?" if
 --           they are unknown, in which case nothing is granted
 --        3  publish mode
+--        Then, optionally, "@", the key of the life's record, and the record with which the call
+--        may grant, or "" if it may not; see life.lua.
+--        Then, if the server evicts, "#", the setting of lib/shadow.lua, and the index of shadows.
 --        Then, for each series: "*" and its length, unless that is 1; the arguments of its
 --        first operation; and for each further one the owner ID, with the channel if it is a
 --        release. The arguments are, for an acquire:
 --           number of tokens, owner ID, TTL in ms, deadline of the request in server µs,
 --           floor that the tokens must exceed, ticket (see lib/queue.lua) or "", or "+" for a
---           refill, which only gives further tokens to the holder
+--           refill, which only gives further tokens to the holder, or "^" and the owner ID of a lost
+--           hold for its stand-in (see lib/standin.lua)
 --        and for a release:
 --           "r", or "t" to also shorten the counter's TTL; owner ID, remaining minimum
 --           hold in ms or the negated head start (see lib/queue.lua), channel of the lock
 --        An operation on a read-write lock has the lock's stem (see rw/holds.lua) in place of
 --        its queue. Its first argument is "R" or "W" to acquire for reading or writing, "U"
 --        to release, or "D" to downgrade, which has the arguments of a release. So does an operation
---        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them. With "?" before its
---        first argument, a release also looks for the application's data; see inline/data.lua.
+--        on a semaphore, with "PN/LIMIT" to acquire N permits and "V" to release them.
 -- Reply  {time or 0, result of each series...}. That of a longer series is a table of its
 --        operations' results, or one integer if they all have that result.
 --        A table is slow to build, so a single release returns an
@@ -34,7 +37,9 @@
 --           {"other", content code, PTTL, owner of a read-write lock or semaphore}
 --           {"limit", limit} if the semaphore is in use with another limit
 --           {"vanished"}; see inline/vanished.lua
---           {"gone"} if the owner of a refill does not hold the lock
+--           {"life"} if the call may not grant
+--           {"evicted", owner ID, remaining ms} or {"unshadowed", error}; see lib/eviction.lua
+--           {"gone"} if the owner of a refill does not hold the lock, or a stand-in is not wanted
 --           {"late"} if the deadline has passed
 --           {"corrupt", value of the counter}
 --           {"denied", key} if a reader may not write the key that Redisson's readers need
@@ -43,7 +48,7 @@
 --           {receivers, those that take no tickets}, and then 1 if the lock has no key left
 --           -2 if only tickets had to be notified
 --           the value of the counter as a string, or "", if there was no hold
---           {"data", one of those, the fields of inline/data.lua...} if it has found data
+--           {"data", one of those, the fields of lib/data.lua...} if it has found data
 --        The result of a downgrade is "ok", "gone" or "revoked".
 --        The queue extends "busy" and "other" by the latest token or 0, the position, and why there is none. If
 --        only tickets keep a request from a held lock, the first one's remaining ms follow.
@@ -56,10 +61,10 @@
 local KEYS, ARGV, try, tonumber = KEYS, ARGV, redis.pcall, tonumber
 local keyCount, publishMode = #KEYS, ARGV[3]
 
--- The handshake calls the script without arguments to load it.
+-- The handshake calls the script without arguments to load it. With one, the key is a life's record.
 if not publishMode then
   --include lib/probe
-  return replicaError(KEYS[1]) or 0
+  return replicaError(KEYS[1]) or ARGV[1] and (redis.call('GET', KEYS[1]) or '') or 0
 end
 
 local single, markKey = keyCount < 6, false
@@ -77,27 +82,37 @@ local runOperation, reply
 local k, a = 1, 4 -- the indexes of the series in KEYS and ARGV
 local number, replyLength = 0, 1 -- number counts the operations
 
+local lifeKey, life, mayGrant -- see inline/life.lua
+if ARGV[a] == '@' then
+  lifeKey, life, a = ARGV[a + 1], ARGV[a + 2], a + 3
+end
+local checkShadow, updateShadow
+if ARGV[a] == '#' then
+  local setting, index = ARGV[a + 1], ARGV[a + 2]
+  a = a + 3
+  --include lib/shadow
+  --include lib/eviction
+end
+
 while k <= keyCount do
   local count = 1
   if ARGV[a] == '*' then
     count, a = ARGV[a + 1] + 0, a + 2
   end
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
-  local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV?]')
-  local looks = shared and #code == 2 and string.byte(code) == 63 -- "?"
-  if looks then
-    code = string.sub(code, 2)
-    shared = code == 'U' or code == 'V'
-  end
+  local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
   local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
-  local channel, deadline, floor, nextArg, vanished
+  local channel, deadline, floor, nextArg, vanished, standsIn
   if releases then
     channel, nextArg = ARGV[a + 3], a + 4
   else
     deadline, floor, nextArg = ARGV[a + 3] + 0, ARGV[a + 4] + 0, a + 6
-    if string.byte(ARGV[a + 5]) == 33 then -- "!"
+    local sign = string.byte(ARGV[a + 5])
+    standsIn = sign == 94 -- "^"
+    if sign == 33 then -- "!"
       --include inline/vanished
     end
+    --include inline/clock
   end
   local seen, noQueues, noLocks, counters
   if count > 2 and not shared then -- a survey has a fixed cost
@@ -120,14 +135,17 @@ while k <= keyCount do
     local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
     number = number + 1
 
-    local loss, data = vanished and vanished[at], false
-    if looks then
-      --include inline/data
+    local loss = vanished and vanished[at]
+    if not releases and not mayGrant then
+      result = not loss and { 'life' }
+    elseif checkShadow and not releases and not standsIn and not loss then
+      result = checkShadow(lock, shared and queue or string.sub(queue, 1, -6), owner)
     end
-    if not loss then
+    if not result and not loss and not standsIn then
       --include inline/usual
     end
 
+    local data
     if not result then
       if not runOperation then
         --include lib/probe
@@ -138,13 +156,17 @@ while k <= keyCount do
         --include lib/grant
         --include lib/ticket
         --include lib/queue
+        --include lib/data
         --include lib/operation
       end
       local fatal
-      result, fatal = runOperation(code, releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed, loss)
+      result, fatal, data = runOperation(code, releases, shared, a, owner, channel, lock, counter, queue, queueTTL, freed, loss)
       if fatal then
         return fatal
       end
+    end
+    if updateShadow and code ~= 'D' and (releases or ARGV[a + 5] ~= '+') then
+      result = updateShadow(lock, owner, releases, ttl + 0, result)
     end
     if releases and (result == 0 or type(result) == 'number') then
       if result > 0 then

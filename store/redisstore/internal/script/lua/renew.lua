@@ -4,6 +4,7 @@
 -- ARGV   1  the client's estimate of the server time in µs
 --        Then, for each lock, the owner ID and the TTL in ms. A TTL of 0 only checks the
 --        hold, even if its key has no TTL.
+--        Then, if the server evicts, the setting of lib/shadow.lua.
 -- Reply  {time, result...}, with one result per lock: the remaining TTL in ms, -2 if the
 --        owner does not hold the lock, or -3 if the hold was revoked
 --
@@ -11,7 +12,7 @@
 -- request is therefore harmless, even after an extension.
 
 local reply, written = { (serverTime(ARGV[1])) }, false
-local count = (#ARGV - 1) / 2
+local count = math.floor((#ARGV - 1) / 2)
 for i = 1, count do
   local lock, counter, owner, ttl = KEYS[i], KEYS[count + i], ARGV[2 * i], tonumber(ARGV[2 * i + 1])
   if isHeldBy(lock, owner) then
@@ -19,6 +20,7 @@ for i = 1, count do
     if ttl > 0 and remaining < ttl then
       redis.call('PEXPIRE', lock, ttl)
       remaining, written = ttl, true
+      extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], ttl)
       if counter then
         keepCounter(counter, ttl)
       end

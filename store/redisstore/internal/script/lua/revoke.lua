@@ -11,6 +11,8 @@
 --        5  channel of the owner's client, or "" if unknown
 --        6  message for that channel
 --        7  publish mode
+--        8  key of the note in lib/removal.lua, or ""
+--        9  the setting of lib/shadow.lua, or ""
 -- Reply  "ok"
 --        "gone" if the owner ID or token does not match
 --        "forever" if the hold has no TTL and would never expire
@@ -28,6 +30,11 @@ local current, content = readLock(lock)
 if current == false then
   return { 'other', content }
 end
+if not current and ARGV[9] ~= '' then -- an evicted hold is as good as revoked
+  local evicted = ARGV[3] == 'now' and removeShadow(ARGV[9], lock, owner)
+    or type(redis.pcall('ZADD', shadowKey(ARGV[9], lock), 'XX', 'INCR', '0', owner)) == 'string'
+  return evicted and 'ok' or 'gone'
+end
 local last = redis.pcall('GET', KEYS[2] or ARGV[#ARGV])
 local readable = type(last) == 'string' and #last <= 16 and string.match(last, '^%d+$')
 if not current or readable and ARGV[2] ~= '' and last ~= ARGV[2] then
@@ -39,6 +46,7 @@ if current ~= owner and not resting and not revoked then
 end
 
 if ARGV[3] == 'now' then
+  recordRemoval(resting and '' or ARGV[8], ARGV[9], lock, owner)
   deleteLock(lock, current)
   publish(ARGV[7], ARGV[4], '0')
 elseif current == owner then

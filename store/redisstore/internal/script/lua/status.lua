@@ -3,9 +3,10 @@
 --
 -- KEYS   1  any key; optional
 -- ARGV   1  key of the token mark, or ""; it is not declared, because it may be in another slot
+--        2  key of the life's record, or ""; the same applies
 -- Reply  {time in µs, INFO server, INFO replication, error of a write, "exists" or
---        "missing" for the mark, INFO clients}, with "" for anything that is not available,
---        or a READONLY error
+--        "missing" for the mark, INFO clients, INFO memory, the life's record}, with "" for
+--        anything that is not available, or a READONLY error
 
 local function info(section)
   local text = redis.pcall('INFO', section)
@@ -23,4 +24,5 @@ if ARGV[1] ~= '' and not string.find(server, '_mode:cluster', 1, true) then
   local ttl = redis.pcall('PTTL', ARGV[1])
   mark = ttl == -2 and 'missing' or type(ttl) == 'number' and 'exists' or ''
 end
-return { now, server, replication, writeError, mark, info('clients') }
+local life = ARGV[2] ~= '' and redis.pcall('GET', ARGV[2])
+return { now, server, replication, writeError, mark, info('clients'), info('memory'), type(life) == 'string' and life or '' }

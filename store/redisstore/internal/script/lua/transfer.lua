@@ -7,6 +7,8 @@
 --        3  TTL in ms
 --        4  channel of the lock if the hold is adopted, otherwise ""
 --        5  publish mode
+--        6  the setting of lib/shadow.lua, or ""
+--        7  the client's estimate of the server time in µs
 -- Reply  {"ok", remaining TTL in ms}, "gone" or "revoked"
 --
 -- A repeated request finds the new owner. A delayed one finds neither, or only extends the hold.
@@ -25,6 +27,9 @@ if first then
   if ARGV[4] ~= '' then -- the waiters must know that the handle is spent; see trace.lua
     publish(ARGV[5], ARGV[4], '0')
   end
+end
+if removeShadow(ARGV[6], lock, from) then
+  redis.pcall('ZADD', shadowKey(ARGV[6], lock), shadowScore(ARGV[6], (serverTime(ARGV[7])), ttl), to)
 end
 if KEYS[2] then
   keepCounter(KEYS[2], ttl)

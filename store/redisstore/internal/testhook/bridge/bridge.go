@@ -15,8 +15,6 @@ import (
 var (
 	// Subscribe subscribes a *redisstore.Store to the releases of a lock.
 	Subscribe func(store any, name string)
-	// PauseDataChecks keeps the releases of a *redisstore.Store from looking for data.
-	PauseDataChecks func(store any)
 	// Parts returns the components of a *redisstore.Store.
 	Parts func(store any) (*transport.Transport, *registry.Registry, *queue.Client)
 	// Connect returns the client and the *redisstore.Options for a URL.

@@ -2,7 +2,6 @@
 -- for a plain hold. It sets result.
 local holder = hashLayout and try('HLEN', lock) == 1 and try('HKEYS', lock)[1] or not hashLayout and try('GET', lock)
 if type(holder) == 'string' and holder ~= owner and #holder < 60 and string.find(holder, '^%x+%-%x+%-%x+%-%x+%-%x+:%d+$') then
-  --include inline/clock
   local life = ttl + 0 < 5000 and ttl or '5000'
   local text = ((now - now % 1000) / 1000 + math.max(life, 3000)) .. ' ' .. life .. ' ' .. code .. ' ' .. ARGV[a + 4] .. ' ' .. owner .. ' ' .. ARGV[a + 5]
   if now <= deadline and try('ZADD', queue, '0', text, '1', owner) == 2 then

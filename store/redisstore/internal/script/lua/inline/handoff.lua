@@ -9,9 +9,10 @@ if expiry and life + 0 >= 3000 then
   local left, numSub = expiry - now / 1000, publishMode == 'PUBLISH' and 'NUMSUB' or 'SHARDNUMSUB'
   local counts = ttl == '0' and try('PUBSUB', numSub, inbox) or try('PUBSUB', numSub, inbox, channel, queue)
   if clockToken and left > 0 and left < 60000 and counts[2] == 1 and counts[4] == counts[6] then
-    freed = hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1
+    freed = hashLayout and try('HLEN', lock) == 1 and try('HDEL', lock, owner) == 1
+      or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1
   end
-  if freed and try('PTTL', lock) == -2 then
+  if freed then
     local owner, ttl = successor, life
     --include inline/grant
     if result then

@@ -17,18 +17,18 @@ elseif releases then
       if not counterTTL then
         --include inline/handoff
       end
-    elseif hashLayout and try('HDEL', lock, owner) == 1 or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
+    elseif hashLayout and try('HLEN', lock) == 1 and try('HDEL', lock, owner) == 1
+      or not hashLayout and try('GET', lock) == owner and try('DEL', lock) == 1 then
       result = tonumber(try(publishMode, channel, '0')) or -1
     end
   end
 elseif queueTTL == -2 and not plusOne and ARGV[a + 5] ~= '+' then
   local lockTTL = surveyed and noLocks and -2 or try('PTTL', lock)
   if lockTTL == -2 then
-    --include inline/clock
     if clockToken and now <= deadline then
       local block = code
       --include inline/grant
-      if single and result == clockToken and not nodeEpoch then
+      if single and result == clockToken and not nodeEpoch and not updateShadow then
         return now
       end
     end

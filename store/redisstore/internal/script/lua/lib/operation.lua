@@ -66,6 +66,7 @@ end
 -- A repeated or delayed release finds no hold. Owner IDs are unique, and a tombstone does
 -- not match its owner ID.
 local function release(op, trim)
+  op.data = not op.freed and keepData(op)
   local freed = op.freed or endHold(op, op.owner) or endHold(op, 'revoked:' .. op.owner)
   if not freed then
     checkRole(op.lock)
@@ -98,10 +99,16 @@ local function staysOut(op, loss)
   --include lib/stayout
 end
 
+-- standIn runs the acquire of a stand-in.
+local function standIn(op, deadline)
+  local run = op.run
+  --include lib/standin
+end
+
 local readWriteOperations, semaphoreOperation
 
 -- runOperation runs an operation of the series that starts at ARGV[i]. It returns the result,
--- and an error reply if the whole call must fail.
+-- an error reply if the whole call must fail, and what keepData has found.
 function runOperation(code, releases, shared, i, owner, channel, lock, counter, queue, queueTTL, freed, loss)
   local stem = shared and queue
   if shared then
@@ -125,7 +132,12 @@ function runOperation(code, releases, shared, i, owner, channel, lock, counter, 
       if out or not ok then
         return { 'vanished' }, roleError
       end
+      local refusal = not mayGrant and { 'life' } or checkShadow and checkShadow(lock, string.sub(queue, 1, -6), owner)
+      if refusal then
+        return refusal, roleError
+      end
     end
+    op.lost = string.match(op.ticket, '^%^(.*)')
   end
   if shared then
     if queueErr and not releases then -- it must not pass tickets that it cannot see
@@ -140,9 +152,12 @@ function runOperation(code, releases, shared, i, owner, channel, lock, counter, 
       run, op.kind = readWriteOperations[code], code == 'R' and 'read' or 'write'
     end
   end
+  if op.lost then
+    run, op.run = standIn, run
+  end
   if single then
     local result = run(op, argument)
-    return result, roleError
+    return result, roleError, op.data
   end
   local ok, result = pcall(run, op, argument)
   if not ok then
@@ -150,5 +165,5 @@ function runOperation(code, releases, shared, i, owner, channel, lock, counter, 
     -- The prefix is that of any script error, after which something may have been written.
     result = { 'error', 'ERR user_script: ' .. (type(result) == 'table' and result.err or tostring(result)) }
   end
-  return result, roleError
+  return result, roleError, op.data
 end

@@ -87,6 +87,9 @@ local function createHold(op)
       redis.call('HDEL', lock, 'mode', owner, owner .. ':write')
       error(ok.err, 0)
     end
+  elseif op.kind == 'write' then -- a stand-in beside other holds
+    deleteKey(indexKey(op))
+    extendTTL(lock, op.ttl)
   elseif op.indexed then
     op.indexed = indexReader(op, owner, op.ttl, 'CH')
     if op.ttl >= op.left then
@@ -131,7 +134,7 @@ local function acquireReadWrite(op, deadline)
     if field and not revoked then
       checkRole(op.lock)
       return { 'ok', tonumber(token), extendOwnHold(op, op.owner, field, op.ttl) }
-    elseif op.holder and (revoked or op.holder.writes or op.kind == 'write') then
+    elseif op.holder and (revoked or not op.lost and (op.holder.writes or op.kind == 'write')) then
       return heldResult(op)
     end
   end

@@ -43,6 +43,7 @@ end
 
 -- A repeated or delayed release finds no hold. An expired reader may still have its field.
 local function releaseReadWrite(op)
+  op.data = not op.freed and keepData(op)
   local live = deleteKey(recordKey(op, op.owner))
   local reads = op.freed or deleteLock(op.lock, op.owner)
   if reads or deleteLock(op.lock, op.owner .. ':write') then

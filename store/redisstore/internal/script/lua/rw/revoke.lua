@@ -49,6 +49,7 @@ if not field then
 elseif ARGV[3] ~= '' and token ~= ARGV[3] then
   return 'gone'
 elseif atOnce then
+  recordRemoval(ARGV[9], ARGV[10], l.lock, owner)
   deleteKey(recordKey(l, owner))
   redis.call('HDEL', l.lock, field)
   ifAllowed('PEXPIRE', timeoutKey(l, owner, 1), '0')

@@ -32,7 +32,8 @@ elseif known.usable and try('PTTL', stem .. 'queue') == -2 then
   if size == 0 then
     readers = 0
   elseif size == 2 and releases then -- "mode" and one hold
-    readers = 1
+    local mode = try('HGET', lock, 'mode')
+    readers = (mode == 'read' or mode == 'write') and 1 or nil
   elseif size > 1 then
     --include inline/clock
     local last = try('ZRANGE', index, size - 2, size - 1, 'WITHSCORES')
@@ -65,7 +66,6 @@ if releases then
     end
   end
 elseif readers == 0 or readers and known.last then
-  --include inline/clock
   local granted
   if clockToken and now <= deadline then
     if again and base then -- the counter may be at base already

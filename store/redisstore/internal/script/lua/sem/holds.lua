@@ -18,6 +18,10 @@ local function recordKey(s, owner)
   return s.stem .. 'permit:' .. owner
 end
 
+local function isHold(member)
+  return string.find(member, '^%x+%-%x+%-%x+%-%x+%-%x+:%d+ %d+$')
+end
+
 -- readSemaphore returns the state of a semaphore, or nil if the key has other content:
 --
 --   limit, header  the limit and the first member; nil if there is no hold
@@ -26,6 +30,7 @@ end
 --   last           the last expiry
 --   lastMember     the hold that has it
 --   overdue        whether a hold has expired
+--   data           whether a member has been seen that is no hold; see lib/data.lua
 local function readSemaphore(lock, stem)
   local s = { lock = lock, stem = stem, used = 0, now = 0 }
   local members = redis.pcall('ZRANGE', lock, '0', '2', 'WITHSCORES')
@@ -47,6 +52,7 @@ local function readSemaphore(lock, stem)
   s.lastMember, s.last = last[#last - 1], last[#last] + 0
   s.now = s.last - left
   s.overdue = members[4] + 0 < s.now
+  s.data = not (isHold(members[3]) and isHold(members[5] or members[3]) and isHold(s.lastMember))
   return s
 end
 
@@ -153,9 +159,10 @@ end
 
 -- removeExpired returns the permits of the holds that have expired.
 local function removeExpired(s)
-  while s.overdue do
+  while s.overdue and not s.data do
     local owner, permits, left = firstHold(s)
-    s.overdue = left < 0
+    s.data = not owner or not isHold(owner .. ' ' .. permits)
+    s.overdue = left < 0 and not s.data
     if s.overdue then
       removeMember(s, owner, permits)
     end

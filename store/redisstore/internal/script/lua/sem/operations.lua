@@ -32,7 +32,7 @@ local function acquirePermits(s, op, deadline)
   local first = op.queued and serve(s, op)
   if first and not s.limit then
     return otherResult(op, first.kind)
-  elseif s.limit and s.limit ~= limit + 0 then
+  elseif s.limit and s.limit ~= limit + 0 and not op.lost then
     checkRole(op.lock)
     return { 'limit', s.limit }
   end
@@ -40,13 +40,18 @@ local function acquirePermits(s, op, deadline)
   if s.limit then
     token, held, revoked = readRecord(s, op.owner)
   end
+  if token == '0' and s.used > s.limit then -- stand-ins have taken the room of this reservation
+    redis.call('DEL', recordKey(s, op.owner))
+    removeMember(s, op.owner, held)
+    token = nil
+  end
   local left = token and (revoked and timeLeft(s, op.owner .. ' ' .. held) or extendPermits(s, op.owner, held, op.ttl))
   if left and revoked then
     -- It waits for its own hold to expire. With a ticket, it could get that hold again.
     return { 'other', 'permit', left, op.owner, 0, op.ticket ~= '' and 1 or 0 }
   elseif left and token ~= '0' then
     return { 'ok', tonumber(token), left }
-  elseif not left and (first or s.used + permits > limit + 0) then
+  elseif not left and not op.lost and (first or s.used + permits > limit + 0) then
     return heldResult(s, op, first)
   end
   local token, reason = nextToken(s, op, op.floor)
@@ -98,8 +103,14 @@ semaphores = {}
 return function(op, deadline)
   local s = semaphores[op.lock] or readSemaphore(op.lock, op.stem)
   semaphores[op.lock] = nil -- in case the operation fails
-  if s then
+  if op.code == 'V' and (not s or s.data or s.overdue) then -- keepMembers reads all members
+    op.data = keepMembers(op) or not s and keepString(op)
+  end
+  if s and not op.data then
     removeExpired(s)
+  end
+  if op.data or s and s.data then
+    s = nil
   end
   local result = (op.code == 'V' and releasePermits or acquirePermits)(s, op, deadline)
   if s and s.limit and not s.stale then

@@ -6,13 +6,14 @@ if err then
   return err
 end
 local s = readSemaphore(KEYS[1], KEYS[2])
-if not s or not s.limit then
+if not s or not s.limit or s.data then
   return 'gone'
 end
 local token, permits = readRecord(s, owner)
 if not token or token == '0' or ARGV[3] ~= '' and token ~= ARGV[3] then
   return 'gone'
 elseif ARGV[4] == 'now' then
+  recordRemoval(ARGV[9], ARGV[10], KEYS[1], owner)
   redis.call('DEL', recordKey(s, owner))
   removeMember(s, owner, permits)
   publish(ARGV[8], ARGV[5], '0')

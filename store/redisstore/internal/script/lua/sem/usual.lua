@@ -9,7 +9,6 @@ if queueTTL == -2 and releases then
     result = -2
   end
 elseif queueTTL == -2 and not plusOne and not next(try('ZRANGE', lock, '0', '0')) then -- a release will need ZRANGE
-  --include inline/clock
   local granted
   if clockToken and now <= deadline then
     local block, ttl, result = '1', '30000', nil -- as in rw/usual.lua

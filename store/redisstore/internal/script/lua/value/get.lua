@@ -3,4 +3,7 @@
 -- KEYS   1  value
 -- ARGV   1  unused
 
-return replicaError(key) or { 'ok', stored or '', redis.call('PTTL', key) }
+if shadow and stored and stored ~= copy[1] then -- it is from a client that knows no shadows
+  copyValue(stored, left)
+end
+return replicaError(key) or { 'ok', stored or '', left }

@@ -8,7 +8,6 @@
 
 -- A full server accepts SET only after another write. It may replace a value, which ends or
 -- prolongs a run or a term, but not add one.
-local left = stored and redis.call('PTTL', key) or -2
 if left > 0 then
   redis.call('PEXPIRE', key, left)
 end
@@ -18,11 +17,14 @@ if stored and string.sub(stored, 1, 19) > ARGV[1] then
   if left <= 0 then
     redis.call('SET', key, stored, 'KEEPTTL')
   end
-  return { 'ok', stored, redis.call('PTTL', key) }
+  return { 'ok', stored, left }
 elseif ARGV[3] == '0' then
   redis.call('SET', key, ARGV[2])
 else
   redis.call('SET', key, ARGV[2], 'PX', ARGV[3])
+end
+if shadow then
+  copyValue(ARGV[2], ARGV[3] + 0)
 end
 publish(ARGV[4], key, '0')
 return { 'ok', ARGV[2], redis.call('PTTL', key) }

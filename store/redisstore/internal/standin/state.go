@@ -1,0 +1,91 @@
+package standin
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
+)
+
+// A State is what a Keeper knows about one hold. The zero State needs no stand-in.
+type State struct {
+	// life is the latest in which the server had the hold or its stand-in. It is nil once the hold
+	// needs no stand-in.
+	life    atomic.Pointer[transport.Life]
+	missing atomic.Bool // a request has not found the hold, and the Keeper has yet to find out why
+
+	mu       sync.Mutex // guards the fields below
+	owner    string     // of the stand-in; empty until one has been requested
+	requests []request  // that may still place it
+}
+
+// A request is an attempt to place a stand-in.
+type request struct {
+	notAfter time.Time
+	answered chan struct{} // closed once the request cannot run again
+}
+
+// Granted records the life of the request that has granted the hold.
+func (s *State) Granted(l *transport.Life) { s.life.Store(l) }
+
+// Life returns the life in which the hold was last seen, or nil if it needs no stand-in.
+func (s *State) Life() *transport.Life { return s.life.Load() }
+
+// Retire records that the hold must not get another stand-in, as when an operator has removed it.
+func (s *State) Retire() { s.life.Store(nil) }
+
+// End is like Retire, for a hold that is being released. It returns the owner ID of its stand-in, which the
+// caller must release, or "". It first waits until no request can place that stand-in any more.
+func (s *State) End(ctx context.Context) (owner string, err error) {
+	s.Retire()
+	s.mu.Lock()
+	owner, requests := s.owner, s.requests
+	s.mu.Unlock()
+	for _, r := range requests {
+		select {
+		case <-r.answered:
+		case <-time.After(time.Until(r.notAfter)):
+		case <-ctx.Done():
+			return "", fmt.Errorf("%w: a request for the lost lock has no reply yet", driver.ErrUnknown)
+		}
+	}
+	return owner, nil
+}
+
+// seenIn records that the server has the hold or its stand-in in the life l.
+func (s *State) seenIn(l *transport.Life) {
+	s.missing.Store(false)
+	if old := s.Life(); old != nil {
+		s.life.CompareAndSwap(old, l)
+	}
+}
+
+// begin records a request for the stand-in of the hold with the given owner ID, and returns the
+// stand-in's. It returns "" if the hold needs none.
+func (s *State) begin(lost string, r request) (owner string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.Life() == nil {
+		return ""
+	}
+	if s.owner == "" {
+		s.owner = ownerid.New(keyspace.ClientID(lost))
+	}
+	for len(s.requests) > 0 && time.Now().After(s.requests[0].notAfter) {
+		s.requests = s.requests[1:]
+	}
+	s.requests = append(s.requests, r)
+	return s.owner
+}
+
+func (s *State) hasStandIn() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.owner != ""
+}
