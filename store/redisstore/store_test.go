@@ -59,7 +59,7 @@ func TestValidityIncludesReplicaSkew(t *testing.T) {
 	group := redistest.StartGroup(t, redistest.Spec{Clock: true})
 	group.Servers[1].Skew(time.Minute)
 	group.Servers[2].Skew(-time.Hour)
-	store, err := NewStore(newClient(t, group.Servers[0]), nil)
+	store, err := NewStore(newClient(t, group.Servers[0]), &Options{NoRestartPause: true})
 	if err != nil {
 		t.Fatal(err)
 	}

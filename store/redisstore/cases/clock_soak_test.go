@@ -73,9 +73,7 @@ func TestB087UnusedNamesExpire(t *testing.T) {
 		n := e.Rounds(500, 100_000)
 		e.Client().Cycle("old ", n)
 		const day = 24 * time.Hour
-		// The token mark, one key for all names, has no TTL.
-		isMark := func(key string) bool { return key == e.redis.key("{hf:mark}") }
-		keys := slices.DeleteFunc(e.redis.keys(), isMark)
+		keys := slices.DeleteFunc(e.redis.keys(), e.redis.isPermanent)
 		for _, key := range keys {
 			if left := e.redis.pttl(key); left <= 0 || left > day.Milliseconds() {
 				e.Errorf("the TTL of %q is %d ms", key, left)
@@ -85,7 +83,7 @@ func TestB087UnusedNamesExpire(t *testing.T) {
 			e.Errorf("test is ineffective: only %d keys exist for %d names", len(keys), n)
 		}
 		e.redis.Skew(day)
-		if keys := slices.DeleteFunc(e.redis.keys(), isMark); len(keys) > 0 {
+		if keys := slices.DeleteFunc(e.redis.keys(), e.redis.isPermanent); len(keys) > 0 {
 			e.Errorf("a day later %d keys are left, such as %q", len(keys), keys[0])
 		}
 	})

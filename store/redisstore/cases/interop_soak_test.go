@@ -92,7 +92,7 @@ func TestB183KeysAreFrozen(t *testing.T) {
 			a, b := e.openURL(s.URL()+"?"+x.parameters), e.openURL(s.URL()+"?"+x.parameters)
 			l, err := a.Mutex(x.name, nil).Lock(context.Background())
 			e.NoErr(err)
-			want := []string{x.lock, x.counter, x.clients, x.clients + ":" + a.ID()}
+			want := []string{x.lock, x.counter, x.clients, x.clients + ":" + a.ID(), strings.TrimSuffix(x.clients, "{hf:clients}") + "{hf:epoch}:life"}
 			if !strings.Contains(x.parameters, "tokens=redisson") {
 				want = append(want, strings.TrimSuffix(x.clients, "{hf:clients}")+"{hf:mark}")
 			}

@@ -146,7 +146,7 @@ func (e *env) dial(s *server, addr string) driver.Store {
 // newStore returns a store that uses rdb with the server's layout and prefix.
 func (s *server) newStore(e *env, rdb redis.UniversalClient) driver.Store {
 	e.Helper()
-	store, err := redisstore.NewStore(rdb, &redisstore.Options{Layout: s.layout, Prefix: s.prefix})
+	store, err := redisstore.NewStore(rdb, &redisstore.Options{Layout: s.layout, Prefix: s.prefix, NoRestartPause: true})
 	if err != nil {
 		e.Fatal(err)
 	}
@@ -170,12 +170,17 @@ func (s *server) subscribers(name string) int {
 	return int(n)
 }
 
-// locks returns the keys under the prefix, except token counters, the token mark and the
-// Client registry.
+// isPermanent reports whether key is the token mark or the life's record, which all names share.
+func (s *server) isPermanent(key string) bool {
+	return key == s.key("{hf:mark}") || key == s.key("{hf:epoch}:life")
+}
+
+// locks returns the keys under the prefix, except token counters, permanent keys and the
+// client registry.
 func (s *server) locks() (keys []string) {
 	for _, key := range s.Do("KEYS", s.prefix+"*").([]any) {
 		key := key.(string)
-		if !strings.HasSuffix(key, ":hf:token") && key != s.key("{hf:mark}") && !strings.Contains(key, "{hf:clients}") {
+		if !strings.HasSuffix(key, ":hf:token") && !s.isPermanent(key) && !strings.Contains(key, "{hf:clients}") {
 			keys = append(keys, key)
 		}
 	}

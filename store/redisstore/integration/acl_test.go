@@ -184,12 +184,13 @@ func TestACLRequiredOnly(t *testing.T) {
 			t.Parallel()
 			optional := optionalPermissions(t)
 			perms := slices.DeleteFunc(p.permissions(t), func(r string) bool { return slices.Contains(optional, r) && isOptional(p, r) })
+			perms = append(perms, "+info") // see TestServerThatMayEvictNeedsSortedSets
 			_, address := newUser(t, redistest.Start(t, redistest.Spec{}), perms)
 			holders := atomic.Int32{}
 			tests := map[string]func(*testing.T){}
 			for i := range 3 {
 				tests[fmt.Sprint(i)] = func(t *testing.T) {
-					locks, err := holdfast.Open(t.Context(), address+"?prefix=app:&"+p.parameters, longTimeout)
+					locks, err := holdfast.Open(t.Context(), withoutPause(address+"?prefix=app:&"+p.parameters), longTimeout)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -212,6 +213,19 @@ func TestACLRequiredOnly(t *testing.T) {
 			concurrently(t, tests)
 		})
 	}
+}
+
+// Without INFO, a server that evicts looks like any other.
+func TestServerThatMayEvictNeedsSortedSets(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		for _, missing := range []string{"zrange", "zadd"} {
+			e.Do("ACL", "SETUSER", "default", "+@all", "-info", "-"+missing)
+			_, err := e.open().Mutex("k", nil).TryLock(e.Context())
+			if !errors.Is(err, holdfast.ErrRefused) || !strings.Contains(err.Error(), "+"+missing) || e.owner("k") != "" {
+				e.Errorf("without %s, the error is %v, and the holder %q", missing, err, e.owner("k"))
+			}
+		}
+	})
 }
 
 func isOptional(p aclProfile, perm string) bool {

@@ -101,7 +101,7 @@ func TestStaleAskRedirect(t *testing.T) {
 			rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs(), ReadTimeout: testutil.Timeout})
 			defer rdb.Close()
 			rdb.OnNewNode(func(node *redis.Client) { node.AddHook(gate) })
-			store, err := redisstore.NewStore(rdb, &redisstore.Options{Prefix: ce.prefix, Replicas: replicas, ReplicasTimeout: time.Duration(replicas) * waitTimeout})
+			store, err := redisstore.NewStore(rdb, &redisstore.Options{Prefix: ce.prefix, NoRestartPause: true, Replicas: replicas, ReplicasTimeout: time.Duration(replicas) * waitTimeout})
 			if err != nil {
 				t.Fatal(err)
 			}

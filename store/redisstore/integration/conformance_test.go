@@ -49,7 +49,7 @@ func conformanceWithRestart(s *redistest.Server, place func(testing.TB) func() d
 // client and a unique prefix.
 func urlStores(server, parameters string) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
-		rdb, o, err := testhook.Connect(server + "?timeout=20s&prefix=app:" + rand.Text() + ":&" + parameters)
+		rdb, o, err := testhook.Connect(withoutPause(server + "?timeout=20s&prefix=app:" + rand.Text() + ":&" + parameters))
 		if err != nil {
 			tb.Fatal(err)
 		}

@@ -36,15 +36,15 @@ func TestScriptCommandsPerCycle(t *testing.T) {
 			t.Errorf("%s: %d commands in scripts, want %d", what, got, want)
 		}
 	}
-	check("one lock", 1, 12)
+	check("one lock", 1, 14)
 	if redistest.AtLeast(7, 0) {
-		check("a batch", 16, 16*5+7)
+		check("a batch", 16, 16*6+8)
 	}
 	s.Do("ACL", "SETUSER", "default", "-exists")
-	check("a batch without EXISTS", 16, 16*8+4)
+	check("a batch without EXISTS", 16, 16*9+5)
 	if redistest.AtLeast(7, 0) {
 		s.Do("ACL", "SETUSER", "default", "-mget")
-		check("a batch without MGET", 16, 16*9+3)
+		check("a batch without MGET", 16, 16*10+4)
 	}
 	if log := s.Do("ACL", "LOG").([]any); len(log) > 0 {
 		t.Errorf("the server has logged refusals: %v", log)
@@ -60,7 +60,7 @@ func TestAllocationsPerCycle(t *testing.T) {
 	for _, c := range []struct {
 		goroutines, cycles int
 		allocs, bytes      uint64
-	}{{1, 300, 30, 2800}, {64, 10, 19, 2400}} {
+	}{{1, 300, 30, 3100}, {64, 10, 19, 2400}} {
 		run := func() {
 			start, done := make(chan bool), make(chan error)
 			for i := range c.goroutines {

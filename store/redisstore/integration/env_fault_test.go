@@ -70,9 +70,9 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 	}
 	e := &faultEnv{testEnv: newEnv(t, redistest.Start(t, cfg.spec), cfg.layout)}
 	e.link = redistest.NewLink(t, e.Addr())
-	e.batchSHA, e.renewSHA = testhook.ScriptSHAs(cfg.layout)
+	e.batchSHA, e.renewSHA = testhook.ScriptSHAs(cfg.layout, e.Do("INFO", "replication").(string))
 	const call = "*%d\r\n$7\r\nevalsha\r\n$40\r\n%s"
-	e.acquireSHA, e.releaseSHA = fmt.Sprintf(call, 16, e.batchSHA), fmt.Sprintf(call, 14, e.batchSHA)
+	e.acquireSHA, e.releaseSHA = fmt.Sprintf(call, 19, e.batchSHA), fmt.Sprintf(call, 17, e.batchSHA)
 	e.other = e.open()
 	e.must(e.other.Do(t.Context(), "warm up", func(ctx context.Context, l *holdfast.Lease) error {
 		return l.Extend(ctx, time.Hour)
@@ -100,7 +100,7 @@ func newFaultEnv(t *testing.T, cfg faultConfig) *faultEnv {
 		}
 		e.rdb = redis.NewClient(&o)
 		t.Cleanup(func() { _ = e.rdb.Close() })
-		opts := &redisstore.Options{Layout: cfg.layout, Prefix: e.prefix, Client: cfg.options()}
+		opts := &redisstore.Options{Layout: cfg.layout, Prefix: e.prefix, NoRestartPause: true, Client: cfg.options()}
 		e.store, err = redisstore.NewStore(e.rdb, opts)
 		e.must(err)
 		e.client, err = holdfast.New(e.store, &opts.Client)
@@ -172,7 +172,7 @@ func (e *faultEnv) checkNoLeftovers() {
 	}
 	for _, key := range e.Do("KEYS", "*").([]any) {
 		key := key.(string)
-		if key == e.prefix+"{hf:mark}" {
+		if key == e.prefix+"{hf:mark}" || key == e.prefix+"{hf:epoch}:life" {
 			continue
 		}
 		if !strings.HasSuffix(key, ":hf:token") && !strings.Contains(key, "{hf:clients}") || e.pttl(key) == -1 {

@@ -78,12 +78,23 @@ func forEachLayout(t *testing.T, server func(*testing.T) *redistest.Server, f fu
 
 // url returns the store URL for addr, with the environment's layout and prefix.
 func (e *testEnv) url(addr string, params ...string) string {
-	params = append(params, "layout="+string(e.layout), "prefix="+e.prefix, "restart_pause=off")
+	params = append(params, "layout="+string(e.layout), "prefix="+e.prefix)
 	scheme := "redis"
 	if e.clustered {
 		scheme = "redis+cluster"
 	}
-	return scheme + "://" + addr + "?" + strings.Join(params, "&")
+	return withoutPause(scheme + "://" + addr + "?" + strings.Join(params, "&"))
+}
+
+// withoutPause saves a test the pause of a new server. The tests in package losses keep it.
+func withoutPause(url string) string {
+	switch {
+	case strings.HasPrefix(url, "redlock"), strings.Contains(url, "restart_pause="):
+		return url
+	case strings.Contains(url, "?"):
+		return strings.TrimSuffix(url, "&") + "&restart_pause=off"
+	}
+	return url + "?restart_pause=off"
 }
 
 // open returns a client that is closed when the test ends.
@@ -112,7 +123,7 @@ func mustOpen(t testing.TB, url string, o *holdfast.Options) *holdfast.Client {
 	if opts.Timeout == 0 && !strings.Contains(url, "?timeout=") && !strings.Contains(url, "&timeout=") {
 		opts.Timeout = waitTimeout
 	}
-	c, err := redisstore.Open(t.Context(), url, &opts)
+	c, err := redisstore.Open(t.Context(), withoutPause(url), &opts)
 	if err != nil {
 		t.Fatal(err)
 	}

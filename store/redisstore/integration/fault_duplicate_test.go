@@ -97,9 +97,9 @@ func TestFaultLateRelease(t *testing.T) {
 }
 
 // argNotAfter is the index of the deadline in an acquire request. It follows EVALSHA,
-// the hash, the number of keys, four keys, three common arguments, the block size, the
+// the hash, the number of keys, four keys, six common arguments, the block size, the
 // owner ID and the TTL.
-const argNotAfter = 13
+const argNotAfter = 16
 
 // decodeRequest returns the arguments of a RESP request.
 func decodeRequest(text string) []any {

@@ -185,7 +185,7 @@ func TestResubscribeAfterSuspend(t *testing.T) {
 	})
 	defer rdb.Close()
 	refused := make(chan error, 10)
-	c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, Client: holdfast.Options{
+	c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, NoRestartPause: true, Client: holdfast.Options{
 		Timeout: waitTimeout,
 		Observer: func(_ context.Context, event holdfast.Event) {
 			if event.Kind == holdfast.SubscriptionDown {

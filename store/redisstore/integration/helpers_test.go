@@ -39,7 +39,7 @@ func openURL(t *testing.T, url string) *holdfast.Client {
 // openStore is like openURL, but also returns the client's store.
 func openStore(t *testing.T, url string, o holdfast.Options) (*holdfast.Client, *redisstore.Store) {
 	t.Helper()
-	c, store, err := testhook.OpenStore(t.Context(), url, o)
+	c, store, err := testhook.OpenStore(t.Context(), withoutPause(url), o)
 	if err != nil {
 		t.Fatal(err)
 	}

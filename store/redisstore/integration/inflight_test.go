@@ -35,7 +35,7 @@ func (e *faultEnv) checkInFlight(want int) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	e.link.ClearHistory()
-	e.link.HoldReplies(e.acquireSHA)
+	e.link.HoldReplies("evalsha")
 	defer e.link.Resume()
 	for i := range want + 1 {
 		name := fmt.Sprint("k", i, ".")

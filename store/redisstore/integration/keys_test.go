@@ -51,7 +51,7 @@ func TestKeysAreDocumented(t *testing.T) {
 					if i >= len(keys) {
 						continue
 					}
-					persistent := c.persistent != "" && strings.Contains(k.(string), c.persistent) || form == "PREFIX{hf:mark}"
+					persistent := c.persistent != "" && strings.Contains(k.(string), c.persistent) || form == "PREFIX{hf:mark}" || form == "PREFIX{hf:epoch}:life"
 					if pttl := s.Do("PTTL", k).(int64); (pttl < 0) != persistent {
 						t.Errorf("PTTL of %q = %d, want persistent = %v", k, pttl, persistent)
 					}

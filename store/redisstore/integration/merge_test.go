@@ -229,7 +229,7 @@ func TestReleaseDoesNotLoadPinnedScript(t *testing.T) {
 	m.together(m.try(r[0], nil), m.try(r[1], nil))
 	s.Do("SCRIPT", "FLUSH")
 	m.together(m.release(r[0], true), m.release(r[1], true))
-	if sha, _ := testhook.ScriptSHAs(redisstore.HashLayout); s.Do("SCRIPT", "EXISTS", sha).([]any)[0] != int64(0) {
+	if sha, _ := testhook.ScriptSHAs(redisstore.HashLayout, s.Do("INFO", "replication").(string)); s.Do("SCRIPT", "EXISTS", sha).([]any)[0] != int64(0) {
 		t.Error("a release loaded the pinned script")
 	}
 	// A new client finds the mark and expects the script to be there.

@@ -48,9 +48,7 @@ func TestCommandsPerPermit(t *testing.T) {
 		t.Errorf("a cycle sent %q, want one script call each way", got)
 	}
 	cycle()
-	checkCheap(t, "a cycle that looks for data", m.Commands(), 16)
-	cycle()
-	checkCheap(t, "a cycle", m.Commands(), 15)
+	checkCheap(t, "a cycle", m.Commands(), 16)
 }
 
 func TestCostAmongPermitHolders(t *testing.T) {

@@ -68,7 +68,7 @@ func TestFailoverClientsShareEpoch(t *testing.T) {
 		redis.NewClient(&redis.Options{Addr: e.Addr(), ReadTimeout: waitTimeout}),
 	} {
 		defer rdb.Close()
-		c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, Replicas: 1, ReplicasTimeout: 15 * time.Second, Client: *longTimeout})
+		c, err := redisstore.New(rdb, &redisstore.Options{Prefix: e.prefix, NoRestartPause: true, Replicas: 1, ReplicasTimeout: 15 * time.Second, Client: *longTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -115,7 +115,7 @@ func TestFailoverClientDoesNotRetainStore(t *testing.T) {
 	rdb := redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "nobody", SentinelAddrs: failoverOptions(redistest.SharedGroup(t)).SentinelAddrs})
 	defer rdb.Close()
 	store := func() weak.Pointer[redisstore.Store] {
-		s, err := redisstore.NewStore(rdb, nil)
+		s, err := redisstore.NewStore(rdb, &redisstore.Options{NoRestartPause: true})
 		if err != nil {
 			t.Fatal(err)
 		}

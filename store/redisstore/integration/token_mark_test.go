@@ -16,7 +16,7 @@ import (
 
 // Names that were used once leave only the mark, which keeps their tokens growing even if
 // the clock is then set back.
-func TestIdleNamesLeaveOneKey(t *testing.T) {
+func TestIdleNamesLeaveNoKeys(t *testing.T) {
 	onNewServer(t, adjustableClock, func(e *testEnv) {
 		c := e.open()
 		var last int64
@@ -36,8 +36,8 @@ func TestIdleNamesLeaveOneKey(t *testing.T) {
 			e.Fatal(err)
 		}
 		e.Skew(2 * time.Minute)
-		if keys := e.Do("KEYS", "*").([]any); len(keys) != 1 || e.pttl(e.counterKey("19")) != -2 {
-			e.Errorf("keys = %v, want only the mark", keys)
+		if keys := e.Do("KEYS", "*").([]any); len(keys) != 2 || e.pttl(e.counterKey("19")) != -2 {
+			e.Errorf("keys = %v, want only the mark and the life's record", keys)
 		}
 		e.Skew(-time.Hour)
 		e.checkIncreasing(last, e.nextToken(e.open(), "19"))

@@ -25,7 +25,7 @@ type wrappedClient struct{ redis.UniversalClient }
 // over returns a lock client that uses rdb. Both are closed when the test ends.
 func (e *testEnv) over(rdb redis.UniversalClient) *holdfast.Client {
 	e.Helper()
-	c, err := redisstore.New(rdb, &redisstore.Options{Layout: e.layout, Prefix: e.prefix, Client: *longTimeout})
+	c, err := redisstore.New(rdb, &redisstore.Options{Layout: e.layout, Prefix: e.prefix, NoRestartPause: true, Client: *longTimeout})
 	if err != nil {
 		e.Fatal(err)
 	}

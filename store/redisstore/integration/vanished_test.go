@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ func newLossyLock(t *testing.T, rdb redis.UniversalClient, holder, waiter driver
 
 // newFreeLock returns a lossyLock without a holder or a waiter.
 func newFreeLock(t *testing.T, rdb redis.UniversalClient, o *redisstore.Options) *lossyLock {
+	o = cmp.Or(o, new(redisstore.Options))
+	o.NoRestartPause = true
 	s, err := redisstore.NewStore(rdb, o)
 	servertest.Check(t, err)
 	t.Cleanup(func() { _ = s.Close(t.Context()) })

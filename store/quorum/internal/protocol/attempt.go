@@ -53,7 +53,8 @@ type nodeState struct {
 	tokenIsLatest    bool // a release reply showed the attempt's token as the node's latest
 	freed            bool // one of the attempt's releases freed the lock
 
-	waiters int // waiters of other clients, from the release reply
+	waiters int   // waiters of other clients, from the release reply
+	cause   error // why the node no longer had the hold, if its release reply says so
 }
 
 type phase uint8

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -59,7 +60,7 @@ func (s *nodeState) recordRelease(reply Reply, token int64) {
 	} else {
 		s.freed, s.tokenIsLatest = s.freed || reply.Released.Freed, reply.Released.Token == token
 		s.holds, s.countsFrom, s.inFlightUntil = false, 0, time.Time{}
-		s.waiters = reply.Released.Waiters
+		s.waiters, s.cause = reply.Released.Waiters, reply.Released.Cause
 	}
 	// If one release got no reply, an unchanged token proves that the lock has not been
 	// granted since. The two outcomes may be recorded in either order.
@@ -74,8 +75,10 @@ func (a *Attempt) maybeFinishRelease() {
 		return
 	}
 	var freed, pending, failed int
+	var cause error
 	waiters := -1
 	for i := range a.nodes {
+		cause = cmp.Or(cause, a.nodes[i].cause)
 		switch state := &a.nodes[i]; {
 		case state.pendingProposals > 0:
 			pending++
@@ -95,10 +98,10 @@ func (a *Attempt) maybeFinishRelease() {
 	case freed+pending+failed >= a.majority:
 		a.finish(Result{Err: &NoQuorumError{a.releaseErrors()}})
 	case Most(a.nodes, nodeState.noLaterGrant): // a later grant would have needed one of them
-		a.finish(Result{Released: driver.Released{Token: a.token, Waiters: waiters}})
+		a.finish(Result{Released: driver.Released{Token: a.token, Waiters: waiters, Cause: cause}})
 	case Most(a.nodes, func(s nodeState) bool { return s.noLaterGrant() || s.releaseErr == ErrPending }):
 	default:
-		a.finish(Result{Released: driver.Released{Waiters: waiters}})
+		a.finish(Result{Released: driver.Released{Waiters: waiters, Cause: cause}})
 	}
 }
 

@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -17,6 +18,17 @@ func TestSlots(t *testing.T) {
 	} {
 		if got, want := int64(Slot(key)), c.Slot(key); got != want {
 			t.Errorf("slot of %.20q: %d, want %d", key, got, want)
+		}
+	}
+}
+
+func TestShadowIndexIsInTheSlotOfItsLock(t *testing.T) {
+	for _, k := range []Keys{{}, {Prefix: "app:"}, {Prefix: "{app}:"}} {
+		for i := range 1000 {
+			lock := k.Lock(strconv.Itoa(i))
+			if index := k.SlotShadowIndex(lock); Slot(index) != Slot(lock) {
+				t.Fatalf("%q is in slot %d, and its index %q in %d", lock, Slot(lock), index, Slot(index))
+			}
 		}
 	}
 }

@@ -137,7 +137,7 @@ func scriptKilled(t *testing.T) []error {
 // demoted demotes a master while a grant is waiting for replicas.
 func demoted(t *testing.T) []error {
 	s := redistest.Start(t, redistest.Spec{})
-	store, err := redisstore.NewStore(newPlainClient(t, s.URL()), &redisstore.Options{Replicas: 1, ReplicasTimeout: time.Minute})
+	store, err := redisstore.NewStore(newPlainClient(t, s.URL()), &redisstore.Options{NoRestartPause: true, Replicas: 1, ReplicasTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func disputedSlot(t *testing.T) []error {
 	assign := func(s *redistest.Server) { from.Do("CLUSTER", "SETSLOT", c.Slot(key), "NODE", s.Do("CLUSTER", "MYID")) }
 	assign(to)
 	defer assign(from)
-	store, err := redisstore.NewStore(newClient(t, "redis+cluster://"+strings.Join(c.Addrs(), ",")), &redisstore.Options{Prefix: prefix})
+	store, err := redisstore.NewStore(newClient(t, "redis+cluster://"+strings.Join(c.Addrs(), ",")), &redisstore.Options{NoRestartPause: true, Prefix: prefix})
 	if err != nil {
 		t.Fatal(err)
 	}

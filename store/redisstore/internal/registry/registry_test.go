@@ -113,7 +113,7 @@ func TestFlushesEndWithTheLastHoldWithoutAServer(t *testing.T) {
 		rdb, tasks := redis.NewClient(&redis.Options{Addr: "127.0.0.1:1"}), task.NewGroup()
 		rdb.Close()
 		defer tasks.Stop()
-		r := New(Config{Transport: transport.New(rdb, tasks, transport.Config{}), Tasks: tasks})
+		r := New(Config{Transport: transport.New(rdb, tasks, transport.Config{}), Tasks: tasks, OnTick: func(bool) {}})
 		want := func(after time.Duration, running bool) {
 			t.Helper()
 			time.Sleep(after)

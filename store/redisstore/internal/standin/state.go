@@ -3,6 +3,7 @@ package standin
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -20,9 +21,13 @@ type State struct {
 	life    atomic.Pointer[transport.Life]
 	missing atomic.Bool // a request has not found the hold, and the Keeper has yet to find out why
 
-	mu       sync.Mutex // guards the fields below
-	owner    string     // of the stand-in; empty until one has been requested
-	requests []request  // that may still place it
+	mu      sync.Mutex // guards standIn
+	standIn *standIn   // nil until one has been requested
+}
+
+type standIn struct {
+	owner    string
+	requests []request // that may still place it
 }
 
 // A request is an attempt to place a stand-in.
@@ -45,9 +50,12 @@ func (s *State) Retire() { s.life.Store(nil) }
 func (s *State) End(ctx context.Context) (owner string, err error) {
 	s.Retire()
 	s.mu.Lock()
-	owner, requests := s.owner, s.requests
+	requested := s.standIn // It no longer changes.
 	s.mu.Unlock()
-	for _, r := range requests {
+	if requested == nil {
+		return "", nil
+	}
+	for _, r := range requested.requests {
 		select {
 		case <-r.answered:
 		case <-time.After(time.Until(r.notAfter)):
@@ -55,7 +63,7 @@ func (s *State) End(ctx context.Context) (owner string, err error) {
 			return "", fmt.Errorf("%w: a request for the lost lock has no reply yet", driver.ErrUnknown)
 		}
 	}
-	return owner, nil
+	return requested.owner, nil
 }
 
 // seenIn records that the server has the hold or its stand-in in the life l.
@@ -74,18 +82,16 @@ func (s *State) begin(lost string, r request) (owner string) {
 	if s.Life() == nil {
 		return ""
 	}
-	if s.owner == "" {
-		s.owner = ownerid.New(keyspace.ClientID(lost))
+	if s.standIn == nil {
+		s.standIn = &standIn{owner: ownerid.New(keyspace.ClientID(lost))}
 	}
-	for len(s.requests) > 0 && time.Now().After(s.requests[0].notAfter) {
-		s.requests = s.requests[1:]
-	}
-	s.requests = append(s.requests, r)
-	return s.owner
+	pending := slices.DeleteFunc(s.standIn.requests, func(r request) bool { return time.Now().After(r.notAfter) })
+	s.standIn.requests = append(pending, r)
+	return s.standIn.owner
 }
 
 func (s *State) hasStandIn() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.owner != ""
+	return s.standIn != nil
 }

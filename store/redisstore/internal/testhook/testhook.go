@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook/bridge"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -46,13 +47,13 @@ func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.C
 	return c, s, err
 }
 
-// ScriptSHAs returns the SHAs of a layout's scripts.
-func ScriptSHAs(l redisstore.Layout) (batch, renew string) {
+// ScriptSHAs returns the SHAs of a layout's scripts on a server without replicas, given its INFO.
+func ScriptSHAs(l redisstore.Layout, info string) (batch, renew string) {
 	set := script.NewSet(script.Config{})
 	if l == redisstore.StringLayout {
 		set = script.NewSet(script.Config{StringLayout: true})
 	}
-	return set.Batch.SHA(), set.Renew.SHA()
+	return set.Batch.PinnedTo(serverinfo.Parse(info)["master_replid"]).SHA(), set.Renew.SHA()
 }
 
 // QueuedCalls returns the number of calls that wait for a lane.

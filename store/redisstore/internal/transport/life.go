@@ -104,8 +104,10 @@ func (t *Transport) noteLife(n *Node, m, previous *masterState) {
 	}
 	// While the life is young, this client may have evidence that the record lacks.
 	mayKnowMore := (old != nil || n.restarted.Load()) && now < r.since+RestartPause.Milliseconds()
+	settled := r.end <= now || !r.tentative && r.end <= now+RestartPause.Milliseconds()
+	news := old == nil || old.record != r.text
 	switch {
-	case ofThisRun && r.end <= now && !mayKnowMore && (old == nil || old.record != r.text):
+	case ofThisRun && settled && news && !mayKnowMore:
 		t.setLife(n, &Life{key: m.lifeKey}, r, now)
 	case old != nil:
 		old.outdated.Store(true)
@@ -123,10 +125,12 @@ func (t *Transport) settle(ctx context.Context, n *Node) (*Life, error) {
 	}
 	old := n.life.Load()
 	missed := old != nil && old.missed.Load()
+	moving := ""
 	for key := range t.lifeKeys(n, m.cluster) {
 		r, now, err := t.awaitListeners(ctx, n, m, key)
 		switch {
 		case errors.Is(err, errSlotMoving):
+			moving = key
 			continue
 		case errors.Is(err, ErrMasterChanged):
 			n.master.CompareAndSwap(m, nil)
@@ -138,6 +142,9 @@ func (t *Transport) settle(ctx context.Context, n *Node) (*Life, error) {
 		}
 		same := old != nil && old.record == r.text
 		return t.setLife(n, &Life{key: key, hidden: same && (missed || old.hidden)}, r, now), nil
+	}
+	if moving != "" { // All locks are in that slot, and only its new node grants them. The next handshake looks again.
+		return t.setLife(n, &Life{key: moving, hidden: true}, lifeRecord{text: "none", id: "none"}, 0), nil
 	}
 	t.Invalidate()
 	return nil, storeutil.Temporary("the node serves no slot, as far as the client knows")

@@ -82,9 +82,9 @@ local runOperation, reply
 local k, a = 1, 4 -- the indexes of the series in KEYS and ARGV
 local number, replyLength = 0, 1 -- number counts the operations
 
-local lifeKey, life, mayGrant -- see inline/life.lua
+local lifeKey, lifeRecord, mayGrant -- see inline/life.lua
 if ARGV[a] == '@' then
-  lifeKey, life, a = ARGV[a + 1], ARGV[a + 2], a + 3
+  lifeKey, lifeRecord, a = ARGV[a + 1], ARGV[a + 2], a + 3
 end
 local checkShadow, updateShadow
 if ARGV[a] == '#' then
