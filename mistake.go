@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/engine"
 )
 
-// A mistake is a use of a lock that ends exclusion or loses data, although no call fails.
+// A mistake is a use of a lock that ends exclusion, although no call fails.
 // It is only reported.
 type mistake uint8
 

@@ -326,7 +326,7 @@ components:
       properties:
         id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
-        body: { type: object, description: "A Grant, a Detached or a Problem. A release has warnings here if its outcome was not recorded, or if the lock's key has other data." }
+        body: { type: object, description: "A Grant, a Detached or a Problem. A release has warnings here if its outcome was not recorded." }
     Stream:
       type: object
       additionalProperties: false

@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} wrote to a lock's key, or shared a lock with background work; slogmonitor logs which."
+          summary: "{{ $labels.instance }} shared a lock with background work; slogmonitor logs the lock's name."
 
       - alert: HoldfastDeadlock
         expr: increase(holdfast_deadlocks_total[10m]) > 0

@@ -184,20 +184,3 @@ func testAgentFeatures(t *testing.T, c cli) {
 	checkFields(t, find(replies, "id", id+"e"), "n=1 status=202")
 	checkFields(t, find(replies, "id", id+"a"), "n=2 status=410")
 }
-
-// Other data at a lock's key gives a warning, and changes no result.
-func testMisuseWarnings(t *testing.T, c cli) {
-	s := hashKind.start(t)
-	c.url = s.url
-	holder := c.hold(t, "run")
-	s.servers[0].Do("HSET", "app:run", "stock", "many")
-	holder.release(t)
-	checkFields(t, holder.event(t, "warning"), "message:string")
-
-	lines := c.agent(t).stream()
-	checkFields(t, lines.finish(streamLine(1, "acquire", "a", `,"body":{"name":"call","ttl":3600}`)), "status=200")
-	s.servers[0].Do("HSET", "app:call", "stock", "many")
-	reply := lines.finish(streamLine(2, "release", "a", ""))
-	checkFields(t, reply, "status=204")
-	checkFields(t, reply["body"], "warnings:list")
-}

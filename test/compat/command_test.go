@@ -31,7 +31,7 @@ var commandTests = map[string]func(*testing.T, cli){
 	"cluster-failover-time": testClusterFailoverTime,
 
 	"agent-api": testAgentAPI, "agent-batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
-	"agent-features": testAgentFeatures, "misuse-warnings": testMisuseWarnings,
+	"agent-features": testAgentFeatures,
 
 	"service-flags": testServiceFlags, "cron-names": testCronNames, "cron-json": testCronJSON, "reboot": testReboot,
 

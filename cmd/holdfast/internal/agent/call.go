@@ -48,8 +48,6 @@ type call struct {
 	silent    atomic.Bool // the caller has stopped renewing
 	recording atomic.Bool // it has an outcome that matters, and the store has not got that yet
 
-	mistake atomic.Pointer[string] // the warning for what the release has found, or nil
-
 	mu        sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
 	polls     int        // the open requests
 	poller    *poller    // set while a batch has postponed its reply

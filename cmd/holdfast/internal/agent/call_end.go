@@ -78,9 +78,6 @@ func (c *call) unlock(reason *problem, r report) *problem {
 	if loss != nil {
 		reason = problemOf(loss)
 	}
-	if text := c.mistake.Load(); text != nil {
-		warnings = append(warnings, *text)
-	}
 	return reason.withWarnings(warnings)
 }
 

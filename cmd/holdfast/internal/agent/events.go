@@ -14,9 +14,8 @@ type callKey struct{}
 
 var errSilent = fmt.Errorf("%w: its holder has stopped renewing it", holdfast.ErrLost)
 
-// Monitor returns a monitor for the agent's client. It warns of each loss, and tells a caller of
-// its mistake. It passes the events on as the callers have seen them: the release for a silent
-// caller is a loss too.
+// Monitor returns a monitor for the agent's client. It warns of each loss, and passes the
+// events on as the callers have seen them: the release for a silent caller is a loss too.
 func (a *Agent) Monitor(next holdfast.Monitor) holdfast.Monitor { return monitor{a, next} }
 
 type monitor struct {
@@ -25,11 +24,7 @@ type monitor struct {
 }
 
 func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
-	c, ok := ctx.Value(callKey{}).(*call)
-	if ok && e.Kind == holdfast.Misused {
-		c.mistake.Store(new(fmt.Sprintf("lock %s: %v", quoteName(e.Name), e.Err)))
-	}
-	if ok && e.Ends {
+	if c, ok := ctx.Value(callKey{}).(*call); ok && e.Ends {
 		if e.Kind == holdfast.Released && c.silent.Load() {
 			e.Kind, e.Err = holdfast.Lost, errSilent
 		}

@@ -11,8 +11,7 @@ import (
 )
 
 // NewObserver returns an observer that prints a client's events. JSON mode prints each one.
-// Text mode prints only deadlocks, staying out, mistakes, the first failed acquire and the first
-// failed renewal.
+// Text mode prints only deadlocks, staying out, the first failed acquire and the first failed renewal.
 func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	var acquire, renewal sync.Once
 	warnOnce := func(once *sync.Once, format string, e holdfast.Event) {
@@ -31,9 +30,6 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 			return
 		case holdfast.StayingOut:
 			reportStayingOut(out, e)
-			return
-		case holdfast.Misused:
-			out.Warnf("lock %q: %v", e.Name, e.Err)
 			return
 		case holdfast.RenewedLate, holdfast.GivenBack, holdfast.SubscriptionUp, holdfast.SubscriptionDown:
 		default:
