@@ -29,7 +29,7 @@ func TestCounterUnderTheLock(t *testing.T) {
 	n := testutil.Rounds(t, 5, 200)
 	for name, url := range map[string]func(*testEnv) string{
 		"sqlite": func(e *testEnv) string { return "sqlite:" + e.storeDir() },
-		"redis":  func(e *testEnv) string { return redistest.Start(e.t, redistest.Spec{}).URL() },
+		"redis":  func(e *testEnv) string { return redistest.Start(e.t, redistest.Spec{}).UnpausedURL() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newTestEnv(t)

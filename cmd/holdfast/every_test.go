@@ -53,7 +53,7 @@ func TestEveryRunsOnce(t *testing.T) {
 func TestEveryFailsIfItsStartIsUnconfirmed(t *testing.T) {
 	t.Parallel()
 	link := redistest.NewLink(t, redistest.Start(t, redistest.Spec{}).Addr())
-	e, url := newTestEnv(t), "redis://"+link.Addr()
+	e, url := newTestEnv(t), "redis://"+link.Addr()+"?"+redistest.NoPause
 	e.holdfast("--store", url, "--every", "1h", "loads-scripts", "--", "true").start().wantExit(0)
 	link.DropReplies(`"period_ns"`)
 	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "9s", "--wait", "1m", "job", "--", "echo", "ran").start()
@@ -67,7 +67,7 @@ func TestSignalDuringAnUnconfirmedStartIsReported(t *testing.T) {
 	t.Parallel()
 	server := redistest.Start(t, redistest.Spec{})
 	link := redistest.NewLink(t, server.Addr())
-	e, url := newTestEnv(t), "redis://"+link.Addr()
+	e, url := newTestEnv(t), "redis://"+link.Addr()+"?"+redistest.NoPause
 	e.holdfast("--store", url, "--every", "1h", "loads-scripts", "--", "true").start().wantExit(0)
 	link.DropReplies(`"period_ns"`)
 	run := e.holdfast("--store", url, "--every", "1h", "--ttl", "10m", "job", "--", "echo", "ran").start()

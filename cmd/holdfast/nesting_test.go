@@ -40,7 +40,7 @@ func TestNestedInAnotherStore(t *testing.T) {
 	s.Do("ACL", "SETUSER", "app", "on", ">secret", "~*inner*", "~*hf:*", "&*", "+@all")
 	e := newTestEnv(t)
 	for outer, user := range map[string]string{"list": "", "hidden": "app:secret@"} {
-		e.holdfast(outer, "--", "holdfast", "run", "--store", "redis://"+user+s.Addr(), "inner", "--", "true").start().wantExit(0)
+		e.holdfast(outer, "--", "holdfast", "run", "--store", "redis://"+user+s.Addr()+"?"+redistest.NoPause, "inner", "--", "true").start().wantExit(0)
 	}
 }
 

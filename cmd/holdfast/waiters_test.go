@@ -23,7 +23,7 @@ func eachStoreWithWaiters(t *testing.T, test func(t *testing.T, url string), mor
 		// Without a subscription, a plain waiter takes no ticket.
 		"redis-polling": func(tb testing.TB) string {
 			stores.SkipUnlessSelected(tb, "redis")
-			return redistest.Start(tb, redistest.Spec{ACL: []string{"default on nopass ~* &* +@all -subscribe"}}).URL()
+			return redistest.Start(tb, redistest.Spec{ACL: []string{"default on nopass ~* &* +@all -subscribe"}}).UnpausedURL()
 		},
 		"redis-string": stores.Named("redis").Variant("", "layout=string").URL,
 	}

@@ -75,7 +75,7 @@ func TestKillAtTheStart(t *testing.T) {
 // The program timeout moves the worker to another process group.
 func TestKillOnRedis(t *testing.T) {
 	t.Parallel()
-	e, store := newTestEnv(t), "--store="+redistest.Start(t, redistest.Spec{}).URL()
+	e, store := newTestEnv(t), "--store="+redistest.Start(t, redistest.Spec{}).UnpausedURL()
 	r := e.revocable(store, "job", "--", "sh", "-c", "timeout 1h sh -c '"+workerScript+"'; true").start()
 	worker := e.awaitWorker()
 	r.signal(syscall.SIGKILL)

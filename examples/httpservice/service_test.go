@@ -68,7 +68,7 @@ func TestServiceRejectsAPausedHolder(t *testing.T) {
 	server := redistest.Start(t, redistest.Spec{})
 	server.Do("SET", "stock:hat", 1)
 	replica := func() (*holdfast.Client, *redis.Client) {
-		locks, err := holdfast.Open(t.Context(), "redis://"+server.Addr(), nil)
+		locks, err := holdfast.Open(t.Context(), server.UnpausedURL(), nil)
 		servertest.Check(t, err)
 		t.Cleanup(func() { locks.Close(context.Background()) })
 		return locks, dataClient(t, server.Addr())
@@ -92,7 +92,7 @@ func TestServiceRejectsAPausedHolder(t *testing.T) {
 func TestServiceTellsASaleThatNeverStartedFromAnUnconfirmedOne(t *testing.T) {
 	server, data := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
 	data.Do("SET", "stock:hat", "not a number")
-	locks, err := holdfast.Open(t.Context(), "redis://"+server.Addr(), nil)
+	locks, err := holdfast.Open(t.Context(), server.UnpausedURL(), nil)
 	servertest.Check(t, err)
 	defer locks.Close(context.Background())
 	handler := sellHandler(locks, dataClient(t, data.Addr()))

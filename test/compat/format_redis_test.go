@@ -53,6 +53,9 @@ func startRedis(n int, query string) func(*testing.T) store {
 			s.url = "redlock://" + rest + noQuarantine
 		} else {
 			s.url, s.fence = "redis://"+rest, resource{"redis", addrs[0]}
+			if !testutil.Soak { // The soak runs releases, which refuse the parameter.
+				s.url += "&" + redistest.NoPause
+			}
 		}
 		return s
 	}

@@ -48,7 +48,7 @@ var limits = map[need]struct {
 }
 
 func (n need) options() stores.Options {
-	o := stores.Options{Quarantine: true}
+	o := stores.Options{Quarantine: true, NoPause: !testutil.Soak}
 	if n&longTTL != 0 {
 		o.MaxTTL = 10 * 365 * 24 * time.Hour
 	}
@@ -133,10 +133,18 @@ var (
 
 // deploy returns an empty store, on servers that start only once if the scenario can share them.
 func deploy(t *testing.T, store stores.Store, n need) stores.Deployment {
+	d := startOrShare(t, store, n)
+	if store.Has(stores.Volatile) && !store.Has(stores.Quorum) {
+		takeFirstLock(t, d) // It waits for the pause of a new server, which scenarios would measure.
+	}
+	return d
+}
+
+func startOrShare(t *testing.T, store stores.Store, n need) stores.Deployment {
 	deploying.Lock()
 	defer deploying.Unlock()
 	start := func(tb testing.TB) stores.Deployment { return store.StartWith(tb, n.options()) }
-	if n&(alone|ownServers|secured) != 0 || store.Has(stores.Quorum) || store.Only != nil {
+	if n&(alone|ownServers|secured) != 0 || store.Has(stores.Volatile|stores.Quorum) || store.Only != nil {
 		return start(t)
 	}
 	if shared[store.Name] == nil {
@@ -144,9 +152,13 @@ func deploy(t *testing.T, store stores.Store, n need) stores.Deployment {
 	}
 	// The first lock creates tables or files. Many scenarios that did so at once would time out.
 	d := store.Beside(t, shared[store.Name](t))
+	takeFirstLock(t, d)
+	return d
+}
+
+func takeFirstLock(t *testing.T, d stores.Deployment) {
 	c := d.Client(t, &holdfast.Options{Timeout: testutil.Timeout})
 	servertest.Check(t, errors.Join(kind{name: "first", mode: mutex}.hold(t.Context(), c, 0), c.Close(t.Context())))
-	return d
 }
 
 var parallelTests sync.Map

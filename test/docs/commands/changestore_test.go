@@ -107,7 +107,7 @@ func TestDoOnBothExcludesOldAndNewClients(t *testing.T) {
 		t.Cleanup(func() { servertest.Check(t, client.Close(context.Background())) })
 		return client
 	}
-	from, to := redistest.Start(t, redistest.Spec{}).URL(), pgtest.Shared(t).DatabaseURL(t)
+	from, to := redistest.Start(t, redistest.Spec{}).UnpausedURL(), pgtest.Shared(t).DatabaseURL(t)
 	oldClient, newClient := open(from), open(to)
 	var guard fence.Memory
 	write := func(ctx context.Context, lease fence.Lease) error {

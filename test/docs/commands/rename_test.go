@@ -10,7 +10,7 @@ import (
 func TestRenamedJobHoldsBothNames(t *testing.T) {
 	t.Parallel()
 	p := openPage(t, "guides/rename.md")
-	p.setenv("HOLDFAST_STORE", p.redis("redis.example:6379").URL())
+	p.setenv("HOLDFAST_STORE", p.redis("redis.example:6379").UnpausedURL())
 	p.program("./sell.sh", blockingJob)
 	p.checked = []string{"python", "js"} // test/clients runs those.
 	p.run()

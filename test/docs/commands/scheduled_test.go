@@ -16,7 +16,7 @@ func openJobsGuide(t *testing.T, trial bool) *page {
 	t.Helper()
 	p := openPage(t, "guides/jobs.md")
 	p.all = slices.DeleteFunc(p.all, func(b block) bool { return (b.section == "Try a failover") != trial })
-	p.setenv("HOLDFAST_STORE", p.redis("redis.example").URL())
+	p.setenv("HOLDFAST_STORE", p.redis("redis.example").UnpausedURL())
 	p.showsThisHost("web-1")
 	p.showsThisHost("web-2")
 	const date = `\d{4}-\d\d-\d\d`

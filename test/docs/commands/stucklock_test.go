@@ -11,7 +11,7 @@ import (
 func openStuckLockGuide(t *testing.T) *page {
 	t.Helper()
 	p := openPage(t, "guides/stuck-lock.md")
-	p.setenv("HOLDFAST_STORE", p.redis("redis.example:6379").URL())
+	p.setenv("HOLDFAST_STORE", p.redis("redis.example:6379").UnpausedURL())
 	p.program("./backup.sh", blockingJob)
 	return p
 }

@@ -71,6 +71,13 @@ func (s *Server) URL() string {
 	return u.String()
 }
 
+// NoPause is the URL parameter with which a client does not wait for a server that has just
+// started. Tests of faults and of first use leave it out, and v0.9.0 refuses it.
+const NoPause = "restart_pause=off"
+
+// UnpausedURL is like URL, with [NoPause] as its query.
+func (s *Server) UnpausedURL() string { return s.URL() + "?" + NoPause }
+
 // Pid returns the server's process ID.
 func (s *Server) Pid() int { return s.proc.Pid() }
 

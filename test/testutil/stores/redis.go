@@ -78,7 +78,11 @@ func deployRedis(o Options, u url.URL, servers ...*redistest.Server) Deployment 
 		u.Scheme = strings.NewReplacer("redis", "rediss", "redlock", "redlocks").Replace(u.Scheme)
 		u.RawQuery = url.Values{"tls_ca": {first.CAFile()}, "tls_cert": {first.CertFile()}, "tls_key": {first.KeyFile()}}.Encode()
 	}
-	return Deployment{URL: u.String(), Servers: asServers(servers), CAFile: first.CAFile()}
+	d := Deployment{URL: u.String(), Servers: asServers(servers), CAFile: first.CAFile()}
+	if o.NoPause && !strings.HasPrefix(u.Scheme, "redlock") {
+		return d.WithParam(redistest.NoPause)
+	}
+	return d
 }
 
 // redisFaults uses no links, because the clients of Sentinel and Cluster would bypass them.

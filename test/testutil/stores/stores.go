@@ -107,6 +107,9 @@ type Options struct {
 	// Quarantine keeps the quarantine of a quorum, whose servers are then initialized.
 	Quarantine bool
 
+	// NoPause lets a Redis that has just started grant at once; see redistest.NoPause.
+	NoPause bool
+
 	MaxTTL  time.Duration // of a quorum
 	Session time.Duration // the timeout of the session that holds end with
 
@@ -118,10 +121,11 @@ type Options struct {
 }
 
 // URL returns the URL of an empty store. Its server may be shared with other tests.
+// It has Options.NoPause, so tests of faults and of first use need [Store.Start].
 func (s Store) URL(tb testing.TB) string {
 	tb.Helper()
 	if s.share == nil {
-		return s.Start(tb).URL
+		return s.StartWith(tb, Options{NoPause: true}).URL
 	}
 	s.skipUnlessSelected(tb)
 	return s.share(tb)
