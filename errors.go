@@ -59,7 +59,8 @@ var (
 	ErrNotReplicated = driver.ErrNotReplicated
 	// ErrUnknown means that the lock was either released or lost, and another owner
 	// may have acquired it since. From a Latch, it means that the update may or may
-	// not have been applied. No other call but Unlock and Release returns it.
+	// not have been applied, or that the store lost the latch during a wait. No other
+	// call but Unlock and Release returns it.
 	ErrUnknown = driver.ErrUnknown
 	// ErrCorrupt means that the stored lock data is unreadable.
 	ErrCorrupt = driver.ErrCorrupt

@@ -3,7 +3,7 @@ package holdfast
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -106,7 +106,7 @@ func (l *Latch) Exists(ctx context.Context) (exists bool, err error) {
 }
 
 // Wait waits until the latch is open, or has opened and was set again. If the store loses the
-// closed latch, Wait returns [ErrUnknown], except on Redis, where a lost latch looks open.
+// closed latch during the wait, Wait returns [ErrUnknown]. A later call finds the latch open.
 // When ctx is done or LatchOptions.Wait has passed, it returns a [*HeldError] that has the
 // count and matches the context's error.
 func (l *Latch) Wait(ctx context.Context) error {
@@ -119,6 +119,8 @@ func (l *Latch) Wait(ctx context.Context) error {
 	}
 	return wrapContext(ctx, "wait for latch", l.Name(), err)
 }
+
+var errLatchLost = errors.New("the store has lost the latch while it was closed; check whether its events have happened")
 
 func (l *Latch) wait(ctx context.Context) error {
 	start, records, patience := time.Now(), l.client.records, l.patience()
@@ -137,22 +139,22 @@ func (l *Latch) wait(ctx context.Context) error {
 		defer cancel()
 		patience = cmp.Or(l.opts.Patience, -1)
 	}
-	count := first.Count
+	seen := first
 	for r, err := range records.Follow(ctx, records.LatchSource(l.name), patience) {
 		switch {
 		case err != nil && ctx.Err() != nil && !isStoreError(err):
 			held := explainWait(caller, l.name, wait, &engine.HeldError{Kind: string(record.Latch), Waited: time.Since(start), Cause: err})
 			closed := wrap("", l.name, held).(*HeldError)
-			closed.Count = int(count)
+			closed.Count = int(seen.Count)
 			return closed
 		case err != nil:
 			return explainWait(caller, l.name, wait, err)
-		case first.Version != 0 && r.Version == 0: // An open latch keeps its record for an hour.
-			return fmt.Errorf("%w: the latch has vanished from the store while it was closed, as when its tables are dropped", ErrUnknown)
+		case r.HasLost(seen):
+			return lockerr.Matching(errLatchLost, ErrUnknown)
 		case r.Count == 0 || r.Round != 0 && r.Round != first.Round:
 			return nil
 		}
-		count = r.Count
+		seen = r
 	}
 	panic("unreachable: Follow ends with an error")
 }

@@ -12,6 +12,8 @@ const (
 	// LatchMemory is how long a Latcher must remember the ID of an update that it ran. The
 	// engine resends an update for at most half as long.
 	LatchMemory = 2 * time.Minute
+
+	LatchStamps = 16 // the number of rounds in Latch.Stamps
 )
 
 // Latch is the state of a count-down latch.
@@ -26,6 +28,15 @@ type Latch struct {
 	// Opened means that the latch is open, and that an update opened it or set it to zero in the
 	// last hour. It only serves a warning, so a store may leave it false.
 	Opened bool
+
+	// Stamp is the stamp of a closed latch's round, or 0 if it has none. Stamps are positive and
+	// grow with each round. A store whose latches cannot be lost needs none.
+	Stamp int64
+
+	// Stamps has those of the latest rounds, newest first, and then zeros. They stay for at least
+	// half an hour after the latch has opened, and are lost together with it. So a waiter whose
+	// stamp is missing knows that its round was lost.
+	Stamps [LatchStamps]int64
 }
 
 // LatchOp is a change to a latch.
@@ -61,7 +72,7 @@ type Latcher interface {
 	Latch(ctx context.Context, name string) (Latch, error)
 
 	// WaitLatch is like ValueStore.WaitValue. It returns nil once the latch that was read as
-	// l may have opened, or, if it was open, may have been set.
+	// l may have opened or have another Stamp, or, if it was open, may have been set.
 	WaitLatch(ctx context.Context, l Latch) error
 
 	// Latches returns the closed latches, sorted by name. It may omit very recent ones, and

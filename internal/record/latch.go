@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -25,7 +26,23 @@ const (
 )
 
 func latchRecord(l driver.Latch) Record {
-	return Record{Name: l.Name, Kind: Latch, Count: l.Count, Round: l.Round}
+	return Record{Name: l.Name, Kind: Latch, Count: l.Count, Round: l.Round, Stamp: l.Stamp, Stamps: l.Stamps[:]}
+}
+
+// HasLost reports whether the store has lost the round of seen, an earlier state of the latch r
+// in which it was closed. It reports false if too many changes have followed to tell.
+func (r Record) HasLost(seen Record) bool {
+	switch {
+	case r.Count > 0 && r.Round == seen.Round:
+		return false
+	case seen.Stamp != 0:
+		return !slices.Contains(r.Stamps, seen.Stamp) && r.Stamps[len(r.Stamps)-1] < seen.Stamp
+	case len(seen.Updates) < idBytes, r.Round == seen.Round:
+		return false
+	}
+	// An open latch keeps its record for an hour.
+	latest := int64(binary.BigEndian.Uint64(seen.Updates[len(seen.Updates)-idBytes:]))
+	return !r.lists(seen.Round) && !r.lists(latest) && r.listsAllSince(seen.Version-1)
 }
 
 // ReadLatch returns the state of the named latch.
@@ -67,7 +84,7 @@ func (s *Store) LatchSource(name string) Source {
 	}
 	if s.latcher != nil {
 		src.Wait = func(ctx context.Context, r Record) error {
-			return s.latcher.WaitLatch(ctx, driver.Latch{Name: name, Count: r.Count, Round: r.Round})
+			return s.latcher.WaitLatch(ctx, driver.Latch{Name: name, Count: r.Count, Round: r.Round, Stamp: r.Stamp})
 		}
 	}
 	return src

@@ -160,6 +160,15 @@ func TestLatchWaiterNeedsNoNotification(t *testing.T) {
 	for name, open := range map[string]func(*env, *holdfast.Latch){
 		"counted down": func(e *env, l *holdfast.Latch) { e.must(errorOf(l.CountDown(e.Context()))) },
 		"deleted":      func(e *env, _ *holdfast.Latch) { e.server.Forget() },
+		"deleted and set again": func(e *env, l *holdfast.Latch) {
+			e.server.Forget()
+			e.must(errorOf(l.Set(e.Context(), 1)))
+		},
+		"set again many times": func(e *env, l *holdfast.Latch) {
+			for range 128 { // so that the record has just dropped the waiter's update
+				e.must(errors.Join(errorOf(l.CountDown(e.Context())), errorOf(l.Set(e.Context(), 1))))
+			}
+		},
 		"set again": func(e *env, l *holdfast.Latch) {
 			e.must(errors.Join(errorOf(l.CountDown(e.Context())), errorOf(l.Set(e.Context(), 1))))
 		},
@@ -170,7 +179,7 @@ func TestLatchWaiterNeedsNoNotification(t *testing.T) {
 			w := e.start(deaf.Latch("k", nil).Wait)
 			settle()
 			open(e, l)
-			want := map[string]error{"deleted": holdfast.ErrUnknown}[name]
+			want := map[string]error{"deleted": holdfast.ErrUnknown, "deleted and set again": holdfast.ErrUnknown}[name]
 			if time.Sleep(record.PollInterval); !w.returned() || !errors.Is(w.err, want) {
 				e.Errorf("%s: the waiter has not returned %v", name, want)
 			}

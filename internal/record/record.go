@@ -62,6 +62,10 @@ type Record struct {
 	Round   int64  `json:"round,omitempty"`
 	Updates []byte `json:"updates,omitempty"` // the IDs of the latest updates, 8 bytes each
 
+	// A store's own latch only, as in driver.Latch.
+	Stamp  int64   `json:"-"`
+	Stamps []int64 `json:"-"`
+
 	// A record of waits only.
 	Waits json.RawMessage `json:"waits,omitempty"`
 

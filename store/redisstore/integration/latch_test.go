@@ -27,18 +27,18 @@ func (e *testEnv) updateLatch(store *redisstore.Store, name string, op driver.La
 
 func (e *testEnv) checkLatch(store *redisstore.Store, want driver.Latch) {
 	e.Helper()
-	if got, err := store.Latch(e.Context(), want.Name); got != want || err != nil {
+	if got, err := store.Latch(e.Context(), want.Name); got.Count != want.Count || got.Round != want.Round || got.Opened != want.Opened || err != nil {
 		e.Errorf("Latch = %+v, %v; want %+v", got, err, want)
 	}
 }
 
 // checkAllExpire checks that each key of the test expires within the memory of updates, and
-// the mark of an opened latch within an hour.
+// the mark and the stamps of an opened latch within an hour.
 func (e *testEnv) checkAllExpire() {
 	e.Helper()
 	for _, key := range e.Do("KEYS", e.prefix+"*").([]any) {
 		limit := driver.LatchMemory
-		if strings.HasSuffix(key.(string), ":opened") {
+		if strings.HasSuffix(key.(string), ":opened") || strings.HasSuffix(key.(string), ":stamps") {
 			limit = time.Hour
 		}
 		if ttl := e.pttl(key.(string)); !strings.HasSuffix(key.(string), "{hf:epoch}") && (ttl == -1 || ttl > limit.Milliseconds()) {

@@ -93,6 +93,12 @@ func (k Keys) LatchRound(name string) string { return k.private(name, "round") }
 // LatchOpened returns the key that shows that a latch has opened recently.
 func (k Keys) LatchOpened(name string) string { return k.private(name, "opened") }
 
+// LatchStamps returns the key of the stamps of a latch's latest rounds.
+func (k Keys) LatchStamps(name string) string { return k.private(name, "stamps") }
+
+// StampsIndex returns the key of the sorted set of the LatchStamps keys that have no TTL.
+func (k Keys) StampsIndex() string { return k.Prefix + "{hf:stamps}" }
+
 // LatchUpdate returns the key that records one update of a latch.
 func (k Keys) LatchUpdate(name string, id int64) string {
 	return k.private(name, "update:"+strconv.FormatInt(id, 10))

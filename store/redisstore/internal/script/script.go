@@ -118,6 +118,8 @@ var (
 	GetValue = load("lib/time", "lib/probe", "value/read", "value/get")
 	PutValue = load("lib/time", "lib/probe", "lib/publish", "value/read", "value/put").replicated()
 
+	RetainStamps = load("lib/time", "latch/retain")
+
 	guard = load("lib/guard")
 )
 
@@ -140,7 +142,7 @@ func (c Config) newSet() Set {
 	batch := c.load("config", "batch").withSecondKey(Written)
 	batch.Pinned, batch.Grants = true, true
 	latch := func(operation string) Script {
-		s := c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", operation)
+		s := c.load("config", "lib/time", "lib/probe", "lib/publish", "layout", "latch/read", "latch/stamps", operation)
 		return s.withText(func() string { return fmt.Sprintf("local ownLatches = %t\n", c.OwnLatches) + s.Text() })
 	}
 	return Set{

@@ -53,6 +53,7 @@ const waitNotes = `Exit codes:
     0  the latch is open
    64  invalid flag, value or name, or the store has no latches
    69  the store is unreachable; nothing has changed
+   70  the store lost the closed latch during the wait
    74  the latch is closed and --wait expired
    75  the latch is closed and --no-wait was given
    77  the store refused the request, or NAME has another kind
@@ -68,8 +69,9 @@ const latchesTopic = `A latch that was never set is open, so set it before any o
 Set does not change a closed latch, and down does not change an open one.
 
 A closed latch never expires. Use --wait if an event may never happen, and
-holdfast unlock NAME to open the latch by hand. A latch that the store loses, as
-Redis can in a restart, is open. A redlock:// store has no latches.
+holdfast unlock NAME to open the latch by hand. If the store loses a closed
+latch, as Redis can in a restart, a wait that has begun exits with 70, and a
+later one finds the latch open. A redlock:// store has no latches.
 
 With --json, the result is an object on standard output with name, kind, state
 (open or closed) and, if closed, count. Wait also prints the events waiting and

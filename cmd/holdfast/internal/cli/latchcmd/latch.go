@@ -167,7 +167,7 @@ func (l *latcher) wait(ctx context.Context) error {
 	count, err := l.awaitOpen(ctx)
 	switch {
 	case err != nil:
-		return err
+		return connect.MarkUnknown(err)
 	case count == 0:
 		return l.report(0)
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -26,6 +27,20 @@ func (s *failingPuts) Put(ctx context.Context, p driver.Put) (driver.Value, erro
 		return driver.Value{}, s.err
 	}
 	return s.ValueStore.Put(ctx, p)
+}
+
+func TestWaitForLostLatchHasUnknownOutcome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := memstore.NewServer()
+		l := &latcher{Waiter: wait.Waiter{Out: output.NewPrinter(io.Discard), Store: clitest.Open(t, server.Store())}, name: "k", count: 2}
+		if err := l.set(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(time.Second, server.Forget)
+		if err := l.wait(t.Context()); exit.Code(err) != exit.Unknown {
+			t.Errorf("exit code %d, want %d: %v", exit.Code(err), exit.Unknown, err)
+		}
+	})
 }
 
 // The exit code tells a count-down that can be repeated from one that may have counted.

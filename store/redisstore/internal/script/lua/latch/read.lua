@@ -8,7 +8,9 @@
 -- KEYS   1  latch
 --        2  round
 --        3  a mark that the latch has opened in the last hour
--- Reply  {"ok", count, round, a round that the call has deleted}, where "0" is no round
+--        4  stamps; see stamps.lua
+-- Reply  {"ok", count, round, a round that the call has deleted, 1 if it has stored the stamps
+--        without a TTL}, where "0" is no round
 --        {"other", content code, "mutex" or "number"}
 
 local latch, roundKey = KEYS[1], KEYS[2]
@@ -23,11 +25,4 @@ local round, ended = redis.call('GET', roundKey) or '0', '0'
 -- Only Redisson sets a latch without a round, and gives it no TTL. Any other number is data.
 if stored and round == '0' and (ownLatches or redis.call('PTTL', latch) >= 0) then
   return replicaError(latch) or { 'other', 'number' }
-end
-
-local function endRound()
-  if round ~= '0' then
-    redis.call('PEXPIRE', roundKey, '0') -- the user may lack DEL
-    round, ended = '0', round
-  end
 end

@@ -1,6 +1,6 @@
 -- Changes a latch; see read.lua. The count in the reply is that from before the update.
 --
--- KEYS   4  the record of this update, which keeps that count for repeated requests
+-- KEYS   5  the record of this update, which keeps that count for repeated requests
 -- ARGV   1  the client's estimate of the server time in µs
 --        2  deadline of the request in server µs
 --        3  "set", "down" or "clear"
@@ -12,17 +12,17 @@
 -- Reply  also {"late", time} if the deadline has passed
 
 local now = serverTime(ARGV[1])
-local earlier = tonumber(redis.call('GET', KEYS[4]) or '')
+local earlier = tonumber(redis.call('GET', KEYS[5]) or '')
 if not earlier and now > tonumber(ARGV[2]) then
   return replicaError(latch) or { 'late', now }
 end
 if count > 0 or earlier then -- a closed latch must be able to open on a full server
-  redis.call('PEXPIRE', KEYS[4], ARGV[6])
+  redis.call('PEXPIRE', KEYS[5], ARGV[6])
 end
 -- A repeated request writes too, so that WAIT covers the first copy.
-redis.call('SET', KEYS[4], string.format('%.0f', earlier or count), 'PX', ARGV[6])
+redis.call('SET', KEYS[5], string.format('%.0f', earlier or count), 'PX', ARGV[6])
 if earlier then
-  return { 'ok', earlier, round, ended }
+  return { 'ok', earlier, round, ended, kept }
 end
 
 local function markOpened()
@@ -40,6 +40,7 @@ if count == 0 then
     redis.call('PEXPIRE', KEYS[3], '0')
     redis.call('SET', roundKey, round)
     redis.call('SET', latch, ARGV[4])
+    stampRound()
     publish(ARGV[7], ARGV[8], '1')
   end
 elseif operation == 'down' and count > 1 then
@@ -50,4 +51,4 @@ elseif operation ~= 'set' then
   markOpened()
   publish(ARGV[7], ARGV[8], '0')
 end
-return { 'ok', count, round, ended }
+return { 'ok', count, round, ended, kept }
