@@ -72,7 +72,7 @@ func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
 		return err
 	}
 	r := rows[0]
-	fsync, autovacuum, replicas, synchronous := r.bool(0), r.bool(1), r.int(2), r.bool(3)
+	fsync, autovacuum, senders, synchronous, standbys := r.bool(0), r.bool(1), r.int(2), r.bool(3), r.int(5)
 	fs.check("durability", fsync, "grants and renewals are flushed to disk", driver.Finding{
 		Found: "fsync is off", Risk: "After a power failure, a held lock can be granted again.",
 		Remedy: "Turn fsync on, unless the service keeps commits in a storage layer of its own, as Neon does.", Settings: []driver.Setting{{Where: "postgresql.conf", Line: "fsync = on"}},
@@ -85,12 +85,16 @@ func (b *backend) checkSettings(ctx context.Context, fs *findings) error {
 	if synchronous {
 		replication = "grants and renewals wait for a synchronous replica"
 	}
-	if synchronous && replicas == 0 {
+	remedy := "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on."
+	if standbys < 2 {
+		remedy = "Check fencing tokens at the resource. Add a second standby before you set synchronous_standby_names, or losing the only one stops all commits."
+	}
+	if synchronous && senders == 0 { // A logical subscriber can confirm commits too.
 		*fs = append(*fs, sqlstore.NoReplicaFinding())
 	} else {
-		fs.check("replication", synchronous || replicas == 0, replication, driver.Finding{
+		fs.check("replication", synchronous || standbys == 0, replication, driver.Finding{
 			Found: "replication is asynchronous", Risk: "After a failover, a held lock can be granted again.",
-			Remedy: "Check fencing tokens at the resource, or set synchronous_standby_names with synchronous_commit = on.",
+			Remedy: remedy,
 		})
 	}
 	fs.check("notify-queue", !r.bool(4), "the server's queue of notifications has room", driver.Finding{

@@ -2,6 +2,7 @@ package postgresstore
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -23,6 +25,22 @@ func (s store) wantSeverity(name string, want driver.Severity) {
 	if !slices.ContainsFunc(found, func(f driver.Finding) bool { return f.Check == name && f.Severity == want }) {
 		s.tb.Errorf("the check %q is not %v in %+v", name, want, found)
 	}
+}
+
+func TestSubscribersAndBackupsAreNotStandbys(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Shared(t)
+	for _, params := range []map[string]string{{"replication": "database"}, {"replication": "true", "application_name": "pg_basebackup"}} {
+		config, err := pgconn.ParseConfig(server.AdminURL())
+		check(t, err)
+		maps.Copy(config.RuntimeParams, params)
+		conn, err := pgconn.ConnectConfig(t.Context(), config)
+		check(t, err)
+		defer conn.Close(context.Background())
+	}
+	s := newPlace(t, server).open()
+	s.acquire("k")
+	s.wantSeverity("replication", driver.Fine)
 }
 
 func TestListenerThatTimesOutIsUnchecked(t *testing.T) {
