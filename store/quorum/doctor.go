@@ -68,16 +68,26 @@ func diagnoseNode(ctx context.Context, n *node) (r nodeReport, err error) {
 // diagnoseTime is added to the limit of the nodes, whose diagnosis takes many requests.
 const diagnoseTime = 2 * time.Second
 
-// nodeFindings adds the vote check to a node's own findings. It also rewrites the
-// persistence warning, because the quarantine makes a restart safe.
+// nodeFindings adds the vote check to a node's own findings. It also rewrites those
+// that assume a lone server's defenses against a loss of data.
 func (s *Store) nodeFindings(n *node, x protocol.NodeStatus, found []driver.Finding) []driver.Finding {
 	// A promoted replica counts as a restarted node, so it need not confirm locks.
-	found = slices.DeleteFunc(found, func(f driver.Finding) bool { return f.Check == "confirmation" })
-	for i := range found {
-		if !s.options.NoQuarantine && found[i].Check == "persistence" && found[i].Severity == driver.Warning {
+	// The quorum chooses the tokens, and has its quarantine in place of a pause.
+	found = slices.DeleteFunc(found, func(f driver.Finding) bool {
+		return f.Check == "confirmation" || f.Check == "tokens" || f.Check == "restart-pause"
+	})
+	for i, f := range found {
+		switch {
+		case f.Severity < driver.Warning:
+		case f.Check == "eviction":
+			found[i].Risk = "A node with a policy that evicts keys does not vote."
+		case f.Check == "persistence" && !s.options.NoQuarantine:
 			found[i].Risk = fmt.Sprintf("A restart erases the node's locks. No second holder can start: the node does not vote for %v, and renewals then restore the locks that are still held.", s.options.MaxTTL)
-			found[i].Remedy = "Configure Redis to persist its writes, so that locks survive a restart. " +
-				"Use CONFIG SET first, because enabling appendonly by a restart loses the server's data."
+		case f.Check == "persistence", f.Check == "flushes", f.Check == "replica":
+			found[i].Risk = "The node can lose its locks. If that leaves a holder without a majority, its lease ends."
+			if s.options.NoQuarantine {
+				found[i].Risk += " Until the holder notices, a second client may hold the same lock."
+			}
 		}
 	}
 	f := driver.Finding{Check: "vote", Severity: driver.Fine, Found: "the node votes"}

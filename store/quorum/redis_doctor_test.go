@@ -2,6 +2,7 @@ package quorum_test
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -38,6 +39,9 @@ func TestRedisEvictingNodeCannotVote(t *testing.T) {
 
 	q.servers[1].Kill()
 	q.wantFinding(c, "vote", holdfast.Warning, "the node cannot vote: "+reason)
+	if found, _ := c.Diagnose(t.Context()); !strings.Contains(fmt.Sprint(found), "evicts keys does not vote") {
+		t.Errorf("no finding has the risk of eviction for a quorum: %+v", found)
+	}
 	if _, err := c.Mutex("n", nil).TryLock(t.Context()); !errors.Is(err, holdfast.ErrNoQuorum) || !strings.Contains(err.Error(), reason) {
 		t.Errorf("TryLock with one server that may vote: %v, want %v and the reason", err, holdfast.ErrNoQuorum)
 	}

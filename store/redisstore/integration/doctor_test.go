@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // finding returns the first finding of a check, or the zero value.
@@ -71,8 +73,8 @@ func TestDoctor(t *testing.T) {
 				c.cause(e)
 			}
 			f := e.finding(store, c.check)
-			if f.Severity != c.want || !strings.Contains(f.Found, c.text) || f.Risk == "" || f.Remedy == "" || len(f.Settings) == 0 {
-				t.Fatalf("finding = %+v, want %v and %q, with risk, remedy and settings", f, c.want, c.text)
+			if f.Severity != c.want || !strings.Contains(f.Found, c.text) || f.Risk == "" || f.Remedy == "" {
+				t.Fatalf("finding = %+v, want %v and %q, with risk and remedy", f, c.want, c.text)
 			}
 			if c.persists {
 				return
@@ -172,6 +174,58 @@ func TestDoctorReplicas(t *testing.T) {
 	if f := e.finding(store, "replicas"); f.Severity != driver.Warning || !strings.Contains(f.Risk, "If one replica stops") {
 		t.Errorf("with both replicas required: %+v, want a warning", f)
 	}
+}
+
+// Each remedy is applied only to the server that its finding names.
+func TestDoctorNamesReplicasWithUnsafeSettings(t *testing.T) {
+	t.Parallel()
+	g := redistest.StartGroup(t, redistest.Spec{})
+	master, cache := g.Servers[0], g.Servers[2]
+	cache.Do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+	cache.Do("CONFIG", "SET", "maxmemory", "100mb")
+	warnings := func(url string) map[string]driver.Finding {
+		found, err := openURL(t, url).Diagnose(t.Context())
+		servertest.Check(t, err)
+		byPlace := map[string]driver.Finding{}
+		for _, f := range found {
+			if f.Severity >= driver.Warning && slices.Contains([]string{"eviction", "persistence", "replicas"}, f.Check) {
+				byPlace[f.Check+" "+cmp.Or(f.Node, master.Addr())] = f
+			}
+		}
+		return byPlace
+	}
+	if found := warnings(g.URL()); len(found) != 4 || found["eviction "+cache.Addr()].Severity != driver.Warning {
+		t.Errorf("with sentinels: %+v, want one eviction and three times persistence", found)
+	}
+	found := warnings(master.URL())
+	for _, s := range g.Servers {
+		for place, f := range found {
+			if !strings.Contains(f.Remedy, "on every server") {
+				t.Errorf("%s: the remedy is %q", place, f.Remedy)
+			}
+			if strings.HasSuffix(place, " "+s.Addr()) {
+				newEnv(t, s, redisstore.HashLayout).applyRemedy(f)
+			}
+		}
+	}
+	if left := warnings(master.URL()); len(found) != 7 || len(left) > 0 {
+		t.Errorf("of %d warnings, these are left: %+v; want none of 7", len(found), left)
+	}
+
+	master.Do("ACL", "SETUSER", "default", "-wait")
+	f := worstFindings(t, master.URL())["confirmation"]
+	if len(f.Settings) != 1 || f.Settings[0].Line != "ACL SETUSER default +wait" {
+		t.Errorf("without WAIT: %+v, want only the permission", f)
+	}
+	cache.Do("ACL", "SETUSER", "default", "-info")
+	checkFinding(t, worstFindings(t, master.URL()), "replica-settings", driver.Unchecked, cache.Addr())
+}
+
+func TestDoctorRequiresSortedSetsWhereKeysAreEvicted(t *testing.T) {
+	t.Parallel()
+	e := newEvictingEnv(t)
+	e.Do("ACL", "SETUSER", "default", "-zadd")
+	checkFinding(t, worstFindings(t, e.URL()), "rights", driver.Critical, "lacks +zadd")
 }
 
 // TestDoctorFailoverReadiness checks the findings about the replicas' clocks, and about

@@ -65,7 +65,7 @@ func (d *Doctor) checkPermissions(ctx context.Context, s *snapshot) []driver.Fin
 		if len(missing.rules) > 0 {
 			findings = append(findings, driver.Finding{
 				Check: "rights", Severity: g.severity, Found: "user " + user + " lacks " + strings.Join(missing.rules, " "),
-				Risk: g.risk, Remedy: "Grant the missing permissions:", Settings: aclGrant(user, missing.rules),
+				Risk: g.risk, Remedy: s.onEveryServer("Grant the missing permissions:"), Settings: aclGrant(user, missing.rules),
 			})
 		}
 		if len(missing.commands) > 0 {

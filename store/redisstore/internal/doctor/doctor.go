@@ -57,9 +57,6 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 				snapshots, err = d.takeSnapshots(ctx, m)
 			}
 		}
-		for _, s := range snapshots {
-			findings = append(findings, s.findings()...)
-		}
 		examined = append(examined, snapshots...)
 		if err == nil {
 			continue
@@ -72,6 +69,11 @@ func (d *Doctor) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 			Risk:   "Its locks cannot be acquired, and current leases end at their deadlines.",
 			Remedy: "Start the server or promote a replica.",
 		})
+	}
+	fewest := fewestReplicas(examined)
+	for _, s := range examined {
+		s.fewestReplicas = fewest
+		findings = append(findings, s.findings()...)
 	}
 	sample := examined[len(examined)-1]
 	findings = append(findings, checkClusterFailoverTime(examined)...)
@@ -86,14 +88,15 @@ func (s *snapshot) findings() []driver.Finding {
 	if len(s.info) > 0 {
 		findings = slices.Concat(
 			s.checkServer(), s.checkProxy(), s.checkMultiMaster(), s.checkEviction(), s.checkMemory(),
-			s.checkPersistence(), s.checkFlushes(), s.checkCluster(), s.checkReplicas(),
+			s.checkPersistence(), s.checkFlushes(), s.checkCluster(), s.checkReplicas(), s.checkTokens(),
 		)
 	}
-	findings = slices.Concat(findings, s.checkConnections(), s.checkSlowLog(), s.checkScriptTime(), s.checkClock(), s.skippedChecks())
-	for i := range findings {
-		findings[i].Node = s.node
+	findings = slices.Concat(findings, s.checkPause(), s.checkConnections(), s.checkSlowLog(), s.checkScriptTime(), s.checkClock(), s.skippedChecks())
+	for i, f := range findings {
+		f.Node = s.node
+		findings[i] = s.fitRemedy(f)
 	}
-	return findings
+	return append(findings, s.checkReplicaSettings()...)
 }
 
 // skippedChecks reports the checks whose commands were refused. It does not
@@ -104,7 +107,8 @@ func (s *snapshot) skippedChecks() []driver.Finding {
 		f := driver.Finding{
 			Check: "info", Severity: driver.Unchecked,
 			Found:  "cannot check version, memory, eviction, persistence and replicas: INFO is refused",
-			Remedy: "Grant the permission:", Settings: aclGrant(s.user, []string{"+info"}),
+			Risk:   unseenRestartRisk + " " + clockTokensRisk,
+			Remedy: s.onEveryServer("Grant the permission:"), Settings: aclGrant(s.user, []string{"+info"}),
 		}
 		if s.unknown["info"] {
 			f.Remedy, f.Settings = lookUpRemedy, nil

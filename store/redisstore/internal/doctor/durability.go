@@ -5,41 +5,88 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // This file checks for conditions in which a server loses or refuses locks.
 
 const secondHolderRisk = "A holder notices only at its next renewal. Until then, a second client may hold the same lock."
 
+const unseenRestartRisk = "Clients recognize a restart only if a holder reconnects first. Otherwise, a second client may acquire a held lock."
+
+// lossRisk is the harm of a restart, failover or flush that loses data.
+func (s *snapshot) lossRisk() string {
+	const records = "Detached locks, minimum holds and closed latches are lost, and a job may run again for its tick or period. "
+	if s.noPause || len(s.shards) > 1 {
+		return records + secondHolderRisk
+	}
+	return records + "A lock can get a second holder if the first is paused or cut off for the next 2 s, or if a client uses v0.9.0 or another library."
+}
+
+// checkPause checks that the store pauses after a restart.
+func (s *snapshot) checkPause() []driver.Finding {
+	f := driver.Finding{Check: "restart-pause"}
+	switch id := s.info["run_id"]; {
+	case s.noPause:
+		f.Severity, f.Found = driver.Warning, "restart_pause is off"
+		f.Risk = "After a restart, a failover or a flush, this client can acquire a lock that is still held."
+		f.Remedy = "Outside of tests, remove restart_pause=off from the URL, or NoRestartPause from the options."
+	case len(s.info) > 0 && (id == "" || id == "0"):
+		f.Severity, f.Found = driver.Unchecked, "the server does not report a run ID"
+		f.Risk, f.Remedy = unseenRestartRisk, fencingRemedy+"."
+	default:
+		return nil
+	}
+	return []driver.Finding{f}
+}
+
 // checkEviction checks the eviction policy. Locks have a TTL, so every policy that
 // evicts keys can evict them.
 func (s *snapshot) checkEviction() []driver.Finding {
-	policy, limit := s.info["maxmemory_policy"], s.info.Int("maxmemory")
-	f := driver.Finding{Check: "eviction", Severity: driver.Critical, Settings: configSet("maxmemory-policy", "noeviction")}
-	evicted := ""
-	if n := s.info.Int("evicted_keys"); n > 0 {
-		evicted = fmt.Sprintf("; it has evicted %s since it started", plural(n, "key"))
+	policy, eviction := s.info["maxmemory_policy"], s.info.Eviction()
+	f := driver.Finding{
+		Check: "eviction", Severity: driver.Critical, Found: "maxmemory-policy is " + policy, Risk: s.evictionRisk(policy),
+		Remedy:   "If this server is a cache, use a separate Redis for locks. Otherwise, disable eviction:",
+		Settings: configSet("maxmemory-policy", "noeviction"),
 	}
 	switch {
 	case s.info["cache_mode"] == "cache": // Dragonfly
-		f.Found = "cache_mode is on" + evicted
+		f.Found, f.Risk = "cache_mode is on", evictedRisk+secondHolderRisk
 		f.Settings = []driver.Setting{{Where: "dragonfly", Line: "--cache_mode=false"}}
+	case policy == "" && s.service == serverless:
+		f.Found = string(serverless) + " evicts keys that have a TTL"
+	case policy == "" && eviction == serverinfo.NoEviction:
+		f = driver.Finding{Check: f.Check, Severity: driver.Fine, Found: "maxmemory is 0"}
 	case policy == "":
 		f.Severity, f.Found, f.Settings = driver.Unchecked, "the server does not report its maxmemory-policy", nil
-		f.Risk, f.Remedy = "If it evicts keys, it evicts locks.", "Verify that the policy is noeviction."
-		return []driver.Finding{f}
+		f.Risk = "If it evicts keys, leases end. If it also evicts keys without a TTL, a second client may hold the same lock."
+		f.Remedy = "Verify that the policy is noeviction."
 	case policy == "noeviction":
-		f.Severity, f.Found, f.Settings = driver.Fine, "maxmemory-policy is noeviction"+evicted, nil
-		return []driver.Finding{f}
-	case limit == 0:
-		f.Severity = driver.Warning
-		f.Found = "maxmemory-policy is " + policy + ", which has no effect while maxmemory is 0" + evicted
+		f = driver.Finding{Check: f.Check, Severity: driver.Fine, Found: f.Found}
+	case eviction == serverinfo.NoEviction:
+		f.Severity, f.Risk = driver.Warning, "This matters once a limit is set. "+f.Risk
+		f.Found += ", which has no effect while maxmemory is 0"
+	case s.info["maxmemory"] == "":
+		f.Found += ", with a limit that the server does not report"
 	default:
-		f.Found = fmt.Sprintf("maxmemory-policy is %s, with maxmemory %s%s", policy, formatBytes(limit), evicted)
+		f.Found += ", with maxmemory " + formatBytes(s.info.Int("maxmemory"))
 	}
-	f.Risk = "When its memory is full, Redis deletes locks that are held. " + secondHolderRisk
-	f.Remedy = "If this server is a cache, use a separate Redis for locks. Otherwise, disable eviction:"
+	if n := s.info.Int("evicted_keys"); n > 0 {
+		f.Found += fmt.Sprintf("; it has evicted %s since it started", plural(n, "key"))
+	}
 	return []driver.Finding{f}
+}
+
+const evictedRisk = "When its memory is full, Redis deletes locks that are held. "
+
+func (s *snapshot) evictionRisk(policy string) string {
+	switch {
+	case !strings.HasPrefix(policy, "allkeys-"):
+		return evictedRisk + "Their leases end. Clients of v0.9.0 and of other libraries can then become second holders."
+	case s.acceptEviction:
+		return evictedRisk + secondHolderRisk
+	}
+	return "No lock can be acquired, because Redis may delete any key when its memory is full."
 }
 
 // checkMemory checks the free memory. checkEviction covers servers that evict keys.
@@ -69,18 +116,26 @@ func (s *snapshot) checkMemory() []driver.Finding {
 		f.Severity = driver.Critical
 		f.Risk = "Redis refuses new locks. Existing locks can still be renewed and released."
 	}
-	f.Remedy = "If you lock many distinct names and their token keys (*:hf:token) stay for hours, set a shorter token_ttl. " +
-		"To make room now, raise the limit:"
-	f.Settings = configSet("maxmemory", fmt.Sprintf("%dmb", 2*max(limit, used)>>20+1))
+	f.Remedy = "If you lock many distinct names and their token keys (*:hf:token) stay for hours, set a shorter token_ttl. "
+	raised := 2 * max(limit, used)
+	if total := s.info.Int("total_system_memory"); total > 0 && raised > total/4*3 { // the kernel would kill the server
+		f.Remedy += "To make room now, delete data or use a machine with more memory."
+		return []driver.Finding{f}
+	}
+	f.Remedy += "To make room now, raise the limit:"
+	f.Settings = configSet("maxmemory", fmt.Sprintf("%dmb", raised>>20+1))
 	return []driver.Finding{f}
 }
 
 // checkPersistence checks whether locks survive a restart.
 func (s *snapshot) checkPersistence() []driver.Finding {
+	if s.service == memoryDB {
+		return []driver.Finding{{Check: "persistence", Severity: driver.Fine, Found: "MemoryDB logs each write"}}
+	}
 	if s.info["aof_enabled"] == "" {
 		return notReported("persistence", "whether it has an append-only file")
 	}
-	f := driver.Finding{Check: "persistence", Severity: driver.Warning, Risk: secondHolderRisk}
+	f := driver.Finding{Check: "persistence", Severity: driver.Warning, Risk: s.lossRisk()}
 	saves, known := s.config["save"]
 	fsync := s.config["appendfsync"]
 	switch {
@@ -95,11 +150,20 @@ func (s *snapshot) checkPersistence() []driver.Finding {
 		if known && saves == "" {
 			f.Found = "nothing is written to disk: a restart loses all locks"
 		}
-		f.Remedy = "Enable the append-only file, or wait for the longest TTL before restarting a stopped server. " +
-			"Use CONFIG SET first, because a restart with only redis.conf changed loses the server's data."
-		f.Settings = configSet("appendonly", "yes")
+		f.Remedy, f.Settings = s.persistenceRemedy()
 	}
 	return append(s.checkDisk(), f)
+}
+
+func (s *snapshot) persistenceRemedy() (string, []driver.Setting) {
+	const why = "because a restart with only redis.conf changed loses the server's data."
+	switch {
+	case s.service == elastiCache || s.service == serverless:
+		return "ElastiCache has no append-only file. " + fencingRemedy + ", or use MemoryDB or ElastiCache's synchronous durability.", nil
+	case s.unknown["config"]:
+		return "Enable the append-only file in the service's console, if it offers one. On your own server, allow CONFIG SET and use that, " + why, nil
+	}
+	return "Enable the append-only file. Use CONFIG SET first, " + why, configSet("appendonly", "yes")
 }
 
 // checkDisk checks for failed saves, after which Redis refuses all writes. A failed
@@ -144,11 +208,7 @@ func (s *snapshot) checkFlushes() []driver.Finding {
 	return []driver.Finding{{
 		Check: "flushes", Severity: driver.Warning,
 		Found:  "clients have called " + strings.Join(called, " and ") + " since the server started",
-		Risk:   "Each call deletes all locks in at least one database. " + secondHolderRisk,
-		Remedy: "Find the caller, such as a deployment that clears a cache. Use a separate Redis for locks, or disable the commands:",
-		Settings: []driver.Setting{
-			{Where: "redis.conf", Line: `rename-command FLUSHALL ""`},
-			{Where: "redis.conf", Line: `rename-command FLUSHDB ""`},
-		},
+		Risk:   "Each call erases at least one database. " + s.lossRisk() + " Holds that are younger than a second are at risk too.",
+		Remedy: "Find the caller, such as a deployment that clears a cache. If it must flush, use a separate Redis for locks.",
 	}}
 }

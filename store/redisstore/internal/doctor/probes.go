@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // These lock names are never acquired, so probes on their keys read and write nothing.
@@ -53,8 +54,16 @@ func (d *Doctor) probeGroups(s *snapshot) []probeGroup {
 	}
 	inspect := []probe{
 		needs("+type", keys, "type", key), needs("+del", keys, "del", key), needs("+mget", keys, "mget", index),
-		needs("+zadd", keys, "zadd", index, "xx", 0, "x"), needs("+zrem", keys, "zrem", index, "x"),
+		needs("+zrem", keys, "zrem", index, "x"),
+	}
+	records := []probe{
+		needs("+zadd", keys, "zadd", index, "xx", 0, "x"),
 		needs("+zrange", keys, "zrange", index, 0, 0), needs("+zremrangebyscore", keys, "zremrangebyscore", index, 1, 0),
+	}
+	if s.info.Eviction() == serverinfo.EvictsExpiring { // each hold then needs a record without a TTL
+		locks = append(locks, records...)
+	} else {
+		inspect = append(inspect, records...)
 	}
 	publish := []probe{needs("+publish", "&"+d.Keys.Prefix+"*", "publish", d.Keys.Client("nobody"), "")}
 	mode := d.PublishMode()

@@ -7,8 +7,11 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // inCluster reports whether the server is part of a Redis Cluster. INFO is not enough,
@@ -57,37 +60,65 @@ func checkClusterFailoverTime(masters []*snapshot) []driver.Finding {
 	return []driver.Finding{storeutil.FailoverFinding(2*cmp.Or(longest, usual), nodeTimeoutSetting, longest > 0)}
 }
 
+// isHealthy applies the rule of min-replicas-to-write.
+func (s *snapshot) isHealthy(r serverinfo.Replica) bool {
+	return r.State == "online" && r.Lag <= max(s.config.Int("min-replicas-max-lag"), 10)
+}
+
+func (s *snapshot) healthyReplicas() (n int) {
+	for _, r := range s.info.Replicas() {
+		if s.isHealthy(r) {
+			n++
+		}
+	}
+	return n
+}
+
+// fewestReplicas returns the number of healthy replicas that each of the masters has.
+func fewestReplicas(masters []*snapshot) int {
+	fewest := masters[0].healthyReplicas()
+	for _, s := range masters {
+		fewest = min(fewest, s.healthyReplicas())
+	}
+	return fewest
+}
+
+// spareReplicas returns how many replicas a setting may require of all masters, so that losing
+// one stops nothing.
+func (s *snapshot) spareReplicas() int { return max(s.fewestReplicas-1, 0) }
+
+const fencingRemedy = "Check fencing tokens at the resource"
+
 // checkReplicas checks whether a failover would lose locks, and whether the loss of a
 // replica would stop locking.
 func (s *snapshot) checkReplicas() []driver.Finding {
-	if s.info["role"] == "" {
-		return notReported("replicas", "its replicas")
-	}
 	all := s.info.Replicas()
-	maxLag := max(s.config.Int("min-replicas-max-lag"), 10)
-	healthy := 0
+	switch {
+	case s.info["role"] == "":
+		return notReported("replicas", "its replicas")
+	case len(all) == 0 && s.info["slave0"] != "":
+		return s.checkHiddenReplicas()
+	}
 	var findings []driver.Finding
 	for _, r := range all {
 		problem := ""
 		switch {
 		case r.State != "online":
 			problem = fmt.Sprintf("has not finished its initial sync (%s)", r.State)
-		case r.Lag > maxLag:
+		case !s.isHealthy(r):
 			problem = fmt.Sprintf("last responded %s ago", plural(r.Lag, "second"))
 		case r.Behind >= 1<<20:
 			problem = "is " + formatBytes(r.Behind) + " behind"
+		default:
+			continue
 		}
-		if r.State == "online" && r.Lag <= maxLag { // the rule that min-replicas-to-write uses
-			healthy++
-		}
-		if problem != "" {
-			findings = append(findings, driver.Finding{
-				Check: "replica", Severity: driver.Warning, Found: "replica " + r.Addr + " " + problem,
-				Risk:   "If it is promoted, the most recent locks are lost. " + secondHolderRisk,
-				Remedy: "Check the replica's log and its connection to the master.",
-			})
-		}
+		findings = append(findings, driver.Finding{
+			Check: "replica", Severity: driver.Warning, Found: "replica " + r.Addr + " " + problem,
+			Risk:   "If it is promoted, the latest writes are lost. " + s.lossRisk(),
+			Remedy: "Check the replica's log and its connection to the master.",
+		})
 	}
+	healthy := s.healthyReplicas()
 	findings = append(findings, s.checkMinReplicas(len(all), healthy))
 	if len(all) > 0 {
 		findings = append(findings, s.checkReplicaClocks()...)
@@ -98,19 +129,35 @@ func (s *snapshot) checkReplicas() []driver.Finding {
 	return findings
 }
 
+func (s *snapshot) checkHiddenReplicas() []driver.Finding {
+	findings := []driver.Finding{{
+		Check: "replicas", Severity: driver.Unchecked, Found: "the server shows only a placeholder for its replicas",
+		Risk: "If it has replicas, a failover loses the latest writes. " + s.lossRisk(), Remedy: fencingRemedy + ".",
+	}}
+	if s.requiredReplicas > 0 && s.waitErr != nil {
+		findings = append(findings, s.checkRequiredReplicas(0))
+	}
+	return findings
+}
+
 // checkRequiredReplicas checks Options.Replicas on a master that has or needs replicas.
 func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
 	f := driver.Finding{
 		Check: "confirmation", Severity: driver.Fine,
 		Found: fmt.Sprintf("%d of %d replicas must acknowledge each lock", s.requiredReplicas, healthy),
 	}
-	fewer := []driver.Setting{{Where: "--store", Line: fmt.Sprintf("…replicas=%d", max(healthy-1, 0))}}
+	fewer := requireReplicas(s.spareReplicas())
 	switch {
+	case s.requiredReplicas == 0 && s.service == memoryDB:
+		f.Found = "MemoryDB keeps each lock through a failover"
 	case s.requiredReplicas == 0:
 		f.Severity, f.Found = driver.Warning, "locks are granted before they are replicated"
-		f.Risk = "After a failover, a held lock can be granted again."
-		f.Remedy = "Check fencing tokens at the resource, or let a replica confirm each lock:"
-		f.Settings = []driver.Setting{{Where: "--store", Line: "…replicas=1"}}
+		f.Risk = "A failover loses the latest writes. " + s.lossRisk()
+		f.Remedy, f.Settings = s.confirmationRemedy()
+	case s.waitErr != nil:
+		f.Severity, f.Settings = driver.Critical, requireReplicas(0)
+		f.Found = fmt.Sprintf("the store requires replicas=%d, but WAIT is refused", s.requiredReplicas)
+		f.Risk, f.Remedy = "No lock can be acquired.", "Allow WAIT if you can, or require no replica:"
 	case s.requiredReplicas > healthy:
 		f.Severity, f.Settings = driver.Critical, fewer
 		f.Found = fmt.Sprintf("the store requires replicas=%d, but the master has %s", s.requiredReplicas, plural(int64(healthy), "healthy replica"))
@@ -121,6 +168,39 @@ func (s *snapshot) checkRequiredReplicas(healthy int) driver.Finding {
 		f.Risk, f.Remedy = "If one replica stops, no lock can be acquired.", "Add a replica, or require fewer:"
 	}
 	return f
+}
+
+func requireReplicas(n int) []driver.Setting {
+	return []driver.Setting{{Where: "--store", Line: fmt.Sprintf("…replicas=%d", n)}}
+}
+
+// confirmationRemedy advises replicas=1 only where that cannot stop locking.
+func (s *snapshot) confirmationRemedy() (string, []driver.Setting) {
+	const confirm = "let a replica confirm each lock"
+	denied := redis.HasErrorPrefix(s.waitErr, "NOPERM")
+	switch {
+	case s.waitErr != nil && !denied, s.wrapped, len(s.shards) > 1, s.service == serverless:
+		return fencingRemedy + ".", nil
+	case s.spareReplicas() == 0:
+		return fencingRemedy + ". To " + confirm + ", first give each master two healthy replicas, and run the checks again.", nil
+	case denied: // a managed service may refuse the grant
+		return s.onEveryServer(fencingRemedy + ". To " + confirm + ", first allow WAIT, and run the checks again:"), aclGrant(s.user, []string{"+wait"})
+	}
+	return fencingRemedy + ", or " + confirm + ":", requireReplicas(1)
+}
+
+const clockTokensRisk = "After a failover, only the servers' clocks keep tokens growing."
+
+// checkTokens checks for the ID from which the store derives the generation of its tokens.
+func (s *snapshot) checkTokens() []driver.Finding {
+	if s.info["master_replid"] != "" {
+		return nil
+	}
+	return []driver.Finding{{
+		Check: "tokens", Severity: driver.Unchecked, Found: "the server does not report a replication ID",
+		Risk:   clockTokensRisk + " If the new master's clock is behind, a resource may reject new holders and accept an old one.",
+		Remedy: "Verify that the clocks of all its servers are synchronized.",
+	}}
 }
 
 const partitionRisk = "A master that is partitioned from its replicas keeps granting locks, while a promoted replica grants the same locks."
@@ -144,12 +224,12 @@ func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 	}
 	switch {
 	case scriptsIgnoreMinReplicas(s.info["redis_version"]) && (minReplicas > 0 || all > 0):
-		if s.requiredReplicas == 0 {
+		if s.requiredReplicas == 0 && !s.viaSentinels {
 			f.Severity = driver.Warning
 			f.Found = "in Redis " + s.info["redis_version"] + ", scripts and therefore locks ignore min-replicas-to-write"
 			f.Risk = partitionRisk
-			f.Remedy = "Until the server has version 6.2.7 or newer, let a replica confirm each lock:"
-			f.Settings = []driver.Setting{{Where: "--store", Line: "…replicas=1"}}
+			f.Remedy, f.Settings = s.confirmationRemedy()
+			f.Remedy = "Upgrade to Redis 6.2.7 or newer. " + f.Remedy
 		}
 	case all == 0 && s.inCluster() && minReplicas == 0:
 		f.Severity = driver.Warning
@@ -164,20 +244,21 @@ func (s *snapshot) checkMinReplicas(all, healthy int) driver.Finding {
 		}
 		f.Risk = "Redis refuses all writes. No lock can be acquired, renewed or released."
 		f.Remedy = "Start the replicas. Until they are online:"
-		f.Settings = configSet("min-replicas-to-write", strconv.Itoa(healthy))
+		f.Settings = configSet("min-replicas-to-write", strconv.Itoa(s.spareReplicas()))
 	case known && minReplicas > 0 && minReplicas == int64(healthy):
 		f.Severity = driver.Warning
 		f.Found = fmt.Sprintf("min-replicas-to-write is %d, and the master has no spare replica", minReplicas)
 		f.Risk = "If one replica stops, Redis refuses all writes. No lock can be acquired, renewed or released."
 		f.Remedy = "Add a replica."
-	case known && minReplicas == 0 && all > 0:
+	case known && minReplicas == 0 && all > 0 && !s.viaSentinels:
 		f.Severity = driver.Warning
 		f.Found = "min-replicas-to-write is 0"
 		f.Risk = partitionRisk
-		f.Remedy = "Make the master refuse writes after ten seconds without a replica:"
-		if all == 1 {
-			f.Remedy = "Add a second replica, so that losing one does not stop all writes. Then set:"
+		if s.spareReplicas() == 0 {
+			f.Remedy = fencingRemedy + ". With two healthy replicas for each master, the setting could be 1; with fewer, losing one would stop all writes."
+			break
 		}
+		f.Remedy = "Make the master refuse writes after ten seconds without a replica:"
 		f.Settings = configSet("min-replicas-to-write", "1")
 		if s.config.Int("min-replicas-max-lag") > 10 {
 			f.Settings = append(f.Settings, configSet("min-replicas-max-lag", "10")...)

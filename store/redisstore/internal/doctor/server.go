@@ -38,6 +38,9 @@ func (s *snapshot) checkServer() []driver.Finding {
 			break
 		}
 	}
+	if s.service != "" {
+		name = string(s.service) + " with " + name
+	}
 	f := driver.Finding{Check: "server", Severity: driver.Fine, Found: strings.TrimSpace(name + " " + version)}
 	// Omit the uptime in a cluster so that healthy nodes have identical findings.
 	if up := time.Duration(s.info.Int("uptime_in_seconds")) * time.Second; up > 0 && s.node == "" {
@@ -63,10 +66,14 @@ func (s *snapshot) checkProxy() []driver.Finding {
 	if !s.proxied || s.viaCluster {
 		return nil
 	}
+	risk := "If it sends a key to another server without moving the data, a second client can acquire a held lock."
+	if len(s.shards) > 1 {
+		risk += " So can one after a restart or a failover, which clients notice on only one of the servers."
+	}
 	return []driver.Finding{{
 		Check: "proxy", Severity: driver.Unchecked,
 		Found:  "the address is that of a proxy with at least " + plural(int64(len(s.shards)), "server") + "; cannot check how it assigns keys to servers",
-		Risk:   "If it sends a key to another server without moving the data, a second client can acquire a held lock.",
+		Risk:   risk,
 		Remedy: "Verify that the proxy does not reassign keys when a server fails or is added.",
 	}}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 
@@ -20,10 +21,16 @@ type snapshot struct {
 	addr             string
 	node             string // the name in findings, if the store has several masters
 	viaCluster       bool   // the store uses a cluster client
+	viaSentinels     bool   // the store asks the sentinels whether its master is isolated
+	wrapped          bool   // the store's client hides its servers
+	noPause          bool
+	acceptEviction   bool
 	user             string
 	requiredReplicas int
+	fewestReplicas   int             // the number of healthy replicas that every master of the store has
 	scripts          []script.Script // the lock scripts that may appear in the slow log
 
+	service   service
 	shards    []shard         // the servers that were found at addr
 	proxied   bool            // a proxy or a wrapped cluster client chooses the server
 	redirects bool            // the server refuses keys as a cluster node does
@@ -33,12 +40,14 @@ type snapshot struct {
 	config        serverinfo.Fields // CONFIG GET
 	clusterInfo   serverinfo.Fields // CLUSTER INFO
 	crdtErr       error             // from CRDT.CONFIG; nil for an active-active database
+	waitErr       error             // from WAIT
 	watched       bool              // sentinels are subscribed to the server
 	timeDenied    bool              // scripts may not call TIME
 	slowLog       []redis.SlowLog
 	slowLogDenied bool
 	skew          transport.Skew   // relative to this machine
 	replicaSkews  []transport.Skew // relative to the master
+	replicas      []replicaState
 }
 
 // configNames lists the settings that INFO does not report. A server omits those that it
@@ -63,6 +72,9 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 		return nil, err
 	}
 	common.user, common.requiredReplicas = d.user(), d.Replicas
+	common.noPause, common.acceptEviction = d.NoPause, d.AcceptEviction
+	common.viaSentinels, common.wrapped = len(d.Sentinels.Addrs) > 0, d.Transport.HidesServers()
+	common.service = serviceOf(common.info)
 	common.watched = common.watched || m.Addr == "FailoverClient" // go-redis's name for such a client
 	common.addr, common.viaCluster = m.Addr, d.Transport.IsCluster() || d.Transport.HidesServers()
 	common.proxied = behindProxy(common.info, common.shards)
@@ -98,6 +110,9 @@ func (d *Doctor) examineShard(ctx context.Context, rdb dial.Client, sh shard, s 
 	s.timeDenied, s.scripts = sh.timeDenied, d.lockScripts(s.info)
 	s.skew, err = request(ctx, d, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
 	if addrs := s.info.ReplicaAddrs(); err == nil && len(addrs) > 0 && !s.proxied {
+		var query sync.WaitGroup // so that a silent replica is waited for only once
+		defer query.Wait()
+		query.Go(func() { s.replicas = d.queryReplicas(ctx, rdb, addrs) })
 		return d.measureReplicas(ctx, rdb, addrs, s)
 	}
 	return err
@@ -131,6 +146,7 @@ func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 	}
 	slowLog, now := pipe.SlowLogGet(ctx, 128), pipe.Do(ctx, "time")
 	crdt := pipe.Do(ctx, "CRDT.CONFIG", "GET", "active-gc")
+	wait := pipe.Do(ctx, "wait", 0, 1) // INFO does not tell whether it works
 	const hello = "__sentinel__:hello"
 	sentinels := pipe.PubSubNumSub(ctx, hello)
 	if err := exec(ctx, pipe); err != nil {
@@ -145,6 +161,7 @@ func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 		clusterInfo:   serverinfo.Parse(cluster.Val()),
 		watched:       sentinels.Val()[hello] > 0,
 		crdtErr:       crdt.Err(),
+		waitErr:       wait.Err(),
 		unknown:       map[string]bool{},
 		slowLog:       slowLog.Val(),
 		slowLogDenied: slowLog.Err() != nil,
