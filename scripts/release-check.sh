@@ -93,7 +93,8 @@ test_versions() {
 test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
     try_install haproxy && gotest "${flags[@]}" -run "$failover_tests" ./test/clients &&
-    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^Test(ErrorMap|DoctorSaysHowToFailOverSafely)$' ./store/redisstore/{internal/rediserr,integration}; }
+    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^Test(ErrorMap|DoctorSaysHowToFailOverSafely)$' ./store/redisstore/{internal/rediserr,integration}; } &&
+    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" ./store/redisstore/losses; }
 }
 
 # Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.
