@@ -29,10 +29,9 @@ func (s *Store) tryWitnessed(ctx context.Context, r driver.Request) (driver.Gran
 	return g, nil
 }
 
-// witnessRenewal begins the check that a renewal of holds needs, or returns nil. The store's own
-// renewals have no token, and ask for no more time than the server has confirmed before.
+// witnessRenewal begins the check that a renewal of holds needs, or returns nil.
 func (s *Store) witnessRenewal(ctx context.Context, holds []driver.Hold) *witness.Check {
-	if s.witness == nil || len(holds) == 0 || holds[0].Token == 0 {
+	if s.witness == nil || isOwnCheck(holds) {
 		return nil
 	}
 	return s.witness.Begin(ctx)

@@ -54,6 +54,12 @@ func (s *Store) Renew(ctx context.Context, holds []driver.Hold, done func(int, d
 	}
 }
 
+// isOwnCheck reports whether the store renews holds for itself. It then passes no tokens, and asks
+// for no more time than the server has confirmed before.
+func isOwnCheck(holds []driver.Hold) bool {
+	return len(holds) == 0 || holds[0].Token == 0 && holds[0].Proof != nil
+}
+
 // PatientRenewals implements driver.Overlapper.
 func (s *Store) PatientRenewals() int {
 	if o := dial.OptionsOf(s.rdb); o != nil {
@@ -114,6 +120,8 @@ func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][
 	calls := make([]transport.Call, len(groups))
 	for g, indexes := range groups {
 		calls[g] = r.newCall(n, indexes)
+		// A new master has no replicas yet, and a holder must still learn which holds it lacks.
+		calls[g].Script.Grants = !isOwnCheck(r.holds)
 	}
 	var retry, missing [][]int
 	for g, res := range r.s.transport.RunPipeline(ctx, n, calls) {

@@ -2,6 +2,7 @@ package redisstore
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -55,6 +56,7 @@ func (s standInServer) Place(ctx context.Context, n *transport.Node, l *transpor
 	op.StandsIn, op.Ticket = true, "^"+lost
 	reply, err := s.transport.Acquire(ctx, n, &op, nil)
 	switch {
+	case errors.Is(err, driver.ErrNotReplicated): // The master has it.
 	case err != nil:
 		n.ResetHandshake(sent)
 		return err
