@@ -99,8 +99,8 @@
 // list, use password_file or the environment variables HOLDFAST_REDIS_USER and
 // HOLDFAST_REDIS_PASSWORD. The query parameters are:
 //
-//   - layout, prefix, tokens, token_ttl, peers, publish, replicas and replicas_timeout,
-//     which set the fields of [Options]
+//   - layout, prefix, tokens, token_ttl, peers, publish, replicas, replicas_timeout,
+//     restart_pause and eviction, which set the fields of [Options]
 //   - timeout, which limits each request
 //   - password_file, sentinel_user and sentinel_password_file
 //   - tls_ca, tls_cert, tls_key, tls_server_name and tls_insecure
@@ -112,10 +112,14 @@
 //
 // # Limits
 //
-// Redis can lose locks when it restarts without its data, is flushed, evicts keys or
-// fails over. A holder notices at its next renewal, and a second client may acquire the
-// lock before then. Locks expire by the server's wall clock, so a clock step changes
-// their expiry.
+// Redis can lose locks when it restarts, is flushed, evicts keys or fails over. The lease
+// then ends, but others are kept out until it is unlocked; docs/stores/redis.md says how,
+// and what still needs a fence. Locks expire by the server's wall clock, so a clock step
+// changes their expiry.
+//
+// A call waits for its first pause after such a loss beyond its own limits, unless its context
+// ends. If the server pauses again, the call can fail with ErrUnavailable. A client notices within
+// a minute that a server has begun to evict, and its locks from before then have no protection.
 //
 // # Waiters after a loss of data
 //
@@ -126,7 +130,7 @@
 // data.
 //
 // Ordinary restarts and failovers of Redis lose writes, and such a loss can look like a release.
-// So even a waiter can become a second holder in these cases:
+// So if the holder places no stand-in, even a waiter can become a second holder in these cases:
 //   - Another client has acquired the lock before the waiter has noticed the loss.
 //   - Redis has loaded a snapshot that has the lock but lacks its renewals, so that the lock has
 //     expired.
@@ -135,12 +139,6 @@
 //   - The waiter has missed a change of holder within the last second, and the earlier holder
 //     releases late. This happens only if the earlier lock was removed without its client's
 //     knowledge, or if a handle is released twice.
-//
-// # Data at a lock's key
-//
-// The client warns if the program keeps data at the key that is a lock's name. It checks the key
-// only at some releases, so a SET that overwrites the lock may cause no warning. Such a SET always
-// ends in ErrLost.
 //
 // # Proxies with several shards
 //
@@ -188,6 +186,7 @@
 //     loses their leases.
 //   - A free mutex that was used within token_ttl is unavailable until its token counter has moved.
 //     Lock waits, and TryLock returns ErrRefused.
+//   - On a node that evicts, all free mutexes are unavailable, and so are elections and jobs.
 //   - With replicas, any lock that moves to a node without slots is refused.
 //
 // Set publish=both while you upgrade a cluster from Redis 6.2, or some waiters sleep until the TTL
