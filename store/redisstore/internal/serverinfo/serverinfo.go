@@ -64,7 +64,7 @@ func (f Fields) Eviction() Eviction {
 	switch policy := f["maxmemory_policy"]; {
 	case policy == "noeviction", f["maxmemory"] == "0":
 		return NoEviction
-	case strings.HasPrefix(policy, "allkeys-"):
+	case strings.HasPrefix(policy, "allkeys-"), f["cache_mode"] == "cache": // the second is Dragonfly's
 		return EvictsAny
 	}
 	return EvictsExpiring

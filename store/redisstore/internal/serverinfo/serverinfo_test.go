@@ -16,6 +16,7 @@ func TestHiddenSettingsCountAsEviction(t *testing.T) {
 		"maxmemory:100":                                EvictsExpiring,
 		"":                                             EvictsExpiring,
 		"maxmemory_policy:allkeys-lfu\nmaxmemory:100": EvictsAny,
+		"cache_mode:cache\nmaxmemory:100":             EvictsAny,
 		"maxmemory_policy:allkeys-random":             EvictsAny,
 	} {
 		if got := Parse(info).Eviction(); got != want {

@@ -112,6 +112,9 @@ func (t *Transport) queryStatus(ctx context.Context, conn dial.Commander, key, l
 	s.promoted, s.replicas, s.replicaAddrs = info.Promoted(), info.Replicas(), info.ReplicaAddrs()
 	s.readRun(info)
 	s.eviction, s.evictionPolicy = info.Eviction(), info["maxmemory_policy"]
+	if info["cache_mode"] == "cache" {
+		s.evictionPolicy = "overridden by cache_mode"
+	}
 	// Of the sections that were asked for, miniredis has only this one. It never evicts, and its
 	// keys expire by a clock that tests move, so shadows would outlast them.
 	if info["connected_clients"] != "" && s.version == "" {
