@@ -97,11 +97,10 @@ func (c *Client) runProbe(ctx context.Context) (slowest time.Duration, err error
 		ttl = min(ttl, c.profile.MaxTTL)
 	}
 	m := c.Mutex(testlock.Name, &MutexOptions{TTL: ttl, NoRenew: true, Wait: c.opts.Timeout, Patience: c.opts.Timeout})
-	var lease *Lease
-	err = timed(func() (err error) {
-		lease, err = m.TryLock(ctx) // Lock would retry and hide the store's error
-		return err
-	})
+	lease, err := m.TryLock(ctx) // Lock would retry and hide the store's error
+	if err == nil {
+		slowest = lease.handle.Latency() // The call may also have waited for a store that has just started.
+	}
 	if errors.Is(err, ErrHeld) { // another probe is running
 		lease, err = m.Lock(ctx)
 	}

@@ -91,6 +91,9 @@ func (hd *Handle) Kind() driver.Kind {
 	return hd.kind
 }
 
+// Latency returns how long the request took that granted the hold.
+func (hd *Handle) Latency() time.Duration { return hd.hold.latency }
+
 // Token returns the caller's fencing token.
 func (hd *Handle) Token() int64 { return hd.token }
 

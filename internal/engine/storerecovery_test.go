@@ -99,6 +99,18 @@ func TestCloseEndsATryDuringARecovery(t *testing.T) {
 	})
 }
 
+func TestDoctorDoesNotTakeARecoveryForASlowStore(t *testing.T) {
+	inBubble(t, func(e *env) {
+		c := e.open(nil)
+		c.recovers(1)
+		findings, err := c.Diagnose(e.Context())
+		i := slices.IndexFunc(findings, func(f holdfast.Finding) bool { return f.Check == driver.ProbeCheck })
+		if err != nil || i < 0 || findings[i].Severity != holdfast.Fine {
+			t.Errorf("got %+v and %v, want a test lock that is fine", findings, err)
+		}
+	})
+}
+
 func TestWholeWaitFollowsARecovery(t *testing.T) {
 	inBubble(t, func(e *env) {
 		defer e.unlock(e.lock(e.open(nil), "b", nil))

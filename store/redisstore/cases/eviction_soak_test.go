@@ -5,7 +5,6 @@ package cases
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,17 +17,21 @@ func TestB149DroppedHoldIsLost(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "volatile-ttl"} {
 		full := redistest.Spec{Args: words("--maxmemory 3mb --maxmemory-policy " + policy)}
 		inOwnRedis(t, policy, full, func(e *env) {
+			e.URL += "&eviction=accept"
 			e.wantFinding("eviction", holdfast.Critical)
-			a, b := e.Client(), e.Client()
-			la := a.Lock("k", e.TTL(10))
+			a, b := e.openURL(e.URL).Mutex("k", e.TTL(10)), e.openURL(e.URL).Mutex("k", e.TTL(10))
+			la, err := a.Lock(context.Background())
+			e.NoErr(err)
 			e.redis.fillUntilEvicted(e.redis.key("k"))
 			_, cause := e.WaitEnded(la, e.Sec(10)/3)
 			e.WantErr(cause, holdfast.ErrLost)
-			if e.Held("k") {
+			if e.redis.Do("EXISTS", e.redis.key("k")) != int64(0) {
 				e.Error("a renewal recreated the lock")
 			}
 			e.redis.Do("CONFIG", "SET", "maxmemory", "0")
-			lb := b.Lock("k", e.TTL(10))
+			e.WantErr(la.Unlock(), holdfast.ErrLost)
+			lb, err := b.Lock(context.Background())
+			e.NoErr(err)
 			if lb.Token() <= la.Token() {
 				e.Errorf("token %d after the eviction does not exceed %d", lb.Token(), la.Token())
 			}
@@ -80,13 +83,14 @@ func TestB153WipedStore(t *testing.T) {
 		a, b := e.Client(), e.Client()
 		la, le := a.Lock("k", e.TTL(10)), a.Lock("empty", e.TTL(10))
 		e.redis.Do("FLUSHDB")
-		lb := b.Lock("k", e.TTL(10))
 		for _, l := range []*holdfast.Lease{la, le} {
 			_, cause := e.WaitEnded(l, e.Sec(10)/3)
 			e.WantErr(cause, holdfast.ErrLost)
+			e.WantErr(l.Unlock(), holdfast.ErrLost)
 		}
+		lb := b.Lock("k", e.TTL(10))
 		e.Consistently(e.Sec(10), "b holds the lock and no hold is recreated", func() bool {
-			return lb.Check() == nil && slices.Equal(e.redis.locks(), []string{e.redis.key("k")})
+			return lb.Check() == nil && !e.Held("empty")
 		})
 		e.wantFinding("flushes", holdfast.Warning)
 		if lb.Token() <= la.Token() {

@@ -85,9 +85,10 @@ func (e *env) checkLateDuplicateAcquires() {
 }
 
 // denyOptionalCommands returns ACL rules that deny the commands that
-// the store's README lists as optional.
+// the store's README lists as optional. INFO stays, because only a server that shows that
+// it does not evict can do without sorted sets.
 func denyOptionalCommands() (rules []any) {
-	for _, command := range words("info publish subscribe unsubscribe pubsub type hget zadd zremrangebyscore zrange zrem mget") {
+	for _, command := range words("publish subscribe unsubscribe pubsub type hget zadd zremrangebyscore zrange zrem mget") {
 		rules = append(rules, "-"+command)
 	}
 	return rules

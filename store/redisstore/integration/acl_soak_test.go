@@ -136,7 +136,7 @@ func newACLRun(t *testing.T, s *redistest.Server, p aclProfile, perms []string) 
 	t.Helper()
 	r := &aclRun{T: t, server: s, prefix: "app:" + rand.Text() + ":", failures: map[string]bool{}}
 	user, address := newUser(t, s, perms)
-	rdb, o, err := testhook.Connect(address + "?timeout=20s&prefix=" + r.prefix + "&" + p.parameters)
+	rdb, o, err := testhook.Connect(withoutPause(address + "?timeout=20s&prefix=" + r.prefix + "&" + p.parameters))
 	if err != nil {
 		t.Fatal(err)
 	}

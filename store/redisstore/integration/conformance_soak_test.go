@@ -62,14 +62,14 @@ func conformanceTLS(parameters string) func(*testing.T) {
 // options.
 func userClientStores(tb testing.TB) func() driver.Store {
 	rdb := redis.NewClient(&redis.Options{Addr: redistest.Shared(tb).Addr()})
-	return storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":"})
+	return storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", NoRestartPause: true})
 }
 
 // userClusterStores is like userClientStores for a cluster. One replica must confirm
 // each grant.
 func userClusterStores(tb testing.TB) func() driver.Store {
 	rdb := redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(tb).Addrs()})
-	open := storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", Replicas: 1, ReplicasTimeout: 15 * time.Second})
+	open := storeFactory(tb, rdb, &redisstore.Options{Prefix: rand.Text() + ":", NoRestartPause: true, Replicas: 1, ReplicasTimeout: 15 * time.Second})
 	if !redistest.AtLeast(7) {
 		return fairOnlyStores(open)
 	}
@@ -120,7 +120,7 @@ func clusterACLStores(p aclProfile) func(testing.TB) func() driver.Store {
 // ownStores is like urlStores, but each store has its own connections, as after Open.
 func ownStores(server, parameters string) func(testing.TB) func() driver.Store {
 	return func(tb testing.TB) func() driver.Store {
-		url := server + "?timeout=20s&prefix=app:" + rand.Text() + ":&" + parameters
+		url := withoutPause(server + "?timeout=20s&prefix=app:" + rand.Text() + ":&" + parameters)
 		return func() driver.Store {
 			s, err := testhook.NewStore(url)
 			if err != nil {

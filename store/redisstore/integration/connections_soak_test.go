@@ -92,7 +92,7 @@ func checkConnections(t *testing.T, c *holdfast.Client, limit int, servers ...*r
 		t.Fatal(err)
 	}
 	testutil.Eventually(t, "the client subscribes to revocations", func() bool {
-		return slices.ContainsFunc(servers, func(s *redistest.Server) bool { return strings.Contains(clients(s), " sub=1 ") })
+		return slices.ContainsFunc(servers, func(s *redistest.Server) bool { return strings.Contains(clients(s), " cmd=subscribe ") })
 	})
 	var wg sync.WaitGroup
 	for i := range 32 {

@@ -67,7 +67,7 @@ func TestRenewalCost(t *testing.T) { // not parallel: it counts goroutines
 func (e *testEnv) renewals() (requests, holds int) {
 	e.Helper()
 	n := e.Commands()
-	return n["evalsha"] - n["zadd"], n["pexpire"] - n["zadd"]
+	return n["evalsha"] - n["zadd"] - n["get"], n["pexpire"] - n["zadd"]
 }
 
 // lockMany acquires n locks, two at a time.
@@ -147,12 +147,12 @@ func startWaiters(t *testing.T, n, names int) *waiterGroup {
 	return g
 }
 
-// settle waits until only refreshes have been sent for longer than the delay of a registry
+// settle waits until only refreshes and watches have been sent for longer than the delay of a registry
 // write. It returns the other commands sent in the meantime.
 func (g *waiterGroup) settle() (commands []string) {
 	testutil.Eventually(g, "the clients are idle", func() bool {
 		time.Sleep(1500 * time.Millisecond)
-		recent := slices.DeleteFunc(sentCommands(g.m), func(c string) bool { return c == "refresh" })
+		recent := slices.DeleteFunc(sentCommands(g.m), func(c string) bool { return c == "refresh" || c == "watch" })
 		commands = append(commands, recent...)
 		return len(recent) == 0
 	})
@@ -174,16 +174,17 @@ func (g *waiterGroup) subscribers() int {
 
 // checkIdle checks that for d each client sends only its periodic commands: a registry
 // write and a pub/sub ping every ten seconds. The one that waits also refreshes its tickets
-// each second.
+// each second, and the one that holds watches the server.
 func (g *waiterGroup) checkIdle(d time.Duration, clients int) {
 	g.Helper()
 	start := time.Now()
 	time.Sleep(d)
 	got := sentCommands(g.m)
 	limit, counts := maxPeriodic(time.Since(start))*clients, countByName(got)
-	refreshes, maxRefreshes := counts["refresh"], min(clients, 1)*int(time.Since(start)/time.Second+1)
-	if counts["record"] > limit || counts["ping"] > limit || refreshes > maxRefreshes || counts["record"]+counts["ping"]+refreshes < len(got) {
-		g.Errorf("within %v, %d clients sent %q; want a refresh each second, and a registry write and a ping every ten", d, clients, got)
+	eachSecond := min(clients, 1) * int(time.Since(start)/time.Second+1)
+	tooOften := max(counts["record"], counts["ping"]) > limit || max(counts["refresh"], counts["watch"]) > eachSecond
+	if tooOften || counts["record"]+counts["ping"]+counts["refresh"]+counts["watch"] < len(got) {
+		g.Errorf("within %v, %d clients sent %q; want a refresh and a watch each second, and a registry write and a ping every ten", d, clients, got)
 	}
 }
 

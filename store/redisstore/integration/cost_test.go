@@ -32,6 +32,8 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 			continue
 		case strings.HasPrefix(name, "eval") && strings.Contains(strings.Join(c.Args, " "), "{hf:clients}:"):
 			name = "record"
+		case isWatch(c):
+			name = "watch"
 		case isRefresh(c):
 			name = "refresh"
 		}
@@ -43,6 +45,11 @@ func sentCommands(m *redistest.Monitor) (commands []string) {
 // isRefresh reports whether c is the request with which a client keeps its tickets each second.
 func isRefresh(c redistest.Command) bool {
 	return len(c.Args) > 1 && (c.Args[1] == script.Refresh.SHA() || c.Args[1] == script.Refresh.Text())
+}
+
+// isWatch reports whether c is the request with which a holder checks its server each second.
+func isWatch(c redistest.Command) bool {
+	return len(c.Args) == 5 && strings.HasSuffix(c.Args[3], ":life")
 }
 
 // TestCommandsPerLock checks that Lock and Unlock send one command each. On a server that

@@ -43,17 +43,18 @@ func TestLockKeyLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			spec := redistest.Spec{Args: strings.Fields("--maxmemory 3mb --maxmemory-policy allkeys-lru")}
 			onNewServer(t, spec, func(e *testEnv) {
-				a, b := e.open(), e.open()
+				a, b := e.open("eviction=accept"), e.open("eviction=accept")
 				o := &holdfast.MutexOptions{TTL: 6 * time.Second}
 				l := e.lock(a, "k", o)
+				owner := e.owner("k")
 				loseKey(e)
 				deadline := l.Deadline()
 				e.waitLeaseEnd(l, holdfast.ErrLost)
 				if !time.Now().Before(deadline) {
 					e.Errorf("the holder detected the loss %v after its deadline, want before", time.Since(deadline))
 				}
-				if got := e.Do("EXISTS", e.key("k")); got != int64(0) {
-					e.Error("the key was recreated")
+				if got := e.owner("k"); got == owner || got != "" && name != "flushed" { // a flush leaves a stand-in
+					e.Error("the hold was recreated")
 				}
 				if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
 					e.Errorf("Unlock: %v, want ErrLost", err)

@@ -37,7 +37,7 @@ func checkAddress(url string) func(*testing.T) {
 
 // oneShardStores opens stores whose prefix has a hash tag.
 func oneShardStores(tb testing.TB, url string) func() driver.Store {
-	rdb, o, err := testhook.Connect(url + "?timeout=20s&prefix={" + rand.Text() + "}:")
+	rdb, o, err := testhook.Connect(withoutPause(url + "?timeout=20s&prefix={" + rand.Text() + "}:"))
 	if err != nil {
 		tb.Fatal(err)
 	}

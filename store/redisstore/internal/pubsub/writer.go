@@ -35,10 +35,9 @@ func (s *Subscriber) retryLater() {
 	time.AfterFunc(task.Jitter(d), s.wakeWriter)
 }
 
-// backoff returns the retry delay after a number of consecutive failures. It stays short, because
-// a flush is noticed only while the holders listen.
+// backoff returns the retry delay after a number of consecutive failures.
 func backoff(failures int) time.Duration {
-	return min(50*time.Millisecond<<min(failures, 5), 400*time.Millisecond)
+	return min(50*time.Millisecond<<min(failures, 5), time.Second)
 }
 
 // writeLoop keeps the subscriptions up to date until none is left or the store is closed.

@@ -18,7 +18,14 @@ func (m *Master) lookUpForDial(ctx context.Context) error {
 	if m.isFresh() {
 		return nil
 	}
-	return m.lookUp(ctx, true)
+	if !m.inUse() {
+		return m.lookUp(ctx, true)
+	}
+	// Another connection to the same server adds no risk, so hung sentinels must not prevent it.
+	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+	_ = m.lookUp(ctx, true)
+	return nil
 }
 
 func (m *Master) isFresh() bool {

@@ -43,6 +43,7 @@ type Master struct {
 	tasks  *task.Group
 	start  sync.Once
 	onMove func()
+	inUse  func() bool
 
 	period atomic.Pointer[period] // written under mu
 
@@ -65,7 +66,7 @@ type Master struct {
 
 // New returns a Master, which the caller must close.
 func New(config Config) *Master {
-	m := &Master{config: config, tasks: task.NewGroup(), onMove: func() {}, lookingUp: make(chan struct{}, 1), epoch: unknownEpoch, starting: true}
+	m := &Master{config: config, tasks: task.NewGroup(), onMove: func() {}, inUse: func() bool { return false }, lookingUp: make(chan struct{}, 1), epoch: unknownEpoch, starting: true}
 	m.period.Store(&period{resumed: make(chan struct{})})
 	return m
 }
@@ -74,8 +75,12 @@ func New(config Config) *Master {
 func (m *Master) Config() Config { return m.config }
 
 // OnMove sets the function that disconnects from a master that has been replaced. It runs before
-// Await reports the move, and must not call m. OnMove must precede all other calls.
+// Await reports the move, and must not call m. OnMove must precede all other calls but InUse.
 func (m *Master) OnMove(f func()) { m.onMove = f }
+
+// InUse sets the function that reports whether the master has just replied on another connection.
+// A dial then needs no sentinel. InUse must precede all other calls but OnMove.
+func (m *Master) InUse(f func() bool) { m.inUse = f }
 
 // Dial connects to the master. It is a redis.Options.Dialer, and ignores the given address.
 func (m *Master) Dial(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -34,7 +34,7 @@ type Life struct {
 	PauseEnd time.Time // nothing is granted before
 
 	key, record string
-	hidden      bool // batch.lua does not see the record, because that is on another shard
+	hiddenUntil time.Time // see hidden
 
 	outdated atomic.Bool // the server may have another record
 	missed   atomic.Bool // batch.lua has seen another
@@ -42,6 +42,9 @@ type Life struct {
 
 // Paused reports whether the server must grant nothing yet.
 func (l *Life) Paused() bool { return !l.PauseEnd.IsZero() && time.Now().Before(l.PauseEnd) }
+
+// hidden reports whether batch.lua has recently failed to see the record, which is then on another shard.
+func (l *Life) hidden() bool { return !l.hiddenUntil.IsZero() && time.Now().Before(l.hiddenUntil) }
 
 // A lifeRecord is the parsed record of life.lua.
 type lifeRecord struct {
@@ -140,11 +143,15 @@ func (t *Transport) settle(ctx context.Context, n *Node) (*Life, error) {
 		case err != nil:
 			return nil, err
 		}
-		same := old != nil && old.record == r.text
-		return t.setLife(n, &Life{key: key, hidden: same && (missed || old.hidden)}, r, now), nil
+		l := &Life{key: key}
+		if missed && old.record == r.text {
+			l.hiddenUntil = time.Now().Add(maxHandshakeAge)
+		}
+		return t.setLife(n, l, r, now), nil
 	}
 	if moving != "" { // All locks are in that slot, and only its new node grants them. The next handshake looks again.
-		return t.setLife(n, &Life{key: moving, hidden: true}, lifeRecord{text: "none", id: "none"}, 0), nil
+		l := &Life{key: moving, hiddenUntil: time.Now().Add(maxHandshakeAge)}
+		return t.setLife(n, l, lifeRecord{text: "none", id: "none"}, 0), nil
 	}
 	t.Invalidate()
 	return nil, storeutil.Temporary("the node serves no slot, as far as the client knows")

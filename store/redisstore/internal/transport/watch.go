@@ -13,6 +13,11 @@ const watchInterval = time.Second
 // MayFailOver reports whether WatchMaster has a master to watch.
 func (t *Transport) MayFailOver() bool { return t.single != nil && t.single.mayFailOver.Load() }
 
+// MasterInUse reports whether the only server has recently shown that it is the master of the last handshake.
+func (t *Transport) MasterInUse() bool {
+	return t.single.master.Load() != nil && t.single.Clock.RecentlyVerified()
+}
+
 // WatchMaster checks in the background that the master is still the same, unless that is
 // known or it cannot fail over. It must be called regularly while the store depends on
 // messages, because a former master keeps its subscribers without telling them.

@@ -1,0 +1,128 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+)
+
+// These tests take no real time. Package losses has those with real faults, and with the pause.
+
+// forEachKind runs f with a lock of each kind that the layout has, and a call that this lock keeps out.
+func (e *testEnv) forEachKind(f func(name string, l *holdfast.Lease, try func() error)) {
+	holder, rival := e.open(), e.open()
+	check := func(l *holdfast.Lease, err error) {
+		e.Helper()
+		if err != nil {
+			e.Fatal(err)
+		}
+		f(l.Name(), l, func() error {
+			if l.Permits() > 0 {
+				return rival.Semaphore(l.Name(), 3, nil).TryDo(e.Context(), 2, noop)
+			}
+			return rival.Mutex(l.Name(), nil).TryDo(e.Context(), noop)
+		})
+	}
+	check(holder.Mutex("mutex", longTTL).Lock(e.Context()))
+	check(holder.Semaphore("permits", 3, &holdfast.SemaphoreOptions{TTL: longTTL.TTL}).Acquire(e.Context(), 2))
+	if e.layout == redisstore.HashLayout {
+		check(holder.RWMutex("reader", &holdfast.RWMutexOptions{TTL: longTTL.TTL}).RLock(e.Context()))
+		check(holder.RWMutex("writer", &holdfast.RWMutexOptions{TTL: longTTL.TTL}).Lock(e.Context()))
+	}
+}
+
+// checkClosedUntilUnlock checks that try is kept out until the lost lease l is unlocked.
+func (e *testEnv) checkClosedUntilUnlock(l *holdfast.Lease, try func() error) {
+	e.Helper()
+	if err := try(); !errors.Is(err, holdfast.ErrHeld) {
+		e.Errorf("%s: the rival got %v, want ErrHeld", l.Name(), err)
+	}
+	if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
+		e.Errorf("%s: Unlock: %v, want ErrLost", l.Name(), err)
+	}
+	testutil.Eventually(e, l.Name()+" is free", func() bool { return try() == nil })
+}
+
+func TestStandInKeepsAFlushedLock(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		e.forEachKind(func(name string, l *holdfast.Lease, try func() error) {
+			e.Do("FLUSHALL")
+			if err := l.Extend(e.Context(), time.Hour); !errors.Is(err, holdfast.ErrLost) {
+				e.Errorf("%s: Extend: %v, want ErrLost", name, err)
+			}
+			testutil.Eventually(e, name+" has a stand-in", func() bool { return e.pttl(e.key(name)) > 0 })
+			e.checkClosedUntilUnlock(l, try)
+		})
+	})
+}
+
+func TestLateStandInDoesNotOutlastUnlock(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{})
+	l := e.acquire("k", time.Hour)
+	request := "^" + e.owner("k")
+	e.link.HoldRequests(request)
+	e.Do("FLUSHALL")
+	_ = l.Extend(t.Context(), time.Hour) // finds the loss
+	e.link.WaitRequest(t, request)
+	_ = l.Unlock()
+	testutil.Eventually(t, "the lost hold is released", func() bool { return len(e.link.Requests(e.releaseSHA)) > 0 })
+	e.link.Resume()
+	e.closeClient()
+	testutil.Eventually(t, "the server has read all requests", func() bool { return e.link.Connections() == 0 })
+	if e.isHeld("k") {
+		t.Error("the stand-in still holds the lock")
+	}
+}
+
+// Without INFO, nothing tells a deleted key from an evicted one.
+func TestShadowKeepsAMissingLockClosed(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		e.Do("ACL", "SETUSER", "default", "-info")
+		e.forEachKind(func(name string, l *holdfast.Lease, try func() error) {
+			e.Do("DEL", e.key(name))
+			e.checkClosedUntilUnlock(l, try)
+		})
+		if keys := e.Do("KEYS", "*shadow*").([]any); len(keys) > 0 {
+			e.Errorf("shadows outlast their holds: %v", keys)
+		}
+	})
+}
+
+// A client of v0.9.0 that releases a detached lock leaves its shadow behind.
+func TestLockIsFreeIfTheServerHasEvictedNothing(t *testing.T) {
+	spec := redistest.Spec{Args: strings.Fields("--maxmemory 100mb --maxmemory-policy volatile-lru")}
+	onNewServer(t, spec, func(e *testEnv) {
+		e.forEachKind(func(name string, _ *holdfast.Lease, try func() error) {
+			if e.pttl(e.slotPrefix(name)+":hf:shadow") != -1 {
+				e.Errorf("%s has no shadow", name)
+			}
+			e.Do("DEL", e.key(name))
+			e.noError(nil, try())
+		})
+	})
+}
+
+func TestRecordOfARunOutlastsItsKey(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
+	e.Do("ACL", "SETUSER", "default", "-info")
+	runs := 0
+	for range 2 {
+		e.noError(e.open().Once("job", time.Hour, nil).Do(t.Context(), func(context.Context, *holdfast.Lease) error {
+			runs++
+			return nil
+		}))
+		e.Do("DEL", e.slotPrefix("job")+":hf:value")
+	}
+	if runs != 1 {
+		t.Errorf("the job ran %d times, want once", runs)
+	}
+}
