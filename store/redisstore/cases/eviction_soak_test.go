@@ -25,7 +25,8 @@ func TestB149DroppedHoldIsLost(t *testing.T) {
 			e.redis.fillUntilEvicted(e.redis.key("k"))
 			_, cause := e.WaitEnded(la, e.Sec(10)/3)
 			e.WantErr(cause, holdfast.ErrLost)
-			if e.redis.Do("EXISTS", e.redis.key("k")) != int64(0) {
+			// An allkeys- policy can evict the life's record too, and the lock then gets a stand-in.
+			if policy != "allkeys-lru" && e.redis.Do("EXISTS", e.redis.key("k")) != int64(0) {
 				e.Error("a renewal recreated the lock")
 			}
 			e.redis.Do("CONFIG", "SET", "maxmemory", "0")

@@ -31,6 +31,7 @@ func TestRenewalCost(t *testing.T) { // not parallel: it counts goroutines
 	e.lockMany(locks, "sample:", sample, time.Hour)
 	// On a slow machine, the TTL must still exceed the time to acquire all locks.
 	ttl := max(15*time.Second, 2*holds/sample*time.Since(start))
+	e.waitSubscribed(e.clientChannel("sample:0")) // The client then checks its holds once.
 	leases := e.lockMany(locks, "job:", holds, ttl)
 
 	e.ResetCommands()

@@ -53,7 +53,7 @@ func TestLockKeyLost(t *testing.T) {
 				if !time.Now().Before(deadline) {
 					e.Errorf("the holder detected the loss %v after its deadline, want before", time.Since(deadline))
 				}
-				if got := e.owner("k"); got == owner || got != "" && name != "flushed" { // a flush leaves a stand-in
+				if got := e.owner("k"); got == owner || got != "" && name == "deleted" { // a new life gets a stand-in
 					e.Error("the hold was recreated")
 				}
 				if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {

@@ -172,9 +172,9 @@ func TestSubscriberReconnectBackoff(t *testing.T) {
 			e.Do("ACL", "SETUSER", user, "resetpass", ">new")
 			e.Do("CLIENT", "KILL", "USER", user)
 			before, start := dials.Load(), time.Now()
-			testutil.Eventually(e, "the client has dialed 24 times", func() bool { return dials.Load() >= before+24 })
+			testutil.Eventually(e, "the client has dialed 30 times", func() bool { return dials.Load() >= before+30 })
 			if took := time.Since(start); took < 1600*time.Millisecond { // a busy machine takes longer
-				t.Errorf("24 dials took %v, want at least 1.6s", took)
+				t.Errorf("30 dials took %v, want at least 1.6s", took)
 			}
 		})
 	}

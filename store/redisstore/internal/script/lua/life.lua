@@ -54,6 +54,6 @@ local record = string.format('%s %.0f%s', life, math.min(ends, now + pause), ten
 if record == stored then
   return replicaError(key) or { record, now }
 end
-redis.call('PEXPIRE', key, pause) -- lets a full server accept SET, which removes the TTL again
+redis.pcall('PEXPIRE', key, pause) -- lets a full server accept SET, which removes the TTL again
 redis.call('SET', key, record)
 return { record, now }
