@@ -80,6 +80,7 @@ func main() {
 
 func startRedis(tb testing.TB) (url string) {
 	addr := redistest.Start(tb, redistest.Spec{}).Addr()
+	time.Sleep(3 * time.Second) // A new server grants nothing at first, and the peers would refuse restart_pause.
 	if *latency == 0 {
 		return "redis://" + addr
 	}

@@ -26,6 +26,7 @@ func longestPause(open func(testing.TB, deployment) turn) func(testing.TB) time.
 		for _, s := range g.Sentinels {
 			d.options.Addrs = append(d.options.Addrs, s.Addr())
 		}
+		awaitFirstGrant(tb, d.url)
 		replicas := map[*redistest.Server]*redis.Client{}
 		for _, s := range g.Servers[1:] {
 			replicas[s] = redis.NewClient(&redis.Options{Addr: s.Addr(), MaxRetries: -1})

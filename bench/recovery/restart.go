@@ -10,6 +10,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -22,6 +23,7 @@ func slowestRecovery(open func(testing.TB, deployment) turn) func(testing.TB) ti
 	return func(tb testing.TB) time.Duration {
 		s := redistest.Start(tb, redistest.Spec{})
 		d := deployment{url: s.URL(), options: redis.UniversalOptions{Addrs: []string{s.Addr()}}}
+		awaitFirstGrant(tb, d.url)
 		var running sync.WaitGroup
 		defer running.Wait()
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
@@ -53,6 +55,16 @@ func slowestRecovery(open func(testing.TB, deployment) turn) func(testing.TB) ti
 		}
 		return slowest
 	}
+}
+
+// awaitFirstGrant waits for the pause of a new server, so that the clients have turns before the fault.
+func awaitFirstGrant(tb testing.TB, url string) {
+	c, err := holdfast.Open(context.Background(), url, nil)
+	servertest.Check(tb, err)
+	defer c.Close(context.Background())
+	l, err := c.Mutex("first", nil).TryLock(context.Background())
+	servertest.Check(tb, err)
+	servertest.Check(tb, l.Unlock())
 }
 
 // resumed returns the first turn after healthy that no gap of a second follows.

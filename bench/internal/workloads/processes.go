@@ -30,7 +30,7 @@ func processes(requests, all string, measure func(*trial) Values) Workload {
 // commands with those of scripts.
 func measureRedisProcesses(t *trial) Values {
 	proxy, before := redistest.NewLink(t, contestants.Hosts(t.url)[0]), t.redisUsage()
-	v := runJobs(t, "redis://"+proxy.Addr(), os.DevNull)
+	v := runJobs(t, redisURL(proxy.Addr()), os.DevNull)
 	v["cpu"] += (t.redisUsage().cpu - before.cpu).Seconds()
 	commands, scripts, n := proxy.Requests(""), 0.0, float64(t.contestant.Size)
 	for _, c := range commands {

@@ -12,12 +12,13 @@ import (
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 	"github.com/holdfast-go/holdfast/bench/internal/delay"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // Each trial has its own Redis servers.
 var (
-	RedisStore = redisServers("redis", "Redis", func(tb testing.TB) string { return "redis://" + startRedis(tb).addr })
+	RedisStore = redisServers("redis", "Redis", func(tb testing.TB) string { return redisURL(startRedis(tb).addr) })
 	RedisNear  = delayedRedis(250 * time.Microsecond)
 	RedisFar   = delayedRedis(time.Millisecond)
 
@@ -31,6 +32,9 @@ var (
 	})
 )
 
+// redisURL turns off the pause of a new server, which a trial would measure.
+func redisURL(addr string) string { return "redis://" + addr + "?" + redistest.NoPause }
+
 func redisServers(name, title string, url func(testing.TB) string) Store {
 	return Store{Name: name, Title: title, start: func(tb testing.TB) deployment {
 		out, err := exec.Command(redisProgram(tb), "--version").Output()
@@ -42,7 +46,7 @@ func redisServers(name, title string, url func(testing.TB) string) Store {
 // delayedRedis is a server behind a proxy that delays each direction by d.
 func delayedRedis(d time.Duration) Store {
 	s := redisServers(fmt.Sprintf("redis-%gms", millis(d)), fmt.Sprintf("Redis, %g ms of delay each way", millis(d)), func(tb testing.TB) string {
-		return "redis://" + startProxy(tb, startRedis(tb).addr, d)
+		return redisURL(startProxy(tb, startRedis(tb).addr, d))
 	})
 	s.Delay = d
 	return s

@@ -12,7 +12,7 @@ import (
 )
 
 var sentinelStore = redisServers("sentinel", "Redis with Sentinel", func(tb testing.TB) string {
-	return redistest.StartGroup(tb, redistest.Spec{}).URL()
+	return redistest.StartGroup(tb, redistest.Spec{}).URL() + "?" + redistest.NoPause
 })
 
 // sentinelConnections counts the connections that a client keeps to all sentinels.

@@ -63,7 +63,7 @@ public final class Worker {
     private Worker(Settings settings) {
         var config = new Config();
         config.setLockWatchdogTimeout(TimeUnit.NANOSECONDS.toMillis(settings.TTL));
-        config.useSingleServer().setAddress(settings.URL);
+        config.useSingleServer().setAddress(settings.URL.split("\\?")[0]); // The query is for Holdfast.
         client = Redisson.create(config);
         this.settings = settings;
         first = getLock(lockName(0));
