@@ -9,11 +9,24 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
 )
 
 func (s *site) erase() { s.Erase(s) }
+
+// unreachable returns a client, and a function after which that client can place no stand-in on Redis.
+// On the other stores, a holder does nothing for its waiters, so the function has no effect.
+func (s *site) unreachable() (c *holdfast.Client, cutOff func()) {
+	if !s.Store.Has(stores.Volatile) || s.Store.Has(stores.Quorum) {
+		return s.client(), func() {}
+	}
+	d := s.Deployment
+	url, links := d.Link(s)
+	d.URL = url
+	return d.Client(s, nil), func() { links[0].Refuse(); links[0].Reset() }
+}
 
 // Neither a release nor a renewal may bring a hold back.
 func TestErasedHoldIsLost(t *testing.T) {
@@ -43,10 +56,11 @@ func TestErasedHoldIsLost(t *testing.T) {
 func TestWaiterStaysOutAfterErasure(t *testing.T) {
 	eachStore(t, waiting, func(s *site) {
 		s.Store.Need(s, stores.Erasure)
-		ctx, holder := s.within(3*time.Minute), s.client()
+		ctx := s.within(3 * time.Minute)
+		holder, cutOff := s.unreachable()
 		waiters := []*holdfast.Client{s.client(), s.client()}
 		var erased time.Time
-		s.around(func() { erased = time.Now(); s.erase() }, func(k kind, erase func()) error {
+		s.around(func() { cutOff(); erased = time.Now(); s.erase() }, func(k kind, erase func()) error {
 			l, err := k.rival().lock(ctx, holder)
 			if err != nil {
 				return err
@@ -75,6 +89,46 @@ func TestWaiterStaysOutAfterErasure(t *testing.T) {
 			erase()
 			close(over)
 			return errors.Join(<-results, <-results)
+		})
+	})
+}
+
+// A holder that shares the lock and stops in time says nothing about the others.
+func TestWaiterStaysOutAfterErasureWhileAnySharerMayWork(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		s.Store.Need(s, stores.Erasure)
+		s.needKind(driver.Read)
+		ctx, near := s.within(3*time.Minute), s.client()
+		far, cutOff := s.unreachable()
+		waiter, link := s.remote()
+		// On Redis, the waiter's next request must find the stand-in, and not an empty store.
+		fault := func() {
+			cutOff()
+			var silence sync.WaitGroup
+			silence.Go(func() { link.Silence(2 * time.Second) })
+			time.Sleep(100 * time.Millisecond)
+			s.erase()
+			silence.Wait()
+		}
+		s.around(fault, func(k kind, erase func()) error {
+			if k.mode != reader && k.mode != permit {
+				return nil
+			}
+			stopping, err1 := k.lock(ctx, near)
+			working, err2 := k.lock(ctx, far)
+			if err := errors.Join(err1, err2); err != nil {
+				return err
+			}
+			next := k.rival().start(ctx, waiter)
+			time.Sleep(5 * time.Second)
+			erase()
+			time.Sleep(4 * time.Second)
+			_ = stopping.Unlock() // The lease is lost.
+			e := <-next
+			if e.err == nil && working.Check() == nil {
+				s.Errorf("%s: the waiter entered %v before the other holder's deadline", k.name, working.Deadline().Sub(e.at))
+			}
+			return e.unlock()
 		})
 	})
 }
