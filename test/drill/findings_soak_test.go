@@ -42,7 +42,7 @@ func TestAdvisedTTLOutlastsTheOutageThatLostLeases(t *testing.T) {
 }
 
 // The waiters stay out after the erasure, which must not count as a stranded lock.
-func TestErasedStoreGivesSecondHolders(t *testing.T) {
+func TestErasedStoreGivesSecondHoldersExceptOnRedis(t *testing.T) {
 	turns := newTurns()
 	defer turns.Wait()
 	for _, s := range stores.Without(stores.Quorum) {
@@ -60,11 +60,19 @@ func TestErasedStoreGivesSecondHolders(t *testing.T) {
 			time.Sleep(spread + 5*time.Second)
 			r := drill.End()
 			t.Logf("%d second holders, %d lost, staying out: %v", r.SecondHolders, r.LeasesLost, drill.Saw("staying_out"))
-			// These holders hear of the loss within a second, which may be before another client tries.
-			quick := s.Name == "etcd" || s.Name == "redis"
-			missed := r.Code != 2 && !quick
-			if r.LeasesLost == 0 || r.LocksStranded > 0 || missed {
-				t.Errorf("want second holders, lost leases and no stranded lock, got %v", r)
+			if r.LeasesLost == 0 || r.LocksStranded > 0 {
+				t.Errorf("want lost leases and no stranded lock, got %v", r)
+			}
+			switch s.Name {
+			case "etcd": // Its holders hear of the loss within a second, which may be before another client tries.
+			case "redis": // Its holders place stand-ins.
+				if r.Code != 1 || r.SecondHolders > 0 {
+					t.Errorf("want no second holder, got %v", r)
+				}
+			default:
+				if r.Code != 2 {
+					t.Errorf("want second holders, got %v", r)
+				}
 			}
 		})
 	}
