@@ -3,7 +3,8 @@
 -- queue. op.floor is the token of the lost hold, and op.lost is its owner ID.
 --
 -- A snapshot may have brought back holds that had ended. They must not keep the stand-in out, because
--- they would expire under the real holder. So it replaces them, joins them, or makes them last.
+-- they would expire under the real holder. So it joins those of its own kind, some of
+-- which may be live, and replaces the others or makes them last.
 
 local lock = op.lock
 if clock() > deadline then
@@ -15,19 +16,24 @@ end
 local current, content, holder = readLock(lock, op.queue)
 local joins = op.code and content == 'permit' or op.kind and holder
 local isLock = (current or holder or content == 'permit') and redis.call('PTTL', lock) >= 0
-if isLock and current ~= op.owner and (readCounter(op.counter) or 0) <= op.floor then
+if isLock and not joins and current ~= op.owner and (readCounter(op.counter) or 0) <= op.floor then
   -- Another library may have taken the lock since the loss, without a token.
   local own = content == 'permit' or string.find(content or '', '^own%-') or string.find(current or '', '%-%x+:%d%d%d%d%d%d%d%d%d%d')
-  -- A restored writer may have become a reader, which is still there.
-  if own and not plusOne and (not joins or op.kind == 'write') then
+  if own and not plusOne then
     redis.call('PEXPIRE', lock, '0')
     if semaphores then
       semaphores[lock] = nil
     end
-  elseif not joins then
+  else
     extendTTL(lock, op.ttl)
   end
 end
 
+-- A reader or a permit says nothing about the other holders, so its stand-in must not hide the loss from
+-- waiters. It keeps the lost token, and leaves a counter that is below theirs; see inline/vanished.lua.
+if (op.code or op.kind == 'read') and not plusOne then
+  op.token = op.floor
+  redis.call('SET', op.counter, '0', 'PX', op.ttl, 'NX')
+end
 op.ticket, op.queued = '', false
 return run(op, deadline)

@@ -67,7 +67,10 @@ end
 -- createHold adds the hold of op. It returns the token, or a result that says why not.
 local function createHold(op)
   -- Each hold has its own copy of its token, so the counter need not outlast it.
-  local token, reason = mint(op.counter, 0, 1, op.floor)
+  local token, reason = op.token, nil -- see lib/standin.lua
+  if not token then
+    token, reason = mint(op.counter, 0, 1, op.floor)
+  end
   if not token then
     return { 'corrupt', reason }
   end

@@ -61,7 +61,7 @@ local function acquirePermits(s, op, deadline)
     redis.call('SET', recordKey(s, op.owner), formatToken(token) .. ' ' .. held, 'KEEPTTL')
   else
     addHold(s, op.owner, formatToken(token), permits, op.ttlText, limit)
-    s.code, s.permits = op.code, permits -- for repeated.lua
+    s.code, s.permits = s.token and op.code, permits -- for repeated.lua
   end
   return token
 end

@@ -14,7 +14,9 @@ local maxReminded = 32
 -- for each operation of the call at once. Each hold has its own copy of its token, so the
 -- counter need not outlast it.
 local function nextToken(s, op, floor)
-  if not s.token or s.token == s.lastToken or s.token < floor then
+  if op.token then -- see lib/standin.lua
+    return op.token
+  elseif not s.token or s.token == s.lastToken or s.token < floor then
     local block = (single or plusOne) and 1 or keyCount / 3
     local last, reason = mint(op.counter, 0, block, floor)
     if not last then
