@@ -154,10 +154,10 @@ func (a *acquisition) request(w *waiter) pause {
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // The caller has aborted the request, so the store is not at fault.
 		queues.dequeue(w)
-	case !lockerr.RecoveryEnd(err).IsZero():
-		end := lockerr.RecoveryEnd(err)
-		queues.recordRecovery(q, err, end)
-		return pause{delay: time.Until(end)}
+	case lockerr.RecoveryOf(err) != nil:
+		r := lockerr.RecoveryOf(err)
+		queues.recordRecovery(q, err, r)
+		return pause{delay: time.Until(r.End)}
 	case lockerr.IsPermanent(err), !a.engine.contacted.Load(): // If the store has never replied, its address may be wrong.
 		queues.fail(q, err)
 	default:

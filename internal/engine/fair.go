@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // fairGroup is the client's waiting fair calls for one lock. Each has a queue of its own,
@@ -22,7 +23,7 @@ type fairGroup struct {
 	busy   *driver.Busy // the latest holder, for calls that give up in the backlog; may be nil
 	busyAt time.Time
 
-	recoveryEnd time.Time // of the latest recovery that has refused a request
+	recovery *lockerr.Recovery // the latest that has refused a request; may be nil
 }
 
 // maxSharedSending limits the first requests in flight for one read lock or semaphore.

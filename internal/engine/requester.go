@@ -29,7 +29,6 @@ type requester struct {
 	queued   bool         // the store may have a ticket for the owner
 	ticket   bool         // the latest reply confirmed that ticket
 	retrying bool         // requests keep the deadline of the previous one
-	excused  bool         // see afterRecovery
 
 	block      int           // the number of tokens to request
 	lastWaiter uint64        // see hold.lastWaiter
@@ -40,9 +39,10 @@ type requester struct {
 	restEnd time.Time // see recordRest
 	rested  bool      // the latest hold that the owner knows of had ended its work
 
-	caller  timerq.Caller // aborts an inline request
-	slot    *pacer.Slot   // for the next call of send; may be nil
-	endWait func()        // see driver.WaitTracker; may be nil
+	caller   timerq.Caller     // aborts an inline request
+	slot     *pacer.Slot       // for the next call of send; may be nil
+	recovery *lockerr.Recovery // see afterRecovery; may be nil
+	endWait  func()            // see driver.WaitTracker; may be nil
 
 	// strayUntil is the time until which a stray request, one that was duplicated or
 	// got no reply, can still acquire the lock. It is zero if there is none.

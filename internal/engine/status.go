@@ -16,13 +16,13 @@ import (
 type storeStatus struct {
 	busy         *driver.Busy // the last reply, if the lock was held
 	busyAt       time.Time
-	pendingSince time.Time   // when the first request since the last grant or Busy was sent
-	err          error       // the last error since then
-	fullSince    time.Time   // when the store became full; zero unless err is ErrFull
-	recoveryEnd  time.Time   // zero unless err is from lockerr.Recovering
-	slot         *pacer.Slot // nil unless the next request waits in line
-	admitted     *pacer.Slot // nil unless the request in flight has waited in line
-	current      bool        // the acquisition waits because of busy or err, and knows of no change
+	pendingSince time.Time         // when the first request since the last grant or Busy was sent
+	err          error             // the last error since then
+	fullSince    time.Time         // when the store became full; zero unless err is ErrFull
+	recovery     *lockerr.Recovery // nil unless err is its refusal
+	slot         *pacer.Slot       // nil unless the next request waits in line
+	admitted     *pacer.Slot       // nil unless the request in flight has waited in line
+	current      bool              // the acquisition waits because of busy or err, and knows of no change
 }
 
 // fullPatience is how long a full store is retried by default. It covers a brief peak

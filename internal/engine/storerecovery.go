@@ -5,24 +5,24 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A store that may have lost holds can refuse all grants for a moment, in which their holders
-// return; see lockerr.Recovering. That is no outage and says nothing about the lock, so a call
+// return; see lockerr.Recovery. That is no outage and says nothing about the lock, so a call
 // waits for its first recovery beyond its limits. Later ones count as failures, or a store that
 // keeps losing its data would keep a call forever.
 
-// recordRecovery records a refusal that lasts until end.
-func (s *queueSet) recordRecovery(q *queue, err error, end time.Time) {
+// recordRecovery records err, the refusal of r.
+func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q.status = storeStatus{err: err, pendingSince: q.status.pendingSince, recoveryEnd: end}
+	q.status = storeStatus{err: err, pendingSince: q.status.pendingSince, recovery: r}
 	q.forEachLocked(func(w *waiter) {
 		switch {
-		case w.excuseLocked(end):
-			q.status.pendingSince = end
+		case w.excuseLocked(r):
+			q.status.pendingSince = r.End
 		case w.overdue:
 			w.failLocked(w.obstacleLocked(context.DeadlineExceeded))
 		default:
@@ -34,30 +34,35 @@ func (s *queueSet) recordRecovery(q *queue, err error, end time.Time) {
 	}
 	// The calls in the backlog stay there, which keeps their order.
 	g := s.fairGroups[q.key.Key]
-	g.busy, g.recoveryEnd = nil, end
+	g.busy, g.recovery = nil, r
 	for _, next := range g.backlog {
-		next.forEachLocked(func(w *waiter) { w.excuseLocked(end) })
+		next.forEachLocked(func(w *waiter) { w.excuseLocked(r) })
 	}
 }
 
 // excuseLocked moves the deadline of w by the rest of a recovery, and gives it an attempt after
 // that. It reports false if w has waited for an earlier recovery.
-func (w *waiter) excuseLocked(end time.Time) bool {
-	if w.excusedUntil.IsZero() {
-		w.excusedUntil, w.excused = end, time.Until(end)
-		w.firstOutcome = w.queue.outcomes + 1
+func (w *waiter) excuseLocked(r *lockerr.Recovery) bool {
+	from := time.Now()
+	if w.recovery != nil {
+		if w.recovery.ID != r.ID {
+			return false
+		}
+		from = clock.Later(from, w.recovery.End)
 	}
-	return w.excusedUntil.Equal(end)
+	w.recovery, w.excused = r, w.excused+max(r.End.Sub(from), 0)
+	w.firstOutcome = w.queue.outcomes + 1
+	return true
 }
 
 // joinRecoveryLocked excuses a new waiter if its queue is waiting for a recovery.
 func (w *waiter) joinRecoveryLocked() {
-	end := w.queue.status.recoveryEnd
+	r := w.queue.status.recovery
 	if g := w.queue.backlogOf; g != nil {
-		end = g.recoveryEnd
+		r = g.recovery
 	}
-	if end.After(w.since) {
-		w.excuseLocked(end)
+	if r != nil && r.End.After(w.since) {
+		w.excuseLocked(r)
 	}
 }
 
@@ -73,18 +78,22 @@ func (s *queueSet) takeExcuse(w *waiter, deadline *time.Time) bool {
 }
 
 // afterRecovery repeats the request of a TryLock that a recovery has refused with err, unless it
-// has already waited for one.
-func (r *requester) afterRecovery(ctx, caller context.Context, err error) (*hold, error) {
-	end := lockerr.RecoveryEnd(err)
-	if end.IsZero() || r.excused {
-		return nil, err
+// has already waited for another.
+func (r *requester) afterRecovery(ctx, caller context.Context, err error) (h *hold, _ error) {
+	for rec := lockerr.RecoveryOf(err); rec != nil; rec = lockerr.RecoveryOf(err) {
+		if r.recovery != nil && r.recovery.ID != rec.ID {
+			break
+		}
+		r.recovery, r.retrying = rec, false
+		timer := time.NewTimer(time.Until(rec.End))
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return nil, err
+		case <-r.engine.tasks.open.Done():
+			return nil, driver.ErrClosed
+		}
+		h, err = r.send(r.values, caller, false)
 	}
-	r.excused, r.retrying = true, false
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(r.engine.tasks.open, cancel)()
-	if backoff.Sleep(ctx, time.Until(end)); ctx.Err() != nil {
-		return nil, driver.ErrClosed // A caller whose context has ended reports that.
-	}
-	return r.send(r.values, caller, false)
+	return h, err
 }

@@ -25,8 +25,12 @@ func (c *client) recovers(n int) {
 		if call.Method != drivertest.Try || int(past) >= n {
 			return drivertest.Fault{}
 		}
-		return drivertest.Fault{LoseRequest: true, Err: lockerr.Recovering("restarted", start.Add((past+1)*recoveryTime))}
+		return refusal(lockerr.Recovery{ID: past.String(), End: start.Add((past + 1) * recoveryTime)})
 	})
+}
+
+func refusal(r lockerr.Recovery) drivertest.Fault {
+	return drivertest.Fault{LoseRequest: true, Err: r.Refusal("restarted")}
 }
 
 const briefWait = 100 * time.Millisecond
@@ -52,6 +56,20 @@ func TestCallOutlastsItsFirstRecovery(t *testing.T) {
 		inBubble(t, func(e *env) {
 			c, start := e.open(&holdfast.Options{Timeout: time.Second / 2}), time.Now()
 			c.recovers(1)
+			if err := call(e.Context(), c); err != nil || time.Since(start) != recoveryTime {
+				t.Errorf("%s: got %v after %v, want the lock after %v", name, err, time.Since(start), recoveryTime)
+			}
+		})
+	}
+}
+
+func TestCallOutlastsARecoveryWhoseEndMoves(t *testing.T) {
+	for name, call := range limitedCalls {
+		inBubble(t, func(e *env) {
+			c, start := e.open(&holdfast.Options{Timeout: time.Second / 2}), time.Now()
+			for _, d := range []time.Duration{briefWait, recoveryTime} {
+				c.net.Next(drivertest.Try, refusal(lockerr.Recovery{ID: "same", End: start.Add(d)}))
+			}
 			if err := call(e.Context(), c); err != nil || time.Since(start) != recoveryTime {
 				t.Errorf("%s: got %v after %v, want the lock after %v", name, err, time.Since(start), recoveryTime)
 			}

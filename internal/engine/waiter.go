@@ -28,8 +28,8 @@ type waiter struct {
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
 	blocked      func() // see WaitLimits; nil unless it is still to be called
 
-	excusedUntil time.Time     // the end of its first recovery, or zero; see excuseLocked
-	excused      time.Duration // the time that is still to be added to its deadline
+	recovery *lockerr.Recovery // its first, or nil; see excuseLocked
+	excused  time.Duration     // the time that is still to be added to its deadline
 }
 
 type result struct {

@@ -8,24 +8,30 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Recovering returns the refusal of a store that grants nothing until the given time, because it
-// may have lost holds. A call waits for its first such pause beyond its own limits.
-func Recovering(cause string, until time.Time) error {
-	err := fmt.Errorf("%w %w: %s", driver.ErrUnavailable, driver.ErrTemporary, cause)
-	return &recoveryError{WithRetryAfter(err, time.Until(until)), until}
+// A Recovery is a time in which a store grants nothing, because it may have lost holds. A call
+// waits for its first recovery beyond its own limits.
+type Recovery struct {
+	ID  string // not empty; it stays the same if the store moves End
+	End time.Time
 }
 
-// RecoveryEnd returns the time from Recovering, or zero for any other error.
-func RecoveryEnd(err error) time.Time {
+// Refusal returns the store's error during r.
+func (r Recovery) Refusal(cause string) error {
+	err := fmt.Errorf("%w %w: %s", driver.ErrUnavailable, driver.ErrTemporary, cause)
+	return &recoveryError{WithRetryAfter(err, time.Until(r.End)), r}
+}
+
+// RecoveryOf returns the recovery whose refusal err is, or nil.
+func RecoveryOf(err error) *Recovery {
 	if e, ok := errors.AsType[*recoveryError](err); ok {
-		return e.until
+		return &e.recovery
 	}
-	return time.Time{}
+	return nil
 }
 
 type recoveryError struct {
 	error
-	until time.Time
+	recovery Recovery
 }
 
 func (e *recoveryError) Unwrap() error { return e.error }

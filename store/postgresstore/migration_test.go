@@ -42,7 +42,7 @@ func TestVanishedLatchDoesNotOpen(t *testing.T) {
 	done := async(func() error { return latch.Wait(t.Context()) })
 	p.await("SELECT count(*) > 0 FROM pg_stat_activity WHERE usename = user AND query LIKE 'LISTEN%'")
 	p.exec("DROP TABLE holdfast_locks_values")
-	wantError(t, testutil.Receive(t, "the error", done), holdfast.ErrUnknown, "vanished")
+	wantError(t, testutil.Receive(t, "the error", done), holdfast.ErrUnknown, "has lost the latch")
 }
 
 func TestSchemaIsCreatedUnlessItMayBeASlip(t *testing.T) {

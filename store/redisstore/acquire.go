@@ -32,18 +32,26 @@ func (s *Store) try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			return g, nil
 		}
 	}
-	var life *transport.Life
+	var life *transport.Life // nil unless a request may have been granted
 	g, err := s.acquire(ctx, r, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (reply script.Reply, err error) {
+		if life != nil {
+			life = nil
+			s.keeper.EndGrant()
+		}
 		if err = s.checkEviction(ctx, n, keys.Lock); err != nil {
 			return reply, err
 		}
 		if life, err = s.transport.Life(ctx, n); err != nil {
 			return reply, err
 		}
+		s.keeper.BeginGrant()
 		return s.sendAcquire(ctx, n, keys, r, life)
 	})
 	if err == nil {
 		registry.HoldOf(g.Hold).StandIn().Granted(life)
+	}
+	if life != nil {
+		s.keeper.EndGrant()
 	}
 	return g, err
 }
@@ -230,6 +238,7 @@ func (s *Store) confirmGrant(ctx context.Context, r driver.Request) (err error) 
 // grant adds a hold to the client registry and returns it. token is the last of its block.
 func (s *Store) grant(n *transport.Node, r driver.Request, token int64, sent time.Time, ttl time.Duration) driver.Grant {
 	proof := s.registry.Acquired(r, token, sent.Add(ttl), s.queue.Acquired(r.Owner))
+	proof.SetShadowed(n.Shadows())
 	return driver.Grant{
 		Hold:     driver.Hold{Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: token, TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof},
 		First:    s.firstToken(r, token),

@@ -119,7 +119,7 @@
 //
 // A call waits for its first pause after such a loss beyond its own limits, unless its context
 // ends. If the server pauses again, the call can fail with ErrUnavailable. A client notices within
-// a minute that a server has begun to evict, and its locks from before then have no protection.
+// a minute that a server has begun to evict, and protects each earlier lock from its next renewal.
 //
 // # Waiters after a loss of data
 //

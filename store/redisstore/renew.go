@@ -117,9 +117,9 @@ func (r *renewal) splitByScript(groups [][]int) (split [][]int) {
 // It also checks a hold that a group did not find on its own, with recheck set. A proxy
 // may have sent the whole group to the shard of its first key.
 func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][]int, recheck bool) {
-	calls := make([]transport.Call, len(groups))
+	calls, shadows := make([]transport.Call, len(groups)), n.Shadows()
 	for g, indexes := range groups {
-		calls[g] = r.newCall(n, indexes)
+		calls[g] = r.newCall(n, indexes, shadows)
 		// A new master has no replicas yet, and a holder must still learn which holds it lacks.
 		calls[g].Script.Grants = !isOwnCheck(r.holds)
 	}
@@ -128,6 +128,9 @@ func (r *renewal) runPipeline(ctx context.Context, n *transport.Node, groups [][
 		indexes := groups[g]
 		switch {
 		case res.Err == nil:
+			for _, i := range indexes {
+				registry.HoldOf(r.holds[i]).SetShadowed(shadows)
+			}
 			missing = slices.AppendSeq(missing, slices.Chunk(r.handleReply(ctx, n, indexes, script.NewReply(res.Value), recheck), 1))
 		case len(indexes) > 1 && mayAffectOneKey(res.Err):
 			retry = slices.AppendSeq(retry, slices.Chunk(indexes, 1))
@@ -149,7 +152,8 @@ func mayAffectOneKey(err error) bool {
 	return lockerr.IsPermanentRefusal(err) || rediserr.IsRedirect(err)
 }
 
-func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
+// newCall returns the call for a group. If shadows is set, it gives one to each hold that lacks it.
+func (r *renewal) newCall(n *transport.Node, indexes []int, shadows bool) transport.Call {
 	now := n.Clock.Now()
 	keys, args := make([]string, 0, 2*len(indexes)), make([]any, 0, 2*len(indexes)+2)
 	args = append(args, now)
@@ -159,6 +163,10 @@ func (r *renewal) newCall(n *transport.Node, indexes []int) transport.Call {
 		args = append(args, h.Owner, script.Millis(h.TTL))
 	}
 	if setting := n.ShadowSetting(); setting != "" {
+		lacksShadow := func(i int) bool { return registry.HoldOf(r.holds[i]).LacksShadow() }
+		if shadows && slices.ContainsFunc(indexes, lacksShadow) {
+			setting += "\n" + r.s.transport.ShadowIndex(n, keys[0])
+		}
 		args = append(args, setting)
 	}
 	if shared := r.s.sharedScripts(r.holds[indexes[0]].Kind); shared != nil {

@@ -2,7 +2,6 @@ package redisstore
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -26,8 +25,8 @@ func (s *Store) watchServers(holding bool) {
 // pauseError returns the refusal of an acquire during the pause of l.
 func (s *Store) pauseError(r driver.Request, l *transport.Life) error {
 	s.queue.Keep(r.Owner, l.PauseEnd)
-	return lockerr.Recovering("Redis has just started, failed over or been flushed, and grants no lock for "+
-		transport.RestartPause.String()+" so that holders can return", l.PauseEnd)
+	return lockerr.Recovery{ID: l.ID, End: l.PauseEnd}.Refusal("Redis has just started, failed over or been flushed, " +
+		"and grants no lock for " + transport.RestartPause.String() + " so that holders can return")
 }
 
 // releaseStandIn follows the release of h. It reports whether there was a stand-in to free.
@@ -56,7 +55,6 @@ func (s standInServer) Place(ctx context.Context, n *transport.Node, l *transpor
 	op.StandsIn, op.Ticket = true, "^"+lost
 	reply, err := s.transport.Acquire(ctx, n, &op, nil)
 	switch {
-	case errors.Is(err, driver.ErrNotReplicated): // The master has it.
 	case err != nil:
 		n.ResetHandshake(sent)
 		return err

@@ -19,6 +19,8 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	if from.Kind != driver.Mutex {
 		return driver.Grant{}, fmt.Errorf("%w: a hold of kind %s cannot change its owner", driver.ErrRefused, from.Kind)
 	}
+	// A stand-in would take the new owner for a restored one. If the transfer fails, the hold is released.
+	registry.HoldOf(from).StandIn().Retire()
 	keys := []string{s.keys.Lock(from.Name)}
 	n, err := s.transport.Route(ctx, keys[0], transport.NeedHandshake)
 	if err != nil {

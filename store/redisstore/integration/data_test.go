@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
@@ -213,6 +214,26 @@ func TestDataStaysInABatchOfReleases(t *testing.T) {
 	wg.Wait()
 	for i, l := range leases {
 		e.checkDataKept(errs[i], l.Name(), "HSET KEY hat 2")
+	}
+}
+
+func TestDataAmongPermitsStaysInABatchOfReleases(t *testing.T) {
+	t.Parallel()
+	s := redistest.Start(t, redistest.Spec{})
+	m := newMergeEnv(t, s.URL())
+	for _, order := range [][]int{{0, 1, 2, 3, 4}, {4, 3, 2, 1, 0}, {2, 4, 0, 3, 1}} {
+		name, releases := fmt.Sprint(order), make([]func(), len(order))
+		for i, turn := range order {
+			r := m.request(name)
+			r.Kind, r.Permits, r.Capacity, r.TTL = driver.Permit, 1, 9, time.Duration(i+1)*time.Hour
+			m.try(r, nil)()
+			releases[turn] = func() { _, _ = m.store.Release(m.ctx, driver.Hold{Name: name, Kind: r.Kind, Owner: r.Owner}) }
+		}
+		s.Do("ZADD", name, (3*time.Hour + time.Minute).Milliseconds(), "data") // between two holds
+		m.together(releases...)
+		if got, left := fmt.Sprint(s.Do("ZRANGE", name, 0, -1)), s.Do("PTTL", name); got != "[data]" || left != int64(-1) {
+			t.Errorf("released in the order %s, the key has %s and expires in %d ms", name, got, left)
+		}
 	}
 }
 

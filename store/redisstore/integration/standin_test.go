@@ -82,6 +82,68 @@ func TestLateStandInDoesNotOutlastUnlock(t *testing.T) {
 	}
 }
 
+// Its stand-in would outlast the release by its handle.
+func TestLockThatIsBeingDetachedGetsNoStandIn(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, faultConfig{})
+	_, err := e.acquire("loads the script", time.Hour).Detach(t.Context())
+	e.must(err)
+	l, other := e.acquire("k", time.Hour), e.acquire("other", time.Hour)
+	owner, transfer := e.owner("k"), "\r\n3600000\r\n$0\r\n"
+	e.link.HoldReplies(transfer)
+	detached := async(func() error {
+		_, err := l.Detach(t.Context())
+		return err
+	})
+	testutil.Eventually(t, "the lock has its new owner", func() bool { return e.owner("k") != owner })
+	e.Do("DEL", e.key("other"), e.prefix+"{hf:epoch}:life") // as if restored from a snapshot
+	_ = other.Extend(t.Context(), 2*time.Hour)              // finds the loss
+	testutil.Eventually(t, "the other lock has a stand-in", func() bool { return e.isHeld("other") })
+	e.link.Resume()
+	e.must(testutil.Receive(t, "Detach", detached))
+	_ = other.Unlock()
+	e.closeClient()
+	if requests := e.link.Requests("^" + owner); len(requests) > 0 {
+		t.Errorf("the client asked for a stand-in: %q", requests)
+	}
+}
+
+// A master that has just been promoted has no replicas.
+func TestStandInWaitsForNoReplica(t *testing.T) {
+	t.Parallel()
+	g := redistest.StartGroup(t, redistest.Spec{Replicas: 1})
+	e := newEnv(t, g.Servers[0], redisstore.HashLayout)
+	link := redistest.NewLink(t, e.Addr())
+	l := e.lock(openURL(t, e.url(link.Addr(), "replicas=1")), "k", longTTL)
+	e.Do("FLUSHALL")
+	_ = l.Extend(t.Context(), 2*time.Hour) // finds the loss
+	link.ClearHistory()
+	testutil.Eventually(t, "the lock has a stand-in", func() bool { return e.pttl(e.key("k")) > 0 })
+	_ = l.Unlock()
+	testutil.Eventually(t, "the lock is free", func() bool { return e.pttl(e.key("k")) == -2 })
+	if waits := link.Requests("\r\nwait\r\n$1\r\n1\r\n"); len(waits) > 0 {
+		t.Errorf("the client sent %q", waits)
+	}
+}
+
+func TestHoldFromBeforeTheServerCouldEvictGetsAShadow(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		c := e.open()
+		l := e.lock(c, "k", nil)
+		e.Do("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
+		e.Do("CONFIG", "SET", "maxmemory", "100mb")
+		e.noError(nil, c.Ping(e.Context())) // a handshake
+		e.noError(nil, l.Extend(e.Context(), time.Hour))
+		if keys := e.Do("KEYS", "*shadow*").([]any); len(keys) != 2 {
+			e.Errorf("the keys are %v, want a shadow and the index", keys)
+		}
+		e.unlock(l)
+		if keys := e.Do("KEYS", "*shadow*").([]any); len(keys) != 0 {
+			e.Errorf("shadows outlast their holds: %v", keys)
+		}
+	})
+}
+
 // Without INFO, nothing tells a deleted key from an evicted one.
 func TestShadowKeepsAMissingLockClosed(t *testing.T) {
 	onNewServer(t, redistest.Spec{}, func(e *testEnv) {

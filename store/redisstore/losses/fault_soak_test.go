@@ -157,6 +157,17 @@ func TestFailoverAdmitsNoSecondHolder(t *testing.T) {
 			}))
 		}
 	}
+	trials = append(trials, trial{"hung under a write of the client's record", managed, func(r *rig) {
+		r.connect()
+		r.awaitStandby()
+		r.stream.DropReplies()
+		r.holdIfGranted()
+		r.challenge()
+		r.master.Freeze()
+		time.Sleep(1500 * time.Millisecond)
+		r.promote()
+		r.wantLost()
+	}})
 	runTrials(t, trials)
 }
 
@@ -175,7 +186,49 @@ func TestFlushAdmitsNoSecondHolder(t *testing.T) {
 			}
 		}),
 		losing("one master of a cluster", cluster, nothing, (*site).flush),
+		{"a master that has gained slots", cluster, func(r *rig) {
+			r.begin()
+			r.gainLifeSlot()
+			time.Sleep(3 * time.Second)
+			r.flush()
+			r.tryNow()
+			r.wantLost()
+		}},
+		{"under the reply to a busy client's grant", proxied, func(r *rig) {
+			r.pairs = r.pairs[1:2]
+			r.connect()
+			p, c := r.pairs[0], r.holders[0]
+			earlier := r.take(mutex, call{Client: c, name: "earlier"})
+			time.Sleep(1500 * time.Millisecond)
+			servertest.Check(r, earlier.Unlock())
+			r.address.HoldReplies(r.key(p.name))
+			r.wg.Go(func() {
+				defer r.address.Resume()
+				testutil.Eventually(r, "the lock is granted", func() bool { return r.master.Do("EXISTS", r.key(p.name)) == int64(1) })
+				r.flush()
+				r.wg.Go(func() { r.take(mutex, call{Client: r.open(r.url("redis://" + r.master.Addr())), name: "finds the flush"}) })
+				time.Sleep(200 * time.Millisecond)
+			})
+			r.holdIfGranted()
+			r.challenge()
+			r.wantLost()
+		}},
 	})
+}
+
+// gainLifeSlot gives the master the slot in which every client first looks for a life's record.
+func (s *site) gainLifeSlot() {
+	key := s.key("{hf:epoch}:life")
+	slot, from, id := s.cluster.Slot(key), s.cluster.Master(key), s.master.Do("CLUSTER", "MYID")
+	if from == s.master {
+		s.Fatal("the master has the slot already")
+	}
+	from.Do("FLUSHALL")
+	s.master.Do("CLUSTER", "SETSLOT", slot, "IMPORTING", from.Do("CLUSTER", "MYID"))
+	s.master.Do("CLUSTER", "SETSLOT", slot, "NODE", id)
+	for _, master := range s.cluster.Nodes[:3] {
+		master.Do("CLUSTER", "SETSLOT", slot, "NODE", id)
+	}
 }
 
 func (s *site) flushDB(n int) {

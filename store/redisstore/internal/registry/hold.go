@@ -22,7 +22,8 @@ type Hold struct {
 
 	standIn standin.State
 
-	doubts atomic.Int32 // see AddDoubt
+	doubts   atomic.Int32 // see AddDoubt
+	shadowed atomic.Bool  // see LacksShadow
 
 	// The registry's mutex guards the fields below.
 	kind       driver.Kind
@@ -48,6 +49,16 @@ func (h *Hold) StandIn() *standin.State {
 	}
 	return &h.standIn
 }
+
+// SetShadowed records whether a request has given the hold a shadow.
+func (h *Hold) SetShadowed(shadowed bool) {
+	if h != nil && shadowed {
+		h.shadowed.Store(true)
+	}
+}
+
+// LacksShadow reports whether the hold is from before its server could evict.
+func (h *Hold) LacksShadow() bool { return h != nil && !h.shadowed.Load() }
 
 // AwaitedAt returns the time of the grant if the owner had to wait, and otherwise the zero time.
 func (h *Hold) AwaitedAt() time.Time {

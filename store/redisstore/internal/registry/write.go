@@ -76,7 +76,7 @@ func (r *Registry) flushLoop() {
 		case <-r.wakeup:
 		case <-timer.C:
 			r.config.OnTick(r.holding())
-			if !r.write(ctx, r.update) && r.deactivateIfIdle(timer) {
+			if !r.flush(ctx) && r.deactivateIfIdle(timer) {
 				if !r.keepFlushing() {
 					r.config.OnTick(false)
 					return
@@ -85,6 +85,23 @@ func (r *Registry) flushLoop() {
 			}
 		}
 		timer.Reset(flushInterval)
+	}
+}
+
+// flush writes the record if that is due, and reports whether it was. The ticks go on meanwhile,
+// because the write may hang on a server that has been replaced.
+func (r *Registry) flush(ctx context.Context) bool {
+	written := make(chan bool, 1)
+	if !r.config.Tasks.Go(func() { written <- r.write(ctx, r.update) }) {
+		return false
+	}
+	for {
+		select {
+		case ok := <-written:
+			return ok
+		case <-time.After(flushInterval):
+			r.config.OnTick(r.holding())
+		}
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -67,6 +68,9 @@ type Keeper struct {
 	config    Config
 	listeners listeners // used only by the goroutine of run
 
+	granting   atomic.Int32 // see BeginGrant
+	unanswered atomic.Bool  // a call has come while granting was not 0
+
 	mu       sync.Mutex // guards the fields below
 	running  bool
 	due      bool                     // another round is needed
@@ -86,6 +90,17 @@ func New(config Config) *Keeper {
 // Check looks after all holds in the background. It sends a request to each server that has not replied
 // for a second. It must be called about that often while there are holds, and once after the last.
 func (k *Keeper) Check() { k.start(false) }
+
+// BeginGrant must precede a request that may grant a lock. The client keeps listening until EndGrant,
+// because it may already hold a lock that it does not know of.
+func (k *Keeper) BeginGrant() { k.granting.Add(1) }
+
+// EndGrant undoes BeginGrant, once Config.Holds has any hold that the request has granted.
+func (k *Keeper) EndGrant() {
+	if k.granting.Add(-1) == 0 && k.unanswered.Load() && k.unanswered.Swap(false) {
+		k.start(true)
+	}
+}
 
 // Missing records that a request has not found the hold with the given state.
 func (k *Keeper) Missing(s *State) {
@@ -129,8 +144,13 @@ func (k *Keeper) run() {
 
 // round tends each node in a goroutine, so that an unresponsive one does not delay the others.
 func (k *Keeper) round(called bool) {
+	answers := called
+	if called {
+		k.unanswered.Store(true)
+		answers = k.granting.Load() == 0 && k.unanswered.Swap(false)
+	}
 	holds := k.config.Holds()
-	k.listeners.update(holds, called)
+	k.listeners.update(holds, answers)
 	byNode := make(map[*transport.Node][]Hold)
 	for _, h := range holds {
 		if n, err := k.config.Server.Locate(k.config.Tasks.Context(), h.Name); err == nil {

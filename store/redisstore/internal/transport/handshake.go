@@ -124,9 +124,7 @@ func (t *Transport) handshakeOn(ctx context.Context, conn dial.Commander, n *Nod
 		statusKey = t.config.EpochKey
 	}
 	if t.config.HeldLife != nil {
-		for m.lifeKey = range t.lifeKeys(n, true) {
-			break
-		}
+		m.lifeKey = t.firstLifeKey(n)
 	}
 	var err error
 	if m.serverStatus, err = t.queryStatus(ctx, conn, statusKey, m.lifeKey); err != nil {

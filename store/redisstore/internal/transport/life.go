@@ -166,9 +166,6 @@ func (t *Transport) setLife(n *Node, l *Life, r lifeRecord, now int64) *Life {
 	old := n.life.Load()
 	if old != nil && old.ID == l.ID {
 		l.Found = old.Found
-		if old.Paused() && old.record == l.record { // The engine knows a pause by its end.
-			l.PauseEnd = old.PauseEnd
-		}
 	}
 	n.life.Store(l)
 	n.restarted.Store(false)
@@ -261,6 +258,14 @@ func (t *Transport) runLife(ctx context.Context, n *Node, m *masterState, key st
 		return r, 0, reply.Unexpected()
 	}
 	return r, now, reply.Err()
+}
+
+// firstLifeKey returns the first of lifeKeys, or "" if there is none.
+func (t *Transport) firstLifeKey(n *Node) string {
+	for key := range t.lifeKeys(n, true) {
+		return key
+	}
+	return ""
 }
 
 // lifeKeys returns the keys at which n can keep its life's record, in the order in which all

@@ -70,7 +70,8 @@ func (t *Transport) sendBatched(ctx context.Context, n *Node, c *Call, piggyback
 	return t.follow(ctx, n, c, func() Result {
 		switch {
 		case piggyback == nil:
-			return n.batcherFor(c.Script.Grants).run(ctx, c)
+			standsIn := c.op != nil && c.op.StandsIn // It must be quick, and a new master has no replicas.
+			return n.batcherFor(c.Script.Grants && !standsIn).run(ctx, c)
 		case !n.batcher.reserve(ctx):
 			return Result{Err: rediserr.Queued(ctx.Err())}
 		}

@@ -44,7 +44,9 @@ func (t *Transport) WatchMaster() {
 func (t *Transport) CheckLife(ctx context.Context, n *Node, key string, force bool) (*Life, error) {
 	m := n.master.Load()
 	confirmed := !force && n.Clock.verifiedWithin(watchInterval) && !n.Sharded()
-	if m == nil || !confirmed && !t.sameMaster(ctx, n, m) {
+	// The server may have begun to evict, or gained a slot in which other clients look for its record.
+	outdated := m == nil || time.Since(m.started) >= maxHandshakeAge || m.lifeKey != t.firstLifeKey(n)
+	if outdated || !confirmed && !t.sameMaster(ctx, n, m) {
 		if t.cluster == nil {
 			key = t.config.EpochKey
 		}

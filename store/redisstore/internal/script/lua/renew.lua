@@ -20,12 +20,12 @@ for i = 1, count do
     if ttl > 0 and remaining < ttl then
       redis.call('PEXPIRE', lock, ttl)
       remaining, written = ttl, true
-      extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], ttl)
       if counter then
         keepCounter(counter, ttl)
       end
     end
     reply[i + 1] = math.max(remaining, 0)
+    extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], remaining)
   elseif isHeldBy(lock, 'revoked:' .. owner) then
     reply[i + 1] = -3
   else

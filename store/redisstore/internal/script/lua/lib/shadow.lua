@@ -17,10 +17,17 @@ local function shadowScore(setting, now, ttl)
   return string.format('%.0f', (now - now % 1000) / 1000 + ttl) .. string.sub(setting, 1, 3)
 end
 
--- extendShadow sets the expiry of a hold, if it is in the shadow. The setting may be nil or "".
+-- extendShadow sets the expiry of a hold that has a shadow. If the setting is followed by a newline and the
+-- index of lib/eviction.lua, it also adds one that is missing. The setting may be nil.
 local function extendShadow(setting, lock, owner, now, ttl)
-  if setting and setting ~= '' then
-    redis.pcall('ZADD', shadowKey(setting, lock), 'XX', shadowScore(setting, now, ttl), owner)
+  if not setting or ttl <= 0 then
+    return
+  end
+  local own, index = string.match(setting, '^([^\n]*)\n?(.*)')
+  local key, score = shadowKey(own, lock), shadowScore(own, now, ttl)
+  redis.pcall('ZADD', key, index == '' and 'XX' or 'CH', score, owner)
+  if index ~= '' then
+    redis.pcall('ZADD', index, score, key)
   end
 end
 

@@ -13,9 +13,7 @@ for i = 1, count do
     local left = redis.call('PTTL', recordKey(l, owner))
     reply[i + 1] = ttl > 0 and extendOwnHold(l, owner, field, ttl) or math.max(left, 0)
     written = written or left < ttl
-    if left < ttl then
-      extendShadow(ARGV[2 * count + 2], l.lock, owner, now, ttl)
-    end
+    extendShadow(ARGV[2 * count + 2], l.lock, owner, now, reply[i + 1])
   end
 end
 return not written and replicaError(KEYS[1]) or reply

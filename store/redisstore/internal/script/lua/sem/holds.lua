@@ -142,6 +142,7 @@ local function removeMember(s, owner, permits)
   s.used = s.used - permits
   if s.used > 0 and member == s.lastMember then
     local last = redis.call('ZRANGE', s.lock, '-1', '-1', 'WITHSCORES')
+    s.data = s.data or not isHold(last[1])
     if last[2] + 0 < s.now then
       s.used = 0
     else

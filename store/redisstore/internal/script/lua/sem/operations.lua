@@ -101,7 +101,8 @@ end
 semaphores = {}
 
 return function(op, deadline)
-  local s = semaphores[op.lock] or readSemaphore(op.lock, op.stem)
+  -- A release that repeated.lua cannot handle may be the last, and must see any data.
+  local s = op.code ~= 'V' and semaphores[op.lock] or readSemaphore(op.lock, op.stem)
   semaphores[op.lock] = nil -- in case the operation fails
   if op.code == 'V' and (not s or s.data or s.overdue) then -- keepMembers reads all members
     op.data = keepMembers(op) or not s and keepString(op)
@@ -113,7 +114,7 @@ return function(op, deadline)
     s = nil
   end
   local result = (op.code == 'V' and releasePermits or acquirePermits)(s, op, deadline)
-  if s and s.limit and not s.stale then
+  if s and s.limit and not s.stale and not s.data then
     -- Only a request that has to wait creates the queue.
     semaphores[op.lock], s.unqueued = s, not op.queued and type(result) ~= 'table'
   end

@@ -15,9 +15,7 @@ for i = 1, count do
     elseif token and token ~= '0' then
       -- This fails on a replica, even if it changes nothing.
       reply[i + 1], found = extendPermits(s, owner, permits, tonumber(ARGV[2 * i + 1])) or -2, true
-      if reply[i + 1] > 0 then
-        extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], reply[i + 1])
-      end
+      extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], reply[i + 1])
     end
   end
 end
