@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
 // wantLoss checks that err matches only ErrLost, gives the reason, and has at most one
@@ -55,6 +56,24 @@ func TestLossGivesCause(t *testing.T) {
 				e.wantLoss(a.events.of(holdfast.Lost)[0].Err, c.reason)
 				e.wantLoss(a.events.of(holdfast.Released)[0].Err, c.reason)
 			})
+		})
+	}
+}
+
+// A store may keep a lost lock closed until its release, and the process may exit after Unlock.
+func TestUnlockWaitsForTheReleaseOfAReportedLoss(t *testing.T) {
+	for delay, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Hour: 3 * time.Second} {
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			l := e.lock(a, "k", nil)
+			e.dropHold(a, "k")
+			<-l.Context().Done()
+			a.net.Next(drivertest.Release, drivertest.Fault{Before: delay})
+			start := time.Now()
+			e.wantErr(l.Unlock(), holdfast.ErrLost)
+			if took := time.Since(start); took != want {
+				e.Errorf("Unlock took %v with a release of %v, want %v", took, delay, want)
+			}
 		})
 	}
 }

@@ -67,7 +67,7 @@ func (hd *Handle) Unlock() error {
 	case refill:
 		return h.refillOrRelease(hd, now)
 	case last && loss != nil:
-		h.releaseLost(loss)
+		h.releaseLost(loss, now)
 	case last:
 		return h.releaseNow(now)
 	case downgrade:
@@ -191,10 +191,25 @@ func (e *undecidedError) Is(target error) bool {
 }
 
 // releaseLost passes a lost hold to the reaper, because the store may still have it.
-func (h *hold) releaseLost(loss error) {
+//
+// A store that has reported the loss is within reach, and may keep the lock closed until the
+// release. The caller then waits for the first attempt, because its process may exit next.
+func (h *hold) releaseLost(loss error, now time.Time) {
 	h.setPhase(releaseDone)
-	noEvent := func(driver.Released) {} // the hold is reported as lost instead
-	h.engine.reaper.add(time.Now(), h.newPendingRelease(noEvent))
+	p := h.newPendingRelease(func(driver.Released) {}) // the hold is reported as lost instead
+	tried, setTried := context.WithCancel(h.engine.tasks.ctx)
+	defer setTried()
+	p.release = func(ctx context.Context, request driver.Hold) (driver.Released, error) {
+		defer setTried()
+		return h.engine.store.Release(ctx, request)
+	}
+	h.engine.reaper.add(time.Now(), p)
+	if errors.Is(loss, driver.ErrGone) {
+		select {
+		case <-tried.Done():
+		case <-time.After(min(unlockLimit.Duration, h.remaining(now))):
+		}
+	}
 	h.emit(Released, loss)
 	h.untrack(driver.Released{})
 }
