@@ -210,7 +210,7 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 		case err != nil:
 			if errors.Is(err, driver.ErrGone) {
 				r.s.registry.Missing(r.holds[i].Owner)
-				r.s.keeper.Missing(registry.HoldOf(r.holds[i]).StandIn())
+				r.s.keeper.Missing(registry.HoldOf(r.holds[i]).StandIn(), reply.Int(j+1) == onlyShadowLeft)
 			}
 			r.done(i, driver.Validity{}, err)
 		default:
@@ -226,6 +226,9 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 	}
 	return missing
 }
+
+// onlyShadowLeft is the result of renew.lua for a hold that may have been evicted.
+const onlyShadowLeft = -4
 
 // renewedTTL decodes the result for hold j of a group; see renew.lua.
 func renewedTTL(reply *script.Reply, j int) (time.Duration, error) {

@@ -46,6 +46,8 @@ func (s standInServer) Locate(ctx context.Context, name string) (*transport.Node
 	return s.transport.Route(ctx, s.keys.Lock(name), transport.NeedAddress)
 }
 
+func (s standInServer) Relocate(ctx context.Context) { s.transport.ReloadMasters(ctx) }
+
 func (s standInServer) CheckLife(ctx context.Context, n *transport.Node, name string, force bool) (*transport.Life, error) {
 	return s.transport.CheckLife(ctx, n, s.keys.Lock(name), force)
 }

@@ -13,17 +13,18 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
-// These tests take no real time. Package losses has those with real faults, and with the pause.
+// These tests take a moment each. Package losses has those with real faults, and with the pause.
 
 // forEachKind runs f with a lock of each kind that the layout has, and a call that this lock keeps out.
 func (e *testEnv) forEachKind(f func(name string, l *holdfast.Lease, try func() error)) {
-	holder, rival := e.open(), e.open()
+	holder := e.open()
 	check := func(l *holdfast.Lease, err error) {
 		e.Helper()
 		if err != nil {
 			e.Fatal(err)
 		}
 		f(l.Name(), l, func() error {
+			rival := e.open() // One that has been kept out would not ask again at once.
 			if l.Permits() > 0 {
 				return rival.Semaphore(l.Name(), 3, nil).TryDo(e.Context(), 2, noop)
 			}
@@ -47,7 +48,9 @@ func (e *testEnv) checkClosedUntilUnlock(l *holdfast.Lease, try func() error) {
 	if err := l.Unlock(); !errors.Is(err, holdfast.ErrLost) {
 		e.Errorf("%s: Unlock: %v, want ErrLost", l.Name(), err)
 	}
-	testutil.Eventually(e, l.Name()+" is free", func() bool { return try() == nil })
+	if err := try(); err != nil { // The holder's process may exit now.
+		e.Errorf("%s: after Unlock, the rival got %v", l.Name(), err)
+	}
 }
 
 func TestStandInKeepsAFlushedLock(t *testing.T) {
@@ -155,6 +158,20 @@ func TestShadowKeepsAMissingLockClosed(t *testing.T) {
 		if keys := e.Do("KEYS", "*shadow*").([]any); len(keys) > 0 {
 			e.Errorf("shadows outlast their holds: %v", keys)
 		}
+	})
+}
+
+func TestEvictedLockStaysClosedThroughAFlush(t *testing.T) {
+	onNewServer(t, redistest.Spec{}, func(e *testEnv) {
+		e.Do("ACL", "SETUSER", "default", "-info")
+		e.forEachKind(func(name string, l *holdfast.Lease, try func() error) {
+			e.Do("DEL", e.key(name))
+			_ = l.Extend(e.Context(), time.Hour) // finds the loss
+			time.Sleep(20 * time.Millisecond)    // for the client to find that the server has not changed
+			e.Do("FLUSHALL")
+			testutil.Eventually(e, name+" has a stand-in", func() bool { return e.pttl(e.key(name)) > 0 })
+			e.checkClosedUntilUnlock(l, try)
+		})
 	})
 }
 

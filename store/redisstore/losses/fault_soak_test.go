@@ -3,6 +3,7 @@
 package losses
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -138,7 +139,7 @@ func TestFailoverAdmitsNoSecondHolder(t *testing.T) {
 		{"cluster", cluster, func(s *site) {
 			s.standby.Do("CONFIG", "SET", "masterauth", "wrong")
 			s.standby.Do("CLIENT", "KILL", "TYPE", "master")
-		}, func(s *site) { s.cluster.Promote(s.standby) }},
+		}, func(s *site) { s.standby.Do("CLUSTER", "FAILOVER", "TAKEOVER") }},
 	} {
 		lagLater := func(s *site) {
 			s.use(s.client())
@@ -146,28 +147,37 @@ func TestFailoverAdmitsNoSecondHolder(t *testing.T) {
 			x.lag(s)
 		}
 		killed := func(s *site) { s.master.Kill(); x.failOver(s) }
+		hung := func(s *site) {
+			s.master.Freeze()
+			time.Sleep(choose(s.cluster != nil, 8*time.Second, time.Second)) // Reloads of the slot map hang too.
+			x.failOver(s)
+		}
 		trials = append(trials,
 			losing(x.name+" killed", x.deploy, lagLater, killed),
-			losing(x.name+" killed with all keys", x.deploy, x.lag, killed))
-		if x.name != "cluster" { // Promote would wait for the hung node.
-			trials = append(trials, losing(x.name+" hung", x.deploy, lagLater, func(s *site) {
-				s.master.Freeze()
-				time.Sleep(time.Second)
-				x.failOver(s)
-			}))
-		}
+			losing(x.name+" killed with all keys", x.deploy, x.lag, killed),
+			losing(x.name+" hung", x.deploy, lagLater, hung),
+			withOwnClients(losing(x.name+" killed under own clients", x.deploy, lagLater, killed)),
+			withOwnClients(losing(x.name+" hung under own clients", x.deploy, lagLater, hung)))
 	}
-	trials = append(trials, trial{"hung under a write of the client's record", managed, func(r *rig) {
-		r.connect()
-		r.awaitStandby()
-		r.stream.DropReplies()
-		r.holdIfGranted()
-		r.challenge()
-		r.master.Freeze()
-		time.Sleep(1500 * time.Millisecond)
-		r.promote()
-		r.wantLost()
-	}})
+	// The clients' requests hang on the old master: a write of their record, and the given number of tries.
+	hungUnder := func(name string, tries int) trial {
+		return trial{name, managed, func(r *rig) {
+			r.connect()
+			r.awaitStandby()
+			r.stream.DropReplies()
+			r.holdIfGranted()
+			r.challenge()
+			r.master.Freeze()
+			time.Sleep(choose(tries > 0, 0, 1500*time.Millisecond))
+			for i := range tries * len(r.holders) {
+				r.wg.Go(func() { _, _ = mutex(r.Context(), call{Client: r.holders[i/tries], name: fmt.Sprint("other", i)}) })
+			}
+			time.Sleep(100 * time.Millisecond)
+			r.promote()
+			r.wantLost()
+		}}
+	}
+	trials = append(trials, hungUnder("hung under new holders", 0), hungUnder("hung under busy holders", 8))
 	runTrials(t, trials)
 }
 

@@ -102,8 +102,8 @@ type rig struct {
 	ttl       time.Duration // zero for the default
 	stopping  time.Duration // how long a holder works on after its lease has ended
 	freeAfter time.Duration // how long after a holder has stopped its lock may be refused
-	holderURL string
 	rivalURL  string
+	newHolder func() *holdfast.Client
 
 	holders  []*holdfast.Client // see connect
 	contests []*contest
@@ -114,7 +114,8 @@ type rig struct {
 
 func newRig(s *site) *rig {
 	url := s.url(s.base)
-	r := &rig{site: s, pairs: s.allPairs(), stopping: 2 * pause, freeAfter: 2 * time.Second, holderURL: url, rivalURL: url, finish: make(chan struct{})}
+	r := &rig{site: s, pairs: s.allPairs(), stopping: 2 * pause, freeAfter: 2 * time.Second, rivalURL: url, finish: make(chan struct{})}
+	r.newHolder = func() *holdfast.Client { return s.client() }
 	s.Cleanup(r.wg.Wait)
 	return r
 }
@@ -160,7 +161,7 @@ func (s *site) use(c *holdfast.Client) {
 // connect opens a client for each holder.
 func (r *rig) connect() {
 	for range r.pairs {
-		c := r.open(r.holderURL)
+		c := r.newHolder()
 		r.use(c)
 		r.holders = append(r.holders, c)
 	}
@@ -170,7 +171,7 @@ func (r *rig) connect() {
 func (r *rig) hold() {
 	for _, p := range r.pairs {
 		p.name = r.name(p.name)
-		r.employ(p, r.take(p.holder, call{Client: r.open(r.holderURL), name: p.name, ttl: r.ttl}))
+		r.employ(p, r.take(p.holder, call{Client: r.newHolder(), name: p.name, ttl: r.ttl}))
 	}
 }
 

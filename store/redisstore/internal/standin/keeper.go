@@ -9,7 +9,7 @@
 // ID of its own, so that no renewal, release or handle takes it for the hold.
 //
 // A hold that goes missing within one life gets no stand-in. Somebody has removed it on purpose, or
-// the server has evicted it, and would evict the stand-in too.
+// the server has evicted it and keeps its shadow.
 package standin
 
 import (
@@ -42,6 +42,9 @@ type Hold struct {
 type Server interface {
 	// Locate returns the node of a lock without a request.
 	Locate(ctx context.Context, name string) (*transport.Node, error)
+
+	// Relocate brings the results of Locate up to date.
+	Relocate(ctx context.Context)
 
 	// CheckLife is like transport.Transport.CheckLife, for the node of a lock.
 	CheckLife(ctx context.Context, n *transport.Node, name string, force bool) (*transport.Life, error)
@@ -102,9 +105,10 @@ func (k *Keeper) EndGrant() {
 	}
 }
 
-// Missing records that a request has not found the hold with the given state.
-func (k *Keeper) Missing(s *State) {
-	if s.Life() != nil && !s.hasStandIn() && !s.missing.Swap(true) {
+// Missing records that a request has not found the hold with the given state. If it has found a
+// shadow, the hold still needs a stand-in in any later life.
+func (k *Keeper) Missing(s *State, shadowed bool) {
+	if s.Life() != nil && !s.hasStandIn() && (shadowed || !s.missing.Swap(true)) {
 		k.Check()
 	}
 }
@@ -174,10 +178,11 @@ func (k *Keeper) round(called bool) {
 // tendOrRetry calls tend. If that is slow, another attempt starts beside it: a dead server and a slow one
 // look alike, but only a new connection reaches a dead server's successor.
 func (k *Keeper) tendOrRetry(n *transport.Node, holds []Hold, force bool) {
-	ctx, cancel := context.WithTimeout(k.config.Tasks.Context(), max(task.Timeout, 4*n.Patience()))
+	ctx, cancel := context.WithTimeout(transport.Urgent(k.config.Tasks.Context()), max(task.Timeout, 4*n.Patience()))
 	defer cancel()
 	overdue := time.AfterFunc(2*n.Patience(), func() {
 		k.finish(n)
+		k.config.Server.Relocate(ctx)
 		k.Check()
 	})
 	err := k.tend(ctx, n, holds, force)

@@ -136,6 +136,15 @@ func (b *batcher) reserve(ctx context.Context) bool {
 	return i < 0 // the lane arrived just as ctx ended
 }
 
+type urgentKey struct{}
+
+// Urgent marks ctx as that of a holder that must reach a new master within its pause. The lanes may
+// all be taken by requests that hang on the old one.
+func Urgent(ctx context.Context) context.Context { return context.WithValue(ctx, urgentKey{}, true) }
+
+// urgentLaneWait is how long an urgent request waits for a lane.
+const urgentLaneWait = 20 * time.Millisecond
+
 // reserveOrBypass is like reserve, but proceeds without a lane after an eighth of the
 // remaining time. Stalled requests therefore cannot block renewals or queries.
 func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
@@ -143,7 +152,11 @@ func (b *batcher) reserveOrBypass(ctx context.Context) (release func()) {
 	if deadline, ok := ctx.Deadline(); ok && !lockerr.IsPatient(ctx) {
 		remaining = time.Until(deadline)
 	}
-	waitCtx, cancel := context.WithTimeout(ctx, remaining/8)
+	wait := remaining / 8
+	if ctx.Value(urgentKey{}) != nil {
+		wait = urgentLaneWait
+	}
+	waitCtx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	if b.reserve(waitCtx) {
 		return b.release

@@ -20,6 +20,10 @@ type Node struct {
 	waitBatcher *batcher    // for grants that wait for replicas; nil if none are required
 	sharded     atomic.Bool // see Sharded
 
+	// standInBatcher waits neither for other requests, which may hang on an old master, nor for
+	// replicas, which a new master lacks.
+	standInBatcher *batcher
+
 	secondPoolFailed atomic.Bool // see execBesideUser
 
 	concurrent atomic.Bool              // a batch has had several calls
@@ -49,7 +53,7 @@ type Node struct {
 func (t *Transport) newNode(rdb dial.Client) *Node {
 	n := &Node{rdb: rdb, handshaking: make(chan struct{}, 1), purging: make(chan struct{}, 1), settling: make(chan struct{}, 1)}
 	n.borrowed = t.config.Source == rediserr.FromClient
-	n.batcher = newBatcher(t, n, replication{})
+	n.batcher, n.standInBatcher = newBatcher(t, n, replication{}), newBatcher(t, n, replication{})
 	if t.config.Replicas > 0 {
 		n.waitBatcher = newBatcher(t, n, t.replication())
 	}

@@ -29,19 +29,29 @@ func (t *Transport) retryIfReplaced(ctx context.Context, n *Node, err error) err
 	if t.cluster == nil || !errors.Is(err, driver.ErrUnavailable) || ctx.Err() != nil {
 		return err
 	}
+	masters := t.ReloadMasters(ctx)
+	if len(masters) == 0 || slices.ContainsFunc(masters, func(m Master) bool { return m.Client == n.rdb }) {
+		return err
+	}
+	return fmt.Errorf("%w %w: the node is no longer a master", driver.ErrUnavailable, driver.ErrTemporary)
+}
+
+// ReloadMasters reloads a cluster's slot map unless it has just done so, and returns the masters or nil.
+// Unlike the reloads of go-redis, it does not wait for a silent node.
+func (t *Transport) ReloadMasters(ctx context.Context) []Master {
+	if t.cluster == nil {
+		return nil
+	}
 	list := &t.cluster.recent
 	select {
 	case list.loading <- struct{}{}:
 		defer func() { <-list.loading }()
 	case <-ctx.Done():
-		return err
+		return nil
 	}
 	if time.Since(list.loaded) > masterListTTL {
 		list.masters, _ = t.clusterMasters(ctx, masterListTimeout)
 		list.loaded = time.Now()
 	}
-	if len(list.masters) == 0 || slices.ContainsFunc(list.masters, func(m Master) bool { return m.Client == n.rdb }) {
-		return err
-	}
-	return fmt.Errorf("%w %w: the node is no longer a master", driver.ErrUnavailable, driver.ErrTemporary)
+	return list.masters
 }

@@ -92,9 +92,6 @@ const maxHedges = 8
 // hedged repeats a request that loads the slot map while it has no reply. go-redis asks the
 // nodes one at a time in random order, so a silent one can take the request's whole time.
 func (t *Transport) hedged(load Request) Request {
-	if t.config.Source == rediserr.FromClient { // Close could not end the other loads.
-		return load
-	}
 	return func(ctx context.Context) (any, error) {
 		type result struct {
 			value any

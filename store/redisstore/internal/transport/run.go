@@ -69,9 +69,10 @@ func (t *Transport) RunBatched(ctx context.Context, n *Node, c *Call, piggyback 
 func (t *Transport) sendBatched(ctx context.Context, n *Node, c *Call, piggyback *Call) Result {
 	return t.follow(ctx, n, c, func() Result {
 		switch {
+		case c.op != nil && c.op.StandsIn:
+			return n.standInBatcher.run(ctx, c)
 		case piggyback == nil:
-			standsIn := c.op != nil && c.op.StandsIn // It must be quick, and a new master has no replicas.
-			return n.batcherFor(c.Script.Grants && !standsIn).run(ctx, c)
+			return n.batcherFor(c.Script.Grants).run(ctx, c)
 		case !n.batcher.reserve(ctx):
 			return Result{Err: rediserr.Queued(ctx.Err())}
 		}

@@ -6,7 +6,7 @@
 --        hold, even if its key has no TTL.
 --        Then, if the server evicts, the setting of lib/shadow.lua.
 -- Reply  {time, result...}, with one result per lock: the remaining TTL in ms, -2 if the
---        owner does not hold the lock, or -3 if the hold was revoked
+--        owner does not hold the lock, -4 if only its shadow is left, or -3 if the hold was revoked
 --
 -- The script checks the owner and never creates or shortens a hold. A repeated or delayed
 -- request is therefore harmless, even after an extension.
@@ -29,7 +29,7 @@ for i = 1, count do
   elseif isHeldBy(lock, 'revoked:' .. owner) then
     reply[i + 1] = -3
   else
-    reply[i + 1] = -2
+    reply[i + 1] = missingResult(ARGV[2 * count + 2], lock, owner)
   end
 end
 return not written and replicaError(KEYS[1]) or reply

@@ -31,6 +31,12 @@ local function extendShadow(setting, lock, owner, now, ttl)
   end
 end
 
+-- missingResult returns the result of a renewal that has not found its hold. The setting is as above.
+local function missingResult(setting, lock, owner)
+  local score = setting and redis.pcall('ZADD', shadowKey(string.match(setting, '^[^\n]*'), lock), 'XX', 'INCR', '0', owner)
+  return (type(score) == 'string' or type(score) == 'table' and string.find(score.err, 'OOM')) and -4 or -2
+end
+
 -- removeShadow takes a hold out of the shadow, and reports whether it was there.
 local function removeShadow(setting, lock, owner)
   local key = setting ~= '' and shadowKey(setting, lock)

@@ -8,7 +8,7 @@ for i = 1, count do
   local l, owner, ttl = { lock = KEYS[i], stem = KEYS[count + i] }, ARGV[2 * i], tonumber(ARGV[2 * i + 1])
   local field, _, revoked = ownHold(l, owner)
   if not field or revoked then
-    reply[i + 1] = revoked and -3 or -2
+    reply[i + 1] = revoked and -3 or missingResult(ARGV[2 * count + 2], l.lock, owner)
   else
     local left = redis.call('PTTL', recordKey(l, owner))
     reply[i + 1] = ttl > 0 and extendOwnHold(l, owner, field, ttl) or math.max(left, 0)

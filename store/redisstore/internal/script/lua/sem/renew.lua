@@ -18,5 +18,8 @@ for i = 1, count do
       extendShadow(ARGV[2 * count + 2], lock, owner, reply[1], reply[i + 1])
     end
   end
+  if reply[i + 1] == -2 then
+    reply[i + 1] = missingResult(ARGV[2 * count + 2], lock, owner)
+  end
 end
 return not found and replicaError(KEYS[1]) or reply
