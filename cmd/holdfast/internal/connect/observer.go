@@ -62,7 +62,7 @@ func reportDeadlock(out *output.Printer, e holdfast.Event) {
 }
 
 func reportStayingOut(out *output.Printer, e holdfast.Event) {
-	text := output.DescribeStayingOut(e.Name, e.Until) + "; if that holder has stopped, restart this command"
+	text := output.DescribeStayingOut(e.Name, e.Until) + "; if that holder has stopped, restart this command, or run holdfast unlock --now if holdfast show lists it"
 	out.Emit(output.Event{Event: "staying_out", Name: e.Name, StaysOutUntil: e.Until.UTC(), Message: text})
 	if !out.JSON {
 		out.Warnf("%s", text)
