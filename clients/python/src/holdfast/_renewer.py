@@ -11,7 +11,7 @@ from ._clock import now
 from ._hold import PERIOD, Hold
 from ._http import Connection
 from ._report import later, warn_once
-from ._threads import Latch, exiting, locking, start_thread
+from ._threads import Alarm, Latch, exiting, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
@@ -29,7 +29,7 @@ class Renewer:
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
-        self._alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
+        self._alarm = Alarm()
         self._rounds: _queue.SimpleQueue[tuple[list[Hold], float] | None] = _queue.SimpleQueue()
         self._connected = Latch()
         self._mutex = _thread.RLock()  # guards the fields below
@@ -60,14 +60,14 @@ class Renewer:
                 return
             self._start()
             if min(hold.renew_at, hold.deadline) < self._wake_at:
-                self._alarm.put(None)
+                self._alarm.ring()
 
     def remove(self, hold: Hold) -> None:
         with locking(self._mutex):
             self._holds.pop(hold.id, None)
             if not self._holds and self._added <= _FEW:
                 self._seen = self._added
-                self._alarm.put(None)
+                self._alarm.ring()
 
     def holds(self) -> list[Hold]:
         with locking(self._mutex):
@@ -76,7 +76,7 @@ class Renewer:
     def retire(self) -> None:
         """End the threads when the last hold has ended."""
         self._retired = True
-        self._alarm.put(None)
+        self._alarm.ring()
 
     def close(self) -> None:
         """End the holds and the threads."""
@@ -93,12 +93,7 @@ class Renewer:
                 self._wake_at = self._step()
                 if self._retired and not self._holds:
                     return
-                with contextlib.suppress(_queue.Empty):
-                    self._alarm.get(
-                        timeout=None if self._wake_at == math.inf else max(self._wake_at - now(), 0)
-                    )
-                    while True:
-                        self._alarm.get_nowait()
+                self._alarm.wait(None if self._wake_at == math.inf else max(self._wake_at - now(), 0))
         finally:
             with locking(self._mutex):
                 holds, self._holds, self._watching = self._holds, {}, False
@@ -165,7 +160,7 @@ class Renewer:
                     _retry_soon(hold)
             with locking(self._mutex):
                 self._busy -= 1
-            self._alarm.put(None)
+            self._alarm.ring()
         connection.close()
 
     def _send(self, holds: list[Hold], timeout: float, connection: Connection) -> int:

@@ -99,14 +99,35 @@ class Latch:
         return self.is_open or self.wait(30 if current_hub() else 1)
 
 
-def _thread_waiter() -> Waiter:
-    alarm: _queue.SimpleQueue[None] = _queue.SimpleQueue()
+class Alarm:
+    """Any thread or signal handler rings it. One thread waits for that."""
 
-    def wait(timeout: float) -> None:
+    def __init__(self) -> None:
+        self._rings: _queue.SimpleQueue[None] = _queue.SimpleQueue()
+
+    def ring(self) -> None:
+        self._rings.put(None)
+
+    def wait(self, timeout: float | None) -> None:
+        """Return after some seconds, or once the alarm has rung since the last wait."""
+        # Before Python 3.13, get blocks forever if its timeout passes while it takes the queue's free lock.
+        # A get that finds nothing leaves that lock taken.
+        if not self._reset():
+            with contextlib.suppress(_queue.Empty):
+                self._rings.get(timeout=timeout)
+
+    def _reset(self) -> bool:
+        rang = False
         with contextlib.suppress(_queue.Empty):
-            alarm.get(timeout=timeout)
+            while True:
+                self._rings.get_nowait()
+                rang = True
+        return rang
 
-    return lambda: alarm.put(None), wait
+
+def _thread_waiter() -> Waiter:
+    alarm = Alarm()
+    return alarm.ring, alarm.wait
 
 
 def sleep(seconds: float) -> None:
