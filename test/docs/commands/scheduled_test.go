@@ -64,7 +64,8 @@ func TestJobsGuide(t *testing.T) {
 		// With its daily schedule, the job neither runs again nor becomes overdue.
 		p.file("crontab", p.rewrite(crontabs[0]))
 		stopFirst = start(text)
-		p.await(`holdfast jobs --state failed | grep -F '"0 3 * * *"'`)
+		// A tick that was due when the replica stopped shows as waiting until the next one.
+		p.await(`holdfast jobs --state failed | grep -v waiting | grep -F '"0 3 * * *"'`)
 	})
 	p.after("--pause", func() { p.program("./report.sh", "true") })
 	p.before("--forget", func() { stopFirst() })
