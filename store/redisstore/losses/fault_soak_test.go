@@ -216,7 +216,9 @@ func TestFlushAdmitsNoSecondHolder(t *testing.T) {
 				defer r.address.Resume()
 				testutil.Eventually(r, "the lock is granted", func() bool { return r.master.Do("EXISTS", r.key(p.name)) == int64(1) })
 				r.flush()
-				r.wg.Go(func() { r.take(mutex, call{Client: r.open(r.url("redis://" + r.master.Addr())), name: "finds the flush"}) })
+				r.wg.Go(func() {
+					r.take(mutex, call{Client: r.open(r.url("redis://" + r.master.Addr())), name: "finds the flush"})
+				})
 				time.Sleep(200 * time.Millisecond)
 			})
 			r.holdIfGranted()
