@@ -10,7 +10,7 @@ import (
 // LibraryBenchmarks compares Holdfast with other Redis libraries, and with itself at other sizes
 // and versions.
 func LibraryBenchmarks(s Sizes) []Benchmark {
-	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), pairedBenchmarks(RedisStore), releaseBenchmarks())
+	return slices.Concat(peerBenchmarks(), SharedBenchmarks(), growthBenchmarks(s), quorumBenchmarks(), pairedBenchmarks(RedisStore), pairedBenchmarks(RedisFar), releaseBenchmarks())
 }
 
 var (
