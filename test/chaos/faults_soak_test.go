@@ -142,14 +142,14 @@ var freeze = fault{name: "freeze", inject: func(r *run) {
 	r.awaitServers()
 }}
 
-var failover = fault{name: "failover", allowed: exceptions{overlaps: true}, inject: func(r *run) {
+var failover = fault{name: "failover", inject: func(r *run) {
 	r.beginUnreplicated()
 	r.kill(r.replication.Primary)
 	r.redirect(r.replication.Promote(), r.clients...)
 	r.awaitLoss()
 }}
 
-var splitBrain = fault{name: "split-brain", allowed: exceptions{overlaps: true, inversions: true}, inject: func(r *run) {
+var splitBrain = fault{name: "split-brain", inject: func(r *run) {
 	r.beginUnreplicated()
 	next := r.replication.Promote()
 	for _, c := range r.clients {

@@ -31,12 +31,16 @@ func faultsOf(s stores.Store) (list []fault) {
 	} else {
 		add(true, killHolder, pauseHolder, pauseQueue)
 		add(!s.Has(stores.Embedded), isolateHolder, restart, freeze)
-		add(s.Has(stores.Volatile), restartEmpty.allowing(exceptions{overlaps: !s.Has(stores.Quorum)}))
+		add(s.Has(stores.Volatile), restartEmpty)
 		add(s.Has(stores.Handoff), pauseWaiters)
 		add(s.Has(stores.Quorum), killMinority, partition)
 		add(s.Has(stores.Elected), killLeader, isolateLeader, isolateFollower)
 	}
-	add(s.Has(stores.Promoted), failover, splitBrain)
+	if s.Has(stores.Volatile) { // Redis's holders place stand-ins.
+		add(s.Has(stores.Promoted), failover, splitBrain)
+	} else {
+		add(s.Has(stores.Promoted), failover.allowing(exceptions{overlaps: true}), splitBrain.allowing(exceptions{overlaps: true, inversions: true}))
+	}
 	return list
 }
 
