@@ -240,3 +240,26 @@ func TestSetErrorReachesTheCaller(t *testing.T) {
 		servertest.Check(t, c.Do(t.Context(), "job", doNothing))
 	}
 }
+
+// The second client to notice a flush finds what the first has recorded.
+func TestClientsLockAfterAFlush(t *testing.T) {
+	m := startMini(t)
+	for range 3 {
+		for _, c := range []*holdfast.Client{m.a, m.b} {
+			servertest.Check(t, c.Mutex("k", nil).TryDo(t.Context(), doNothing))
+		}
+		m.FlushAll()
+	}
+}
+
+func TestLatchOpensForItsWaiter(t *testing.T) {
+	m := startMini(t)
+	latch := m.a.Latch("l", nil)
+	for range 2 {
+		servertest.Check(t, errorOf(latch.Set(t.Context(), 1)))
+		wait := inBackground(t, func() error { return m.b.Latch("l", nil).Wait(t.Context()) })
+		testutil.Eventually(t, "the waiter listens", func() bool { return len(m.PubSubChannels("*latch*")) > 0 })
+		servertest.Check(t, errorOf(latch.CountDown(t.Context())))
+		wait()
+	}
+}

@@ -46,7 +46,7 @@ elseif tentative == '?' and ends + 0 > now and redis.pcall('PUBSUB', 'NUMSUB', c
   ends, tentative = 0, ''
 end
 
-local life = string.format('%s %.0f', was, since)
+local life = string.format('%s %.0f', was, since + 0)
 if held ~= '' and held ~= life and since + pause > now then
   ends, tentative = since + pause, ''
 end
