@@ -90,7 +90,7 @@ class Blocks(unittest.TestCase):
         with self.assertRaisesRegex(holdfast.LostError, "thread"), holdfast.lock("orphan") as lease:
             renewer = lease._sessions[0].renewer
             with mock.patch.object(renewer, "_step", side_effect=SystemExit):
-                renewer._alarm.put(None)
+                renewer._alarm.ring()
                 self.assertTrue(lease.ended.wait(20))
 
     def test_block_can_end_in_another_context(self):

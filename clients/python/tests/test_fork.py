@@ -66,7 +66,7 @@ class UnannouncedForks(unittest.TestCase):
                     hold = lease._holds[0]
                     hold.deadline -= 10
                     deadline, hold.renew_at = hold.deadline, 0
-                    sessions[0].renewer._alarm.put(None)
+                    sessions[0].renewer._alarm.ring()
                     while hold.deadline == deadline:
                         time.sleep(0.01)
 
