@@ -88,6 +88,7 @@ func scriptParams(dir string) testscript.Params {
 			e.Values[testKey{}] = tb
 			e.Setenv("HOME", e.WorkDir+"/home")
 			e.Setenv("XDG_STATE_HOME", e.WorkDir+"/state")
+			e.Setenv("HOLDFAST_STORE", "sqlite:") // A script tests the default with env -u.
 			e.Setenv("TEST_ROOT", e.WorkDir+"/root")
 			e.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 			e.Setenv("CLOSED", clitest.ClosedAddr(tb))

@@ -3,21 +3,34 @@ package connect
 import (
 	"os"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
-// EnvAgentStore tells the command of an agent which store that uses. Its value is a
-// [Flags.Address], which has no secrets and selects nothing.
-const EnvAgentStore = "HOLDFAST_AGENT_STORE"
+const (
+	// envOuterStore tells the processes below a run or an agent which store that uses. Its value
+	// is outerDefault or a [Flags.Address], which has no secrets and selects nothing.
+	envOuterStore = "HOLDFAST_OUTER_STORE"
+	outerDefault  = "default"
+)
 
-// WarnAboutAgent warns if an enclosing agent uses another store. If none was chosen here, that
-// is almost certainly a mistake, so it warns even with --quiet.
-func (f *Flags) WarnAboutAgent(out *output.Printer) {
-	theirs := os.Getenv(EnvAgentStore)
-	if theirs == "" || out.Quiet && (f.storeFromFlag || f.System) {
-		return
+// Announce records the store in this process's environment, so that a nested command does not
+// fall back on the default store unless this one uses it too.
+func (f *Flags) Announce() {
+	value := outerDefault
+	if !selectsDefault(f.URL()) {
+		value = f.Address()
 	}
-	if own := f.Address(); own != theirs {
-		out.WarnOnce("this store [" + own + "] is not that of the enclosing agent [" + theirs + "], so their locks may not exclude each other; set " + envStore + " for both")
+	_ = os.Setenv(envOuterStore, value) // It fails only for a zero byte, and Open refuses that.
+}
+
+// selectsDefault reports whether url has the locks and the tokens of the default store.
+func selectsDefault(url string) bool {
+	if url == defaultStore {
+		return true
 	}
+	if epoch := storeurl.Epoch(url); epoch != nil && *epoch > 0 {
+		return false
+	}
+	scope := embeddedScope(url)
+	return scope != "" && scope == embeddedScope(defaultStore)
 }

@@ -25,7 +25,7 @@ type Flags struct {
 	Given          string // the URL in --store or HOLDFAST_STORE, or ""
 	System         bool
 	SessionTimeout time.Duration // for a store with sessions whose URL sets none; 0 for the default
-	ForMachines    bool          // the subcommand chooses one of several machines
+	ForMachines    bool          // the subcommand serves several machines, so it has no default store
 
 	storeFromFlag bool
 }
@@ -34,7 +34,11 @@ type Flags struct {
 func (f *Flags) Register(c *cobra.Command) {
 	flags := c.Flags()
 	flags.SortFlags = false
-	flags.Var(cmdline.String(&f.Given, "URL"), "store", "store URL (default $HOLDFAST_STORE, or this user's embedded store)")
+	usage := "store URL (default $HOLDFAST_STORE, or this user's embedded store)"
+	if f.ForMachines {
+		usage = "store URL (default $HOLDFAST_STORE); sqlite: for one machine"
+	}
+	flags.Var(cmdline.String(&f.Given, "URL"), "store", usage)
 	flags.BoolVar(&f.System, "system", false, "use the embedded store shared by all users of this machine")
 }
 
@@ -52,6 +56,8 @@ func (f *Flags) Resolve(c *cobra.Command) error {
 		return exit.Usagef("--system and --store cannot be used together")
 	case f.storeFromFlag && f.Given == "":
 		return exit.Usagef("--store is empty; use a URL such as sqlite:/var/lib/app/locks")
+	case f.Given == "" && !f.System:
+		return f.checkUnchosen()
 	}
 	return nil
 }

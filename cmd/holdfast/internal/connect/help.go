@@ -13,8 +13,11 @@ a redis://, postgres://, mysql://, mongodb://, zookeeper:// or etcd:// URL,
 kubernetes://NAMESPACE or s3://BUCKET/PREFIX. The manual lists each store's
 parameters in docs/stores, which packages install in /usr/share/doc/holdfast.
 
-The default store is embedded and local to this user and machine. In a container
-it prints a warning; pass --store sqlite: to use it without the warning.
+The default store, sqlite:, is embedded and local to this user and machine. In a
+container it prints a warning, unless you select it. You must select a store for
+cron, elect, agent and run --schedule. So you must for any command if another
+store seems to be meant: if HOLDFAST_STORE is empty, if a variable such as
+HOLDFAST_URL is set, or inside a run or an agent that uses another store.
 
 --wait also waits for a store that is unreachable or full. Without it, run fails
 immediately if the store is in that state at the start.

@@ -25,7 +25,6 @@ type Store struct {
 	displayURL string // without secrets
 	namesPlace bool   // the URL leaves nothing to defaults
 	warnings   []storeWarning
-	flags      *Flags
 }
 
 // Open connects to the store. It leaves the warnings for the caller to print,
@@ -33,7 +32,7 @@ type Store struct {
 // each store ends its Ping as the URL says.
 func Open(ctx context.Context, f *Flags, out *output.Printer, o holdfast.Options) (*Store, error) {
 	url := f.URL()
-	s := &Store{displayURL: storeurl.Display(url), namesPlace: storeurl.NamesPlace(url), flags: f}
+	s := &Store{displayURL: storeurl.Display(url), namesPlace: storeurl.NamesPlace(url)}
 	s.warnings = f.warnings(s.displayURL)
 	if storeurl.HasPassword(url) {
 		f.warnAboutPassword(out)
@@ -73,7 +72,6 @@ func mayConnectSlowly(url string) bool {
 
 // PrintWarnings says why the store may exclude fewer processes than the user expects.
 func (s *Store) PrintWarnings(out *output.Printer) {
-	s.flags.WarnAboutAgent(out)
 	for _, warning := range s.warnings {
 		if warning.always || !out.Quiet {
 			out.WarnOnce(warning.text)

@@ -4,9 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
@@ -23,16 +21,6 @@ type storeWarning struct {
 // warnings returns the warnings for the selected store, given its normalized URL.
 func (f *Flags) warnings(url string) (list []storeWarning) {
 	warn := func(text string) { list = append(list, storeWarning{text: text}) }
-	if f.Given == "" && !f.System {
-		const local = ", so locks are local to this user and machine; set " + envStore + " to a store URL"
-		if _, set := os.LookupEnv(envStore); set {
-			list = append(list, storeWarning{text: envStore + " is empty" + local, always: true})
-		} else if name := otherStoreVariable(); name != "" {
-			warn(name + " does not select a store" + local)
-		} else if f.ForMachines {
-			warn("no store was chosen, so each machine runs the job; set " + envStore + " to a server's URL, or to sqlite: if there is only this machine")
-		}
-	}
 	if other := sqlitestore.OtherDefault(f.URL()); other != "" {
 		list = append(list, storeWarning{always: true, text: "processes with a different XDG_STATE_HOME, such as cron jobs, use the store in " +
 			other + " and do not exclude this one; give all of them the same --store sqlite:/DIR"})
@@ -70,15 +58,6 @@ func (f *Flags) Warnings(quiet bool) (texts []string) {
 	return texts
 }
 
-// Overlooks reports whether no store was chosen, although url names another place or epoch than the default.
-func (f *Flags) Overlooks(url string) bool {
-	if f.Given != "" || f.System || argtext.IsBlank(url) {
-		return false
-	}
-	epoch := storeurl.Epoch(url)
-	return embeddedScope(url) != embeddedScope(defaultStore) || epoch != nil && *epoch > 0
-}
-
 // WarnAboutPlace prints the warnings about the URL itself, even with --quiet.
 func (f *Flags) WarnAboutPlace(out *output.Printer) {
 	for _, text := range storeurl.Warnings(f.URL()) {
@@ -104,20 +83,4 @@ func damagedDirVariable() string {
 		}
 	}
 	return ""
-}
-
-// otherStoreVariable returns the name of a variable that suggests that the user meant
-// to select a store, such as HOLDFAST_URL, or "" if there is none.
-func otherStoreVariable() string {
-	for _, variable := range os.Environ() {
-		name, value, _ := strings.Cut(variable, "=")
-		if strings.HasPrefix(strings.ToUpper(name), "HOLDFAST_") && name != EnvAgentStore && argtext.IsStoreURL(value) || isPasswordVariable(name) && value != "" {
-			return name
-		}
-	}
-	return ""
-}
-
-func isPasswordVariable(name string) bool {
-	return strings.HasPrefix(name, "HOLDFAST_") && strings.HasSuffix(name, "_PASSWORD")
 }

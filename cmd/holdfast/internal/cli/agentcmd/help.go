@@ -2,9 +2,10 @@ package agentcmd
 
 const agentHelp = `Agent keeps locks for programs in Python, Node and other languages, and serves
 them over HTTP. It runs COMMAND with HOLDFAST_AGENT and HOLDFAST_AGENT_TOKEN
-set, forwards signals to it, and serves until it has exited.`
+set, forwards signals to it, and serves until it has exited. It needs a store,
+which can be sqlite: if there is only this machine.`
 
-const agentExamples = `  holdfast agent -- python3 app.py
+const agentExamples = `  holdfast agent --store sqlite: -- python3 app.py
   holdfast agent --store redis://redis.example -- gunicorn app:app
 
   export HOLDFAST_AGENT_TOKEN=$(cat /etc/holdfast/agent-token)
@@ -12,7 +13,7 @@ const agentExamples = `  holdfast agent -- python3 app.py
 
 const agentNotes = `The command also starts if the store is unreachable. Until the store replies,
 calls fail as unavailable, after their wait if they have one. A "holdfast run"
-that the command starts does not use the agent, and warns if its store differs.
+that the command starts does not use the agent, so it needs the same store.
 
 After the command's exit, its remaining processes keep their leases, and get new
 locks for another 30s. The agent exits once they are gone. In an outage, it
@@ -43,6 +44,6 @@ always on Redlock, they show the agent's pid, with the name of COMMAND or
 
 Exit codes, apart from those of the command:
     0  a signal stopped an agent with --listen
-   64  invalid flag, value, token or TLS file
+   64  no store, or an invalid flag, value, token or TLS file
    69  the address is in use, or the embedded store cannot be opened
    77  the store refused the agent`

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -22,11 +21,10 @@ func (s *agentServer) runProgram(url string) error {
 	if err != nil {
 		return err
 	}
-	s.WarnAboutAgent(s.Out)
+	s.Announce()
 	p := s.program
 	p.Env = setEnv(os.Environ(), envAgent, url)
 	p.Env = setEnv(p.Env, envToken, s.token)
-	p.Env = setEnv(p.Env, connect.EnvAgentStore, s.Address())
 	if target := os.Getenv(envNotify); target != "" {
 		addr, stop := proc.RelayNotices(target)
 		defer stop()

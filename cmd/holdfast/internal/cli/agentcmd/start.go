@@ -47,13 +47,11 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 }
 
 func (s *agentServer) newAgent() {
-	warnings, forMachines := s.Warnings(s.Quiet), s.Flags
-	forMachines.ForMachines = true
+	warnings := s.Warnings(s.Quiet)
 	c := agent.Config{
 		Locks:   func() (*holdfast.Client, error) { return s.store.Client() },
 		Warn:    func(text string) { s.Out.Printf("warning", "%s", text) },
-		Version: s.version, Private: s.private, Overlooks: s.Overlooks,
-		MachineWarnings: slices.DeleteFunc(forMachines.Warnings(s.Quiet), func(text string) bool { return slices.Contains(warnings, text) }),
+		Version: s.version, Private: s.private,
 	}
 	if s.private { // Its program has a URL instead of flags.
 		withURL := strings.NewReplacer("the same --store ", "the same URL ", "--store ", "the URL ")

@@ -86,7 +86,7 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	}
 	cmd.config.Group, cmd.path = args[0], args[1]
 	cmd.version = c.Root().Version
-	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check(), cmd.storeFlags.Resolve(c)); err != nil {
+	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check()); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
 	for _, name := range []string{"run", "on-failure"} {
@@ -104,6 +104,9 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 		return exit.Usagef("--check and --run cannot be used together")
 	case cmd.check:
 		return cmd.printJobs()
+	}
+	if err := cmd.storeFlags.Resolve(c); err != nil {
+		return err
 	}
 	cmd.config.Store = cmd.storeFlags.URL()
 	switch info := storeurl.Lookup(cmd.config.Store); {

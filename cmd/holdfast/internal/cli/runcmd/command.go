@@ -110,6 +110,7 @@ func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 	if err := r.Resolve(c); err != nil {
 		return err
 	}
+	r.StoreFlags.Announce()
 	for _, name := range []string{"fair", "ttl", "max-hold", "at-least", "on-lost", "kill-grace"} {
 		if c.Flags().Changed(name) {
 			r.lockFlags = append(r.lockFlags, "--"+name)

@@ -26,7 +26,7 @@ const campaignPause = time.Second
 // NewElect returns the subcommand elect.
 func NewElect(out *output.Printer) *cobra.Command {
 	r := &runner{Locker: locker.New(out)}
-	r.Flags.Elect = true
+	r.Flags.Elect, r.StoreFlags.ForMachines = true, true
 	c := &cobra.Command{
 		Use:        "elect [flags] NAME -- COMMAND [ARG...]",
 		Short:      "Run a command while elected leader",

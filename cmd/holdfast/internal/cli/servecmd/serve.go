@@ -79,6 +79,10 @@ func (s *consoleServer) validate(c *cobra.Command) (err error) {
 	if s.token, s.randomToken, err = serve.Token(); err != nil {
 		return err
 	}
+	if s.demo {
+		s.Out.Quiet = s.Quiet
+		return nil
+	}
 	return s.Resolve(c)
 }
 
