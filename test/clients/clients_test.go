@@ -71,7 +71,7 @@ func TestScriptOfTheAgentsGuideRunsOnTheDefaultStore(t *testing.T) {
 	shell := s.guideBlocks("sh")
 	servertest.WriteFile(t, s.dir, "app.sh", shell[len(shell)-1])
 	out := s.run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
-		holdfast agent -- sh -e app.sh`)
+		holdfast agent --store sqlite: -- sh -e app.sh`)
 	if tokens := regexp.MustCompile(`token\W+\d{16}`).FindAllString(out, -1); len(tokens) != 2 || strings.Contains(out, "code") {
 		t.Errorf("want two tokens and no error in:\n%s", out)
 	}

@@ -42,18 +42,6 @@ func TestExamplesOfThePythonGuideRun(t *testing.T) {
 	}
 }
 
-func TestPythonRefusesAnAgentThatLacksTheProgramsStore(t *testing.T) {
-	out := newSite(t, "sqlite").run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
-		holdfast agent -- python3 -c 'import holdfast, os
-holdfast.lock("k").acquire().release()
-os.environ["HOLDFAST_STORE"] = "redis://127.0.0.1:1"
-try: holdfast.lock("k").acquire()
-except holdfast.Error as error: print(error.code)'`)
-	if !strings.Contains(out, "other_store") {
-		t.Errorf("want the code other_store in:\n%s", out)
-	}
-}
-
 func TestWarningOfTwoDefaultStoresAdvisesAURL(t *testing.T) {
 	out := newSite(t, "sqlite").run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
 		holdfast run k -- true

@@ -45,6 +45,7 @@ const rootExamples = `  # Wait for the lock and then run, or run only if the loc
   holdfast run --store redis://redis.example --limit 4 builds -- make
 
   # Run each job of a crontab on one replica, or a service on one leader.
+  export HOLDFAST_STORE=redis://redis.example
   holdfast cron shop crontab
   holdfast elect scheduler -- ./scheduler
 
