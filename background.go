@@ -16,9 +16,9 @@ import (
 //
 // A holder that does wait for such a call waits for itself, and no deadlock is reported.
 //
-// The client warns of a reentrant call whose context comes from context.WithoutCancel. If the
-// holder waits for that call, as for a clean-up, the call is safe; pass [Lease.Context] to avoid
-// the warning.
+// A context from context.WithoutCancel still carries the leases. A call with it cannot share a
+// mutex or a writer's lock, and returns [ErrDeadlock]. If the holder waits for that call, as for a
+// clean-up, pass [Lease.Context].
 func WithoutLeases(parent context.Context) context.Context {
 	return leaselessContext{context.WithoutCancel(parent)}
 }
@@ -36,22 +36,30 @@ func (c leaselessContext) Value(key any) any {
 // outlasts reports whether context.WithoutCancel lies between ctx and the context of l, which
 // ctx carries. Work under ctx may then go on after its holder has finished.
 func outlasts(ctx context.Context, l *Lease) bool {
-	for ; ctx != nil; ctx = parentOf(ctx) {
-		// The result of a Context method has a WithoutCancel of ours above it.
+	for ctx != nil {
+		next := parentOf(ctx)
+		// The result of a Context method has a WithoutCancel of ours above it, which is skipped.
 		switch c := ctx.(type) {
 		case *leaseContext:
-			if c.lease == l || c == c.lease.ctx.Load() {
+			if c.lease == l {
 				return false
 			}
+			if c == c.lease.ctx.Load() {
+				next = c.lease.values
+			}
 		case *multiContext:
-			if c.lease.Lease(l.Name()) == l || c == c.lease.ctx.Load() {
+			if c.lease.Lease(l.Name()) == l {
 				return false
+			}
+			if c == c.lease.ctx.Load() {
+				next = c.lease.values
 			}
 		default:
 			if ctx.Done() == nil { // A context with two parents may have led the walk away from l.
 				return l.client.leaseFrom(ctx, l.Name()) != nil
 			}
 		}
+		ctx = next
 	}
 	return false
 }

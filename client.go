@@ -25,8 +25,6 @@ type Client struct {
 	profile driver.Profile
 	id      string
 	opts    Options // with defaults applied
-
-	mistakes *mistakeLog // a pointer, so that a Client may be copied
 }
 
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid
@@ -37,11 +35,11 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	if err != nil {
 		return nil, wrap("new client", "", err)
 	}
-	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts, mistakes: new(mistakeLog)}
+	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts}
 	if opts.Agent.hasCalls() {
 		c.id = ownerid.NewAgentID()
 	}
-	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout, Warn: c.reportEngineMistake}
+	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout}
 	if c.observed() {
 		cfg.Observer = c.emitEngineEvent
 	}

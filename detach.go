@@ -79,7 +79,7 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 	if err != nil {
 		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
 	}
-	l := c.newLease(handle.Values(), handle)
+	l := c.newLease(ctx, handle)
 	adoption.Set(&l.adoptionMark)
 	if c.observed() {
 		c.emit(ctx, Event{Kind: Requested, Name: l.Name(), LockKind: l.Kind()})

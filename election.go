@@ -209,7 +209,7 @@ func (c *Client) putLeader(ctx context.Context, h *engine.Handle, r, stored reco
 // if the store has lost it.
 const republishInterval = 30 * time.Second
 
-// keepPublished takes the handle rather than the lease, so that a leaked lease is collected.
+// keepPublished takes the handle rather than the lease, so that a dropped lease is reported.
 func (c *Client) keepPublished(h *engine.Handle, r record.Record, released <-chan error) {
 	leading, cancel := context.WithCancelCause(context.Background())
 	h.CancelAtEnd(leading, cancel)

@@ -21,9 +21,8 @@ import (
 // stays held until Unlock or its expiry, which gives the holder time to stop, unless
 // the store lost the lock or an operator freed it.
 //
-// A lease that is garbage collected without Unlock ends too, and its lock expires. Keep
-// a reference to the lease or its context; a Done channel is not enough. The client warns
-// of such a lease unless NoRenew is set; see Options.Observer.
+// A lease that the program drops stays renewed, as a [sync.Mutex] stays locked. A program that
+// locks for its whole life therefore need not keep the lease.
 //
 // The nil lease that a failed call returns holds nothing. Its contexts are canceled, its
 // errors match [ErrNotHeld], and its other methods return zero values.
@@ -31,7 +30,7 @@ type Lease struct {
 	client  *Client
 	handle  *engine.Handle
 	cleanup runtime.Cleanup
-	values  context.Context
+	values  context.Context              // the context given to Lock, whose cancellation does not apply
 	ctx     atomic.Pointer[leaseContext] // created on first use
 
 	released chan<- error // gets the result of a leader's first Unlock; nil for other leases
@@ -43,10 +42,12 @@ type Lease struct {
 // adoptionMark keeps the name of the embedded field unexported.
 type adoptionMark = adoption.Mark
 
-// newLease wraps h. The lease's context inherits from values, which is never canceled.
-func (c *Client) newLease(values context.Context, h *engine.Handle) *Lease {
-	l := &Lease{client: c, handle: h, values: values}
-	l.cleanup = runtime.AddCleanup(l, (*engine.Handle).MarkLeaked, h)
+// newLease wraps h. The lease's context has the values of ctx.
+func (c *Client) newLease(ctx context.Context, h *engine.Handle) *Lease {
+	l := &Lease{client: c, handle: h, values: ctx}
+	if c.observed() {
+		l.cleanup = runtime.AddCleanup(l, (*engine.Handle).MarkLeaked, h)
+	}
 	return l
 }
 
@@ -105,7 +106,7 @@ func (l *Lease) Context() context.Context {
 		return l.Bind(context.Background())
 	}
 	if l.ctx.Load() == nil {
-		l.ctx.CompareAndSwap(nil, l.newContext(l.values))
+		l.ctx.CompareAndSwap(nil, l.newContext(context.WithoutCancel(l.values)))
 	}
 	return l.ctx.Load()
 }
@@ -119,7 +120,7 @@ func (l *Lease) Bind(parent context.Context) context.Context {
 		return ctx
 	}
 	if c, ok := parent.(*leaseContext); ok && c.lease == l {
-		return c // through a child, the engine would keep a leaked lease reachable
+		return c // through a child, the engine would keep a dropped lease from being reported
 	}
 	return l.newContext(parent)
 }

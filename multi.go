@@ -141,7 +141,7 @@ func (m *Multi) check(ctx context.Context) error {
 		mutex := m.mutex(name)
 		_, err := mutex.holdConfig()
 		if outer := mutex.outerLease(ctx); err == nil && outer != nil {
-			err = mutex.checkReentry(outer)
+			err = mutex.checkReentry(ctx, outer)
 		}
 		if err != nil {
 			return wrap("lock", name, err)
@@ -155,7 +155,7 @@ func (m *Multi) check(ctx context.Context) error {
 func (m *Multi) acquireAll(
 	ctx context.Context, acquire func(context.Context, engine.Key, engine.HoldConfig) (*engine.Handle, error),
 ) (_ *MultiLease, lost bool, err error) {
-	l := &MultiLease{values: context.WithoutCancel(ctx)}
+	l := &MultiLease{values: ctx}
 	wait, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	for _, name := range m.names {

@@ -17,8 +17,8 @@ import (
 // name, and ends as soon as any of those does. The other locks then stay held until Unlock.
 // It is safe for concurrent use. Like a nil Lease, a nil MultiLease holds nothing.
 type MultiLease struct {
-	leases []*Lease // sorted by name
-	values context.Context
+	leases []*Lease                     // sorted by name
+	values context.Context              // as in Lease
 	ctx    atomic.Pointer[multiContext] // created on first use
 }
 
@@ -79,7 +79,7 @@ func (l *MultiLease) Context() context.Context {
 		return l.Bind(context.Background())
 	}
 	if l.ctx.Load() == nil {
-		l.ctx.CompareAndSwap(nil, l.newContext(l.values))
+		l.ctx.CompareAndSwap(nil, l.newContext(context.WithoutCancel(l.values)))
 	}
 	return l.ctx.Load()
 }
@@ -91,7 +91,7 @@ func (l *MultiLease) Bind(parent context.Context) context.Context {
 		return (*Lease)(nil).Bind(parent)
 	}
 	if c, ok := parent.(*multiContext); ok && c.lease == l {
-		return c // through a child, the engine would keep a leaked lease reachable
+		return c // through a child, the engine would keep a dropped lease from being reported
 	}
 	return l.newContext(parent)
 }

@@ -53,7 +53,6 @@ func (m *Mutex) Name() string {
 //     failing or has never replied; see MutexOptions.Patience.
 //
 // After an error the caller holds nothing. A late grant is released in the background.
-// Keep the lease until you unlock it, because one that is garbage collected is not renewed.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		limits := m.opts.waitLimits()
@@ -139,7 +138,7 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 		err = explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)
 		return nil, false, m.explainOwnHold(err)
 	}
-	return c.newLease(h.Values(), h), false, nil
+	return c.newLease(ctx, h), false, nil
 }
 
 // explainOwnHold notes in a HeldError that the holder is the caller's own client, and so may be
@@ -190,8 +189,21 @@ func (m *Mutex) outerLease(ctx context.Context) *Lease {
 	return nil
 }
 
-// checkReentry returns an error unless a call may share the hold of outer.
-func (m *Mutex) checkReentry(outer *Lease) error {
+// checkReentry returns an error unless a call with ctx may share the hold of outer.
+func (m *Mutex) checkReentry(ctx context.Context, outer *Lease) error {
+	if err := m.checkNesting(outer); err != nil {
+		return err
+	}
+	// Waiting instead would hang a holder that waits for its own clean-up.
+	if outer.handle.Kind() != driver.Read && outlasts(ctx, outer) {
+		return selfDeadlock(outer, "this context holds it through context.WithoutCancel, so the call may run beside the holder; "+
+			"pass Lease.Context if the holder waits for the call, "+backgroundRemedy)
+	}
+	return nil
+}
+
+// checkNesting returns an error unless the lock's kind and options allow a call inside outer.
+func (m *Mutex) checkNesting(outer *Lease) error {
 	switch {
 	case m.kind == driver.Read:
 		// A reader needs no option. It excludes no other reader, and a request of its own
@@ -218,18 +230,12 @@ func selfDeadlock(outer *Lease, reason string) error {
 
 // reenter returns another lease on the hold of outer, if the options allow it.
 func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
-	if err := m.checkReentry(outer); err != nil {
+	if err := m.checkReentry(ctx, outer); err != nil {
 		return nil, err
 	}
 	h, err := outer.handle.Reenter(m.kind)
 	if err != nil {
 		return nil, err
 	}
-	l := m.client.newLease(context.WithoutCancel(ctx), h)
-	if outer.handle.Kind() != driver.Read && outlasts(ctx, outer) {
-		m.client.reportMistake(ctx, sharedHold, Event{
-			Kind: Misused, Name: m.name, LockKind: outer.Kind(), Owner: h.Record().Owner, Token: l.Token(), Err: errSharedHold,
-		})
-	}
-	return l, nil
+	return m.client.newLease(ctx, h), nil
 }

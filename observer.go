@@ -30,7 +30,7 @@ type Event struct {
 	// Nested marks an Acquired whose lease shares the hold of an outer lease.
 	Nested bool
 
-	// Ends marks the event that ends a hold: the first of Released, Lost and Leaked. Each
+	// Ends marks the event that ends a hold: the first of Released and Lost. Each
 	// Acquired that is not Nested has exactly one.
 	Ends bool
 
@@ -59,7 +59,7 @@ const (
 	RenewalFailed                         // a renewal failed; it is retried unless NoRenew is set
 	Lost                                  // a lease ended before Unlock; Err is the cause
 	GivenBack                             // an unused grant was released in the background
-	Leaked                                // a lease was garbage collected without Unlock; renewal stops
+	Leaked                                // a hint: a lease was garbage collected without Unlock, and stays renewed
 	StoodBack                             // this client delays its requests so that others get a turn
 	SubscriptionUp                        // notifications from the store work again
 	SubscriptionDown                      // notifications from the store failed; waiters poll
@@ -67,13 +67,12 @@ const (
 	Requested                             // for monitors only: a call began; one Acquired or Waited follows
 	StandingBy                            // a call of a Once has begun to wait for another client's attempt
 	StayingOut                            // the store lost a lock that this client waited for; Err is a HeldError with Erased
-	Misused                               // the program made the mistake that Err explains; each sort at most once a minute
 )
 
 var eventNames = [...]string{
 	"unknown", "acquired", "acquire failed", "waited", "released", "renewed late", "renewal failed",
 	"lost", "given back", "leaked", "stood back", "subscription up", "subscription down", "deadlocked", "requested",
-	"standing by", "staying out", "misused",
+	"standing by", "staying out",
 }
 
 // String returns the event's name in lower case.

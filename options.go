@@ -35,9 +35,6 @@ type Options struct {
 
 	// Observer receives the client's events. It is called synchronously from several
 	// goroutines. It must not block or call the client.
-	//
-	// A client with neither an Observer nor Monitors logs only the program's own mistakes, such
-	// as a dropped lease. It logs each sort once, as a warning of [log/slog.Default].
 	Observer func(context.Context, Event)
 
 	// Monitors receive the events after Observer, in order and under the same rules.
@@ -112,8 +109,8 @@ type MutexOptions struct {
 	//
 	// The holder is the context, and not the goroutine. A nested call therefore needs the
 	// context of Do or of [Lease.Context], and waits for its own caller with any other.
-	// Goroutines that share such a context do not exclude each other, even after
-	// context.WithoutCancel. Start them with [WithoutLeases].
+	// Goroutines that share such a context do not exclude each other, so start them with
+	// [WithoutLeases]. A call through context.WithoutCancel returns ErrDeadlock.
 	Reentrant bool
 
 	// Fair grants the lock to fair calls in the order in which they reach the store, across

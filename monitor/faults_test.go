@@ -42,7 +42,7 @@ func TestLosses(t *testing.T) {
 	}
 }
 
-func TestLeak(t *testing.T) {
+func TestDroppedLeaseIsCountedAndStaysHeld(t *testing.T) {
 	run(t, nil, func(e *env) {
 		e.lock("a", nil)
 		runtime.GC()
@@ -52,8 +52,8 @@ func TestLeak(t *testing.T) {
 			runtime.Gosched()
 		}
 		time.Sleep(time.Minute)
-		e.expect(samples{"wait acquired": 1, "hold": 1, "losses leaked": 1})
-		e.expectLog("ERROR lost leaked")
+		e.expect(samples{"wait acquired": 1, "locks_held": 1, "leaks": 1})
+		e.expectLog("WARN leaked")
 	})
 }
 
@@ -122,16 +122,5 @@ func TestDeadlock(t *testing.T) {
 		e.check(errors.Join(a.Unlock(), b.Unlock()))
 		e.expect(samples{"wait acquired": 1, "wait canceled": 1, "hold": 1, "deadlocks": 1})
 		e.expectLog("ERROR deadlocked")
-	})
-}
-
-func TestMistakeIsCountedAndLogged(t *testing.T) {
-	run(t, nil, func(e *env) {
-		options := &holdfast.MutexOptions{Reentrant: true}
-		outer := e.lock("a", options)
-		inner := e.lease(e.c.Mutex("a", options).Lock(context.WithoutCancel(outer.Context())))
-		e.check(errors.Join(inner.Unlock(), outer.Unlock()))
-		e.expect(samples{"wait acquired": 2, "hold": 1, "misuses": 1})
-		e.expectLog("WARN misused")
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 type requestID struct{}
@@ -78,7 +77,7 @@ func TestBackgroundWorkWithoutLeasesWaitsForItsStarter(t *testing.T) {
 					n = read + 1
 				}))
 				e.noErr(<-done)
-				if reports := append(c.events.of(holdfast.Misused), c.events.of(holdfast.Deadlocked)...); n != 2 || len(reports) > 0 {
+				if reports := c.events.of(holdfast.Deadlocked); n != 2 || len(reports) > 0 {
 					e.Errorf("two increments added %d, with the reports %+v", n, reports)
 				}
 			})
@@ -86,7 +85,7 @@ func TestBackgroundWorkWithoutLeasesWaitsForItsStarter(t *testing.T) {
 	}
 }
 
-func TestSharingALockThroughWithoutCancelIsReported(t *testing.T) {
+func TestSharingALockThroughWithoutCancelIsRefused(t *testing.T) {
 	wrapped := func(e *env, ctx context.Context) context.Context {
 		ctx, cancel := context.WithTimeout(context.WithValue(ctx, requestID{}, unprintable{}), time.Minute)
 		e.Cleanup(cancel)
@@ -99,50 +98,59 @@ func TestSharingALockThroughWithoutCancelIsReported(t *testing.T) {
 		return l
 	}
 	type derivation func(e *env, c *client, ctx context.Context, l *holdfast.Lease) context.Context
-	check := func(name string, reports int, derive derivation) {
+	check := func(name string, refused bool, derive derivation) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(e *env) {
 				c := e.open(nil)
 				m := c.Mutex("k", reentrantOptions)
-				e.noErr(m.Do(context.WithoutCancel(e.Context()), func(ctx context.Context, l *holdfast.Lease) error {
+				err := m.Do(context.WithoutCancel(e.Context()), func(ctx context.Context, l *holdfast.Lease) error {
 					return m.Do(derive(e, c, ctx, l), noop)
-				}))
-				events := c.events.of(holdfast.Misused)
-				if len(events) != reports {
-					e.Fatalf("the observer got %+v, want %d events", events, reports)
+				})
+				if !refused {
+					e.noErr(err)
+					return
 				}
-				for _, event := range events {
-					e.wantMessage(event.Err, "holdfast.WithoutLeases")
-				}
+				e.wantErr(err, holdfast.ErrDeadlock)
+				e.wantMessage(err, "holdfast.WithoutLeases")
+				e.wantMessage(err, "Lease.Context")
 			})
 		})
 	}
-	check("directly", 1, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+	check("directly", true, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		return context.WithoutCancel(ctx)
 	})
-	check("below other contexts", 1, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+	check("below other contexts", true, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		return wrapped(e, context.WithoutCancel(ctx))
 	})
-	check("below another lock", 1, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+	check("below another lock", true, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		ctx = context.WithoutCancel(ctx)
 		return other(e, c, ctx).Bind(ctx)
 	})
-	check("not in a nested call", 0, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
-		return wrapped(e, ctx)
+	check("above another lease's context", true, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return other(e, c, context.WithoutCancel(ctx)).Context()
 	})
-	check("not in a merged context", 0, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
-		return mergedContext{context.Background(), ctx}
-	})
-	check("not with the lease's context", 0, func(_ *env, _ *client, _ context.Context, l *holdfast.Lease) context.Context {
+	check("above a Multi's context", true, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		l, err := c.Multi([]string{"a", "b"}, nil).Lock(context.WithoutCancel(ctx))
+		e.noErr(err)
+		e.Cleanup(func() { l.Unlock() })
 		return l.Context()
 	})
-	check("not after Bind", 0, func(_ *env, _ *client, ctx context.Context, l *holdfast.Lease) context.Context {
+	check("not in a nested call", false, func(e *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return wrapped(e, ctx)
+	})
+	check("not in a merged context", false, func(_ *env, _ *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+		return mergedContext{context.Background(), ctx}
+	})
+	check("not with the lease's context", false, func(_ *env, _ *client, _ context.Context, l *holdfast.Lease) context.Context {
+		return l.Context()
+	})
+	check("not after Bind", false, func(_ *env, _ *client, ctx context.Context, l *holdfast.Lease) context.Context {
 		return l.Bind(context.WithoutCancel(ctx))
 	})
-	check("not with an inner lease's context", 0, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+	check("not with an inner lease's context", false, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		return other(e, c, ctx).Context()
 	})
-	check("not with an inner Multi's context", 0, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
+	check("not with an inner Multi's context", false, func(e *env, c *client, ctx context.Context, _ *holdfast.Lease) context.Context {
 		l, err := c.Multi([]string{"a", "b"}, nil).Lock(ctx)
 		e.noErr(err)
 		e.Cleanup(func() { l.Unlock() })
@@ -163,36 +171,26 @@ func TestPermitsTellBackgroundWorkThroughOtherLibrariesContexts(t *testing.T) {
 	})
 }
 
-func TestBackgroundReaderIsReportedOnlyBesideAWriter(t *testing.T) {
+func TestBackgroundReaderIsRefusedOnlyBesideAWriter(t *testing.T) {
 	inBubble(t, func(e *env) {
-		c := e.open(nil)
-		m := c.RWMutex("k", nil)
+		m := e.open(nil).RWMutex("k", nil)
 		read := func(ctx context.Context, _ *holdfast.Lease) error { return m.RDo(context.WithoutCancel(ctx), noop) }
 		e.noErr(m.RDo(e.Context(), read))
-		beside := len(c.events.of(holdfast.Misused))
-		e.noErr(m.Do(e.Context(), read))
-		if all := len(c.events.of(holdfast.Misused)); beside != 0 || all != 1 {
-			e.Errorf("%d reports beside a reader and %d beside a writer, want 0 and 1", beside, all-beside)
-		}
+		e.wantErr(m.Do(e.Context(), read), holdfast.ErrDeadlock)
+		e.wantErr(m.Do(e.Context(), func(ctx context.Context, _ *holdfast.Lease) error { return m.RDo(ctx, read) }), holdfast.ErrDeadlock)
 	})
 }
 
-func TestRepeatedMistakeIsLoggedOnceAndObservedOnceAMinute(t *testing.T) {
+func TestBackgroundMultiIsRefusedBeforeItTakesAnyName(t *testing.T) {
 	inBubble(t, func(e *env) {
-		ctx, log := testutil.CaptureLog(e.Context())
-		observed := e.open(nil)
-		for _, c := range []*client{observed, e.openUnobserved()} {
-			m := c.Multi([]string{"k"}, &holdfast.MultiOptions{Reentrant: true})
-			for range 150 {
-				e.noErr(m.Do(ctx, func(ctx context.Context, _ *holdfast.MultiLease) error {
-					return m.Do(context.WithoutCancel(ctx), func(context.Context, *holdfast.MultiLease) error { return nil })
-				}))
-				time.Sleep(time.Second)
-			}
-		}
-		e.wantWarnings(log, "context.WithoutCancel")
-		if n := len(observed.events.of(holdfast.Misused)); n != 3 {
-			e.Errorf("%d events in 150 s, want 3", n)
+		c := e.open(nil)
+		e.noErr(c.Do(e.Context(), "k", func(ctx context.Context, _ *holdfast.Lease) error {
+			_, err := c.Multi([]string{"j", "k"}, &holdfast.MultiOptions{Reentrant: true}).Lock(context.WithoutCancel(ctx))
+			e.wantErr(err, holdfast.ErrDeadlock)
+			return nil
+		}))
+		if acquired := c.events.of(holdfast.Acquired); len(acquired) != 1 {
+			e.Errorf("the client acquired %+v, want only the outer lock", acquired)
 		}
 	})
 }

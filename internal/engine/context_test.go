@@ -143,7 +143,7 @@ func TestFromContext(t *testing.T) {
 		find(inner.Context(), "outer", outer)
 		find(outer.Context(), "inner", nil)
 
-		again, err := a.Mutex("outer", &holdfast.MutexOptions{Reentrant: true}).Lock(ctx)
+		again, err := a.Mutex("outer", &holdfast.MutexOptions{Reentrant: true}).Lock(outer.Bind(ctx))
 		if err != nil {
 			t.Fatal(err)
 		}

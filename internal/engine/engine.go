@@ -27,10 +27,6 @@ type Config struct {
 	ClientID string
 	Timeout  time.Duration                // limit for one request
 	Observer func(context.Context, Event) // may be nil
-
-	// Warn receives the events that show a mistake of the program, even without an Observer. It
-	// gets Leaked only if the hold was being renewed. It may be nil.
-	Warn func(context.Context, Event)
 }
 
 // Engine manages the locks of one client in one store.
@@ -44,7 +40,6 @@ type Engine struct {
 	clientID string
 	timeout  time.Duration
 	observer func(context.Context, Event)
-	onWarn   func(context.Context, Event)
 	clock    clock.Clock
 
 	tasks   *taskGroup
@@ -82,7 +77,6 @@ func New(s driver.Store, cfg Config) *Engine {
 		clientID: cfg.ClientID,
 		timeout:  cfg.Timeout,
 		observer: cfg.Observer,
-		onWarn:   cfg.Warn,
 		tasks:    newTaskGroup(),
 		holds:    holdSet{all: make(map[string]*hold)},
 		floors:   newTokenFloors(s),

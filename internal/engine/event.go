@@ -45,13 +45,6 @@ func (e *Engine) emit(ctx context.Context, ev Event) {
 	}
 }
 
-// warn calls Config.Warn. The caller must not hold a mutex.
-func (e *Engine) warn(ctx context.Context, ev Event) {
-	if e.onWarn != nil {
-		e.onWarn(ctx, ev)
-	}
-}
-
 func (h *hold) emit(kind EventKind, err error) {
 	if h.engine.observer == nil {
 		return
@@ -68,15 +61,9 @@ func (h *hold) emitLaterLocked(kind EventKind, err error) callbacks {
 	return callbacks{func() { h.engine.emit(values, ev) }}
 }
 
-// warnLaterLocked is like emitLaterLocked, for Config.Warn.
-func (h *hold) warnLaterLocked(kind EventKind, err error) callbacks {
-	values, ev := h.values, h.eventLocked(kind, err)
-	return callbacks{func() { h.engine.warn(values, ev) }}
-}
-
 // eventLocked returns an event that the caller must emit.
 func (h *hold) eventLocked(kind EventKind, err error) Event {
-	ends := !h.turn.reportedEnd && (kind == Released || kind == Lost || kind == Leaked)
+	ends := !h.turn.reportedEnd && (kind == Released || kind == Lost)
 	h.turn.reportedEnd = h.turn.reportedEnd || ends
 	held := h.engine.clock.Now().Sub(h.granted)
 	if !h.turn.limited { // otherwise this is the only turn, and start is that of MaxHold

@@ -13,11 +13,11 @@ import (
 )
 
 // Handle is one caller's reference to a hold, and the state behind a holdfast.Lease.
-// It must not point to the Lease, so that a leaked Lease can be garbage collected.
+// It must not point to the Lease, or a dropped Lease would never be reported.
 type Handle struct {
 	hold   *hold
 	token  int64
-	leaked atomic.Bool
+	leaked atomic.Bool // the event Leaked is due
 
 	// The fields below are guarded by hold.mu.
 	kind     driver.Kind // differs from the hold's after a downgrade or a nested call
@@ -106,10 +106,6 @@ func (hd *Handle) Config() HoldConfig { return *hd.hold.cfg }
 
 // StopTime returns the time that the holder has to stop after the deadline.
 func (hd *Handle) StopTime() time.Duration { return hd.hold.timing().StopTime }
-
-// Values returns the context that the hold was acquired with, without its cancellation.
-// It must not be called after Unlock.
-func (hd *Handle) Values() context.Context { return hd.hold.values }
 
 // HeldError returns an error that names this handle as the holder.
 func (hd *Handle) HeldError(cause error) *HeldError {

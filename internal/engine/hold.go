@@ -17,8 +17,8 @@ import (
 //
 // A hold ends at its deadline or at MaxHold, when the store reports it lost or revoked,
 // and on Close or Unlock. Only Unlock releases it, because the holder may still be
-// working. Without Unlock the lock expires. Unlock may instead pass a hold that has not
-// ended to another caller; see handoff.go.
+// working. Without Unlock the lock of an ended hold expires. Unlock may instead pass a hold
+// that has not ended to another caller; see handoff.go.
 type hold struct {
 	// These fields do not change once another goroutine can see the hold, except that
 	// a refill sets record.Token, under mu and while the hold has no handles.
@@ -42,7 +42,6 @@ type hold struct {
 	cause          error      // why the hold ended; nil while it is held
 	handles        []*Handle  // the handles that are not unlocked yet
 	handleBuf      [1]*Handle // saves an allocation for handles
-	leaked         bool       // every handle's lease was garbage collected
 	lossUnreported bool       // the Lost event has yet to be emitted
 	untracked      bool       // the engine no longer renews the hold or waits for it
 	downgrade      downgradePhase
@@ -121,7 +120,7 @@ func (h *hold) endLocked(cause error) callbacks {
 	for _, hd := range h.handles {
 		after = append(after, hd.endLocked(cause)...)
 	}
-	h.lossUnreported = h.release.phase == releaseNotSent && !h.leaked && len(h.handles) > 0
+	h.lossUnreported = h.release.phase == releaseNotSent && len(h.handles) > 0
 	return after
 }
 
@@ -134,23 +133,15 @@ func (h *hold) reportLossLocked() callbacks {
 	return h.emitLaterLocked(Lost, h.cause)
 }
 
-// checkLeaksLocked ends the handles whose leases were garbage collected. A goroutine
-// may still wait on their Done channels, and their contexts may keep an outer lease
-// reachable. Once all handles have leaked, the hold is no longer renewed.
-func (h *hold) checkLeaksLocked() (after callbacks) {
-	all := len(h.handles) > 0
-	for _, hd := range h.handles {
-		if hd.leaked.Load() {
-			after = append(after, hd.endLocked(errLeaked)...)
-		} else {
-			all = false
-		}
+// reportLeaksLocked returns the callbacks that emit Leaked, once for each lease that was garbage
+// collected. A hold that is not renewed ends by itself, and so needs no report.
+func (h *hold) reportLeaksLocked() (after callbacks) {
+	if h.cause != nil || h.cfg.NoRenew {
+		return nil
 	}
-	if all && !h.leaked {
-		h.leaked = true
-		after = append(after, h.emitLaterLocked(Leaked, nil)...)
-		if h.cause == nil && !h.cfg.NoRenew {
-			after = append(after, h.warnLaterLocked(Leaked, nil)...)
+	for _, hd := range h.handles {
+		if hd.leaked.CompareAndSwap(true, false) {
+			after = append(after, h.emitLaterLocked(Leaked, nil)...)
 		}
 	}
 	return after

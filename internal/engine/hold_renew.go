@@ -59,7 +59,7 @@ func (h *hold) scheduleLocked(now time.Time) {
 // nextRenewalLocked returns when to send the next renewal, if there is to be one.
 func (h *hold) nextRenewalLocked() (time.Time, bool) {
 	switch {
-	case h.cause != nil || h.leaked || h.renewal.inFlight:
+	case h.cause != nil || h.renewal.inFlight:
 		return time.Time{}, false
 	case len(h.renewal.extensions) > 0 && h.renewal.overdue == nil:
 		return h.renewal.extensions[0].notBefore, true
@@ -85,8 +85,8 @@ func (h *hold) suspendPoll() time.Duration {
 // a renewal is due within window, in which case the caller must send one.
 func (h *hold) onTimer(now time.Time, window time.Duration) bool {
 	h.mu.Lock()
-	after := h.checkLeaksLocked()
-	after = append(after, h.endIfDueLocked(now)...)
+	after := h.endIfDueLocked(now)
+	after = append(after, h.reportLeaksLocked()...)
 	after = append(after, h.reportLossLocked()...)
 	pastDeadline := !now.Before(h.validity.deadline)
 	due, ok := h.nextRenewalLocked()

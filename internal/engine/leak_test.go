@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"runtime/metrics"
 	"testing"
@@ -83,60 +84,93 @@ func (x *leakTest) free(name string) bool {
 	return err == nil && l.Unlock() == nil
 }
 
-// Binding a lease to its own context does not keep the lease reachable.
-func TestForgottenWithItsContext(t *testing.T) {
-	runLeakTest(t, func(t *testing.T, x *leakTest) {
-		l := x.lock(t.Context(), "k")
-		l.Bind(l.Context())
-		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
-	})
+// A program that locks for its whole life may keep only a Done channel.
+func TestDroppedLeaseStaysHeld(t *testing.T) {
+	type lockFunc func(context.Context, *holdfast.Client) (done <-chan struct{}, err error)
+	doneOf := func(l interface{ Context() context.Context }, err error) (<-chan struct{}, error) {
+		if err != nil {
+			return nil, err
+		}
+		return l.Context().Done(), nil
+	}
+	for name, lock := range map[string]lockFunc{
+		"mutex": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.Mutex("k", nil).Lock(ctx))
+		},
+		"reader": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.RWMutex("k", nil).RLock(ctx))
+		},
+		"permit": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.Semaphore("k", 1, nil).Acquire(ctx, 1))
+		},
+		"multi": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.Multi([]string{"j", "k"}, nil).Lock(ctx))
+		},
+		"term": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.Election("k", nil).Campaign(ctx, "address"))
+		},
+		"run": func(ctx context.Context, c *holdfast.Client) (<-chan struct{}, error) {
+			return doneOf(c.Once("k", time.Hour, nil).Start(ctx))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(e *env) {
+				c := e.open(nil)
+				done, err := lock(e.Context(), c.Client)
+				e.noErr(err)
+				for range 3 {
+					collectGarbage()
+					time.Sleep(time.Minute)
+				}
+				select {
+				case <-done:
+					e.Fatal("the lease has ended")
+				default:
+				}
+				_, err = c.Holder(e.Context(), "k")
+				e.noErr(err)
+
+				c.Close(e.Context())
+				<-done
+			})
+		})
+	}
 }
 
-// A lease that becomes unreachable without Unlock is no longer renewed.
-func TestForgottenLease(t *testing.T) {
+func TestDroppedLeaseIsReportedOnceAndEndsAtMaxHold(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
-		token := x.lock(t.Context(), "k").Token()
+		l, err := x.c.Mutex("k", &holdfast.MutexOptions{TTL: shortTTL, MaxHold: time.Minute}).Lock(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		token := l.Token()
+		l.Bind(l.Context()) // must not keep the lease reachable
 		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
-		x.collectUntil("free", func() bool { return x.free("k") })
-		if ev := x.events.of(holdfast.Leaked)[0]; ev.Name != "k" || ev.Token != token || ev.Held <= 0 {
+		if ev := x.events.of(holdfast.Leaked)[0]; ev.Name != "k" || ev.Token != token || ev.Held <= 0 || ev.Ends {
 			t.Errorf("unexpected Leaked event %+v", ev)
 		}
-		if es := x.events.of(holdfast.Lost); len(es) > 0 {
-			t.Errorf("unexpected Lost events %v", es)
+		time.Sleep(time.Minute + shortTTL)
+		lost := x.events.of(holdfast.Lost)
+		if len(lost) != 1 || !lost[0].Ends || !errors.Is(lost[0].Err, holdfast.ErrMaxHold) {
+			t.Errorf("got the Lost events %+v, want one for MaxHold that ends the hold", lost)
+		}
+		if n, free := x.leaked(), x.free("k"); n != 1 || !free {
+			t.Errorf("got %d Leaked events and free = %t, want 1 and true", n, free)
 		}
 	})
 }
 
-// A reentrant hold is reported as leaked once all its leases are unreachable,
-// although the inner lease's context refers to the outer lease.
-func TestForgottenReentry(t *testing.T) {
-	runLeakTest(t, func(t *testing.T, x *leakTest) {
-		func() {
-			outer := x.lock(t.Context(), "k")
-			inner := x.lock(outer.Context(), "k")
-			if inner.Token() != outer.Token() {
-				t.Error("the nested acquire got a different hold")
-			}
-		}()
-		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
-		x.collectUntil("free", func() bool { return x.free("k") })
-	})
-}
-
-// One reachable lease is enough to keep a reentrant hold renewed.
-func TestHalfForgottenReentry(t *testing.T) {
+func TestDroppedInnerLeaseKeepsTheLock(t *testing.T) {
 	runLeakTest(t, func(t *testing.T, x *leakTest) {
 		outer := x.lock(t.Context(), "k")
 		x.lock(outer.Context(), "k")
-		x.waitRenewed()
-		if err := outer.Check(); err != nil || x.leaked() > 0 {
-			t.Errorf("Check = %v with %d Leaked events, want nil and 0", err, x.leaked())
-		}
+		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 })
 		if err := outer.Unlock(); err != nil {
 			t.Error(err)
 		}
-		x.collectUntil("leak reported", func() bool { return x.leaked() == 1 }) // the inner level
-		x.collectUntil("free", func() bool { return x.free("k") })
+		if time.Sleep(time.Minute); x.free("k") {
+			t.Error("the lock is free")
+		}
 	})
 }
 
@@ -180,25 +214,17 @@ func TestUnlockedLeaseIsNotLeaked(t *testing.T) {
 	})
 }
 
-// A lease's Done channel is closed even if the caller kept only the channel.
-func TestDoneOfForgottenLease(t *testing.T) {
-	for name, noRenew := range map[string]bool{"renewed": false, "not renewed": true} {
-		t.Run(name, func(t *testing.T) {
-			runLeakTest(t, func(t *testing.T, x *leakTest) {
-				l, err := x.c.Mutex("k", &holdfast.MutexOptions{TTL: shortTTL, NoRenew: noRenew}).Lock(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
-				done := l.Context().Done()
-				x.collectUntil("done", func() bool {
-					select {
-					case <-done:
-						return true
-					default:
-						return false
-					}
-				})
-			})
-		})
-	}
+// A lease without renewals is dropped on purpose, as for a cool-down.
+func TestDroppedLeaseWithNoRenewLastsForItsTTL(t *testing.T) {
+	runLeakTest(t, func(t *testing.T, x *leakTest) {
+		l, err := x.c.Mutex("k", &holdfast.MutexOptions{TTL: shortTTL, NoRenew: true}).Lock(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		done, deadline := l.Context().Done(), l.Deadline()
+		collectGarbage()
+		if <-done; !time.Now().Equal(deadline) || x.leaked() > 0 {
+			t.Errorf("the lease ended at %v with %d Leaked events, want %v and none", time.Now(), x.leaked(), deadline)
+		}
+	})
 }

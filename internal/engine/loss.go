@@ -17,10 +17,7 @@ type LostError struct{ reason error }
 func (e *LostError) Error() string   { return lockerr.ErrLost.Error() + ": " + e.reason.Error() }
 func (e *LostError) Unwrap() []error { return []error{lockerr.ErrLost, e.reason} }
 
-var (
-	errLeaked = &LostError{errors.New("the lease was garbage collected without Unlock")}
-	errGone   = &LostError{lockerr.Matching(errors.New("the store no longer has this hold; it was removed or overwritten, or the data was flushed or lost"), driver.ErrGone)}
-)
+var errGone = &LostError{lockerr.Matching(errors.New("the store no longer has this hold; it was removed or overwritten, or the data was flushed or lost"), driver.ErrGone)}
 
 // lostInStore returns the error for a loss that the store reported. The report may be nil.
 func lostInStore(report error) error {
@@ -53,9 +50,6 @@ func endCause(err error) error {
 // deadlineErrorLocked explains why the hold reached its deadline. A renewal's error is
 // only quoted, because ErrUnavailable would tell the caller of Unlock to try again.
 func (h *hold) deadlineErrorLocked(now time.Time) error {
-	if h.leaked {
-		return errLeaked
-	}
 	var reasons []string
 	if pause := h.describePauseLocked(now); pause != "" {
 		reasons = append(reasons, pause)

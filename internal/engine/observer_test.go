@@ -256,13 +256,13 @@ func TestEventsOfSubscription(t *testing.T) {
 
 func TestEventNames(t *testing.T) {
 	seen := map[string]bool{}
-	for k := holdfast.Acquired; k <= holdfast.Misused; k++ {
+	for k := holdfast.Acquired; k <= holdfast.StayingOut; k++ {
 		if s := k.String(); s == "" || s == "unknown" || seen[s] {
 			t.Errorf("event kind %d has a missing or duplicate name %q", k, s)
 		}
 		seen[k.String()] = true
 	}
-	if s := (holdfast.Misused + 1).String(); s != "unknown" {
+	if s := (holdfast.StayingOut + 1).String(); s != "unknown" {
 		t.Errorf("name of an undefined event kind = %q, want unknown", s)
 	}
 }

@@ -18,7 +18,7 @@ type metrics struct {
 	wait, hold    metric.Float64Histogram
 	held, waiting metric.Int64UpDownCounter
 
-	losses, requestFailures, renewalFailures, lateRenewals, deadlocks, misuses metric.Int64Counter
+	losses, requestFailures, renewalFailures, lateRenewals, deadlocks, leaks metric.Int64Counter
 
 	groupOf func(name string) string
 	groups  *group.Table[*attributes]
@@ -56,7 +56,7 @@ func newMetrics(meter metric.Meter, groupOf func(string) string) *metrics {
 		renewalFailures: counter("holdfast.renewal.failures", "{renewal}", "Renewals that failed."),
 		lateRenewals:    counter("holdfast.late_renewals", "{renewal}", "Renewals that were confirmed more than a third of the TTL late."),
 		deadlocks:       counter("holdfast.deadlocks", "{call}", "Waiting calls that were found in a deadlock."),
-		misuses:         counter("holdfast.misuses", "{report}", "Reports of a mistake in the program's use of a lock."),
+		leaks:           counter("holdfast.leaks", "{lease}", "Leases that were garbage collected without Unlock, and stay renewed."),
 		groupOf:         groupOf,
 	}
 	m.groups = group.NewTable(m.addGroup)
@@ -99,7 +99,7 @@ func (m *metrics) addGroup(label string) *attributes {
 	m.renewalFailures.Add(ctx, 0, a.plain)
 	m.lateRenewals.Add(ctx, 0, a.plain)
 	m.deadlocks.Add(ctx, 0, a.plain)
-	m.misuses.Add(ctx, 0, a.plain)
+	m.leaks.Add(ctx, 0, a.plain)
 	return a
 }
 
@@ -126,8 +126,8 @@ func (m *metrics) record(ctx context.Context, e holdfast.Event) {
 		m.lateRenewals.Add(ctx, 1, a.plain)
 	case holdfast.Deadlocked:
 		m.deadlocks.Add(ctx, 1, a.plain)
-	case holdfast.Misused:
-		m.misuses.Add(ctx, 1, a.plain)
+	case holdfast.Leaked:
+		m.leaks.Add(ctx, 1, a.plain)
 	}
 	if e.Ends {
 		m.held.Add(ctx, -1, a.plain)

@@ -11,19 +11,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost a lock while using it; check the store, and the work for a second holder."
 
+      # A program that locks for its whole life avoids this hint by deferring Unlock.
       - alert: HoldfastLeaseLeaked
-        expr: increase(holdfast_losses_total{cause="leaked"}[10m]) > 0
+        expr: increase(holdfast_leaks_total[10m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} dropped a lease; find the missing Unlock."
-
-      - alert: HoldfastLockMisused
-        expr: increase(holdfast_misuses_total[10m]) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} shared a lock with background work; slogmonitor logs the lock's name."
+          summary: "{{ $labels.instance }} dropped a lease, whose lock stays held; look for a missing Unlock."
 
       - alert: HoldfastDeadlock
         expr: increase(holdfast_deadlocks_total[10m]) > 0

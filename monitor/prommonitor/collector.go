@@ -17,7 +17,7 @@ type series struct {
 	held, waiting prometheus.Gauge
 	losses        [len(classify.Causes)]prometheus.Counter
 
-	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks, misuses prometheus.Counter
+	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks, leaks prometheus.Counter
 }
 
 // A collector has all metrics, so that they are registered in one step and the monitors of
@@ -50,10 +50,10 @@ func newCollector(buckets []float64) *collector {
 		renewals  = counter("holdfast_renewal_failures_total", "Renewals that failed.")
 		late      = counter("holdfast_late_renewals_total", "Renewals that were confirmed more than a third of the TTL late.")
 		deadlocks = counter("holdfast_deadlocks_total", "Waiting calls that were found in a deadlock.")
-		misuses   = counter("holdfast_misuses_total", "Reports of a mistake in the program's use of a lock.")
+		leaks     = counter("holdfast_leaks_total", "Leases that were garbage collected without Unlock, and stay renewed.")
 	)
 	return &collector{
-		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks, misuses},
+		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks, leaks},
 		groups: group.NewTable(func(label string) *series {
 			s := &series{
 				hold:            hold.WithLabelValues(label),
@@ -64,7 +64,7 @@ func newCollector(buckets []float64) *collector {
 				renewalFailures: renewals.WithLabelValues(label),
 				lateRenewals:    late.WithLabelValues(label),
 				deadlocks:       deadlocks.WithLabelValues(label),
-				misuses:         misuses.WithLabelValues(label),
+				leaks:           leaks.WithLabelValues(label),
 			}
 			for i, outcome := range classify.Outcomes {
 				s.wait[i] = wait.WithLabelValues(outcome, label)

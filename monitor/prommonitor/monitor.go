@@ -90,8 +90,8 @@ func (m *Monitor) Observe(_ context.Context, e holdfast.Event) {
 		s.lateRenewals.Inc()
 	case holdfast.Deadlocked:
 		s.deadlocks.Inc()
-	case holdfast.Misused:
-		s.misuses.Inc()
+	case holdfast.Leaked:
+		s.leaks.Inc()
 	}
 	if e.Ends {
 		s.held.Dec()

@@ -9,7 +9,7 @@
 //	Debug  requested, acquired, released, given back, stood back, standing by
 //	Info   subscription up
 //	Warn   acquire failed, release failed, renewal failed, renewed late, subscription down,
-//	       staying out, misused
+//	       staying out, leaked
 //	Error  deadlocked
 //
 // The levels of "not acquired" and "lost" depend on the outcome and the cause, as listed in
@@ -60,7 +60,6 @@ var (
 		classify.Revoked: slog.LevelWarn,
 		classify.Expired: slog.LevelError,
 		classify.Gone:    slog.LevelError,
-		classify.Leaked:  slog.LevelError,
 	}
 )
 
@@ -77,7 +76,7 @@ func describe(e holdfast.Event) (slog.Level, string) {
 		return outcomeLevels[classify.OutcomeOf(e.Err)], "not acquired"
 	case holdfast.SubscriptionUp:
 		level = slog.LevelInfo
-	case holdfast.AcquireFailed, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.SubscriptionDown, holdfast.StayingOut, holdfast.Misused:
+	case holdfast.AcquireFailed, holdfast.RenewalFailed, holdfast.RenewedLate, holdfast.SubscriptionDown, holdfast.StayingOut, holdfast.Leaked:
 		level = slog.LevelWarn
 	case holdfast.Deadlocked:
 		level = slog.LevelError

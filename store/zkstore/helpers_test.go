@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -85,7 +84,6 @@ func (c client) lock(name string) *holdfast.Lease {
 	c.tb.Helper()
 	l, err := c.mutex(name).Lock(c.tb.Context())
 	check(c.tb, err)
-	c.tb.Cleanup(func() { runtime.KeepAlive(l) })
 	return l
 }
 

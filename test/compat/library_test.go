@@ -44,7 +44,7 @@ func TestEventNames(t *testing.T) {
 	for kind := range holdfast.EventKind(64) {
 		names = append(names, strings.ReplaceAll(kind.String(), " ", "_"))
 	}
-	wantNames(t, names, "acquire_failed renewed_late renewal_failed subscription_down subscription_up given_back deadlocked staying_out misused")
+	wantNames(t, names, "acquire_failed renewed_late renewal_failed subscription_down subscription_up given_back deadlocked staying_out")
 }
 
 // lockOnce acquires and releases a lock under a monitor.
@@ -79,9 +79,9 @@ func TestPrometheusNames(t *testing.T) {
 	}
 	wantNames(t, names, `holdfast_wait_duration_seconds:outcome holdfast_hold_duration_seconds holdfast_locks_held
 		holdfast_calls_waiting holdfast_losses_total:cause holdfast_renewal_failures_total holdfast_late_renewals_total
-		holdfast_request_failures_total:operation holdfast_deadlocks_total holdfast_misuses_total group=jobs
+		holdfast_request_failures_total:operation holdfast_deadlocks_total holdfast_leaks_total group=jobs
 		outcome=acquired outcome=busy outcome=canceled outcome=timeout outcome=error outcome=deadlock
-		cause=closed cause=max_hold cause=revoked cause=expired cause=gone cause=leaked operation=acquire operation=release`)
+		cause=closed cause=max_hold cause=revoked cause=expired cause=gone operation=acquire operation=release`)
 }
 
 func TestOpenTelemetryNames(t *testing.T) {
@@ -114,7 +114,7 @@ func TestOpenTelemetryNames(t *testing.T) {
 		}
 	}
 	wantNames(t, names, `holdfast.wait.duration holdfast.hold.duration holdfast.locks.held holdfast.calls.waiting holdfast.losses
-		holdfast.renewal.failures holdfast.late_renewals holdfast.request.failures holdfast.deadlocks holdfast.misuses
+		holdfast.renewal.failures holdfast.late_renewals holdfast.request.failures holdfast.deadlocks holdfast.leaks
 		holdfast.group holdfast.outcome holdfast.cause holdfast.operation
 		holdfast.wait holdfast.hold holdfast.lock.name holdfast.lock.kind holdfast.owner holdfast.token`)
 }

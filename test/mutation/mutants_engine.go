@@ -133,9 +133,9 @@ var engineMutants = []mutant{
 	{"a hold is renewed after its end", test{engine, "TestRenewalFindsNothing"}, []edit{
 		{engine + "hold_renew.go", "if h.untracked {", "if false {"},
 		{engine + "hold_renew.go", "h.cause != nil || a.settled", "a.settled"},
-		{engine + "hold_renew.go", "h.cause != nil || h.leaked", "h.leaked"},
+		{engine + "hold_renew.go", "h.cause != nil || h.renewal.inFlight", "h.renewal.inFlight"},
 		// The mutant stops after one renewal, because it would otherwise spin and hang the test.
-		{engine + "hold_renew.go", "case h.cause != nil: //", "case h.cause != nil: h.leaked = true //"},
+		{engine + "hold_renew.go", "case h.cause != nil: //", "case h.cause != nil: h.renewal.inFlight = true //"},
 		{engine + "hold.go", "h.engine.renewer.timers.Remove(&h.timer)", "if first { h.scheduleLocked(h.granted) }"},
 	}},
 	{"a loss releases the lock", test{engine, "TestRevoked"}, []edit{
@@ -222,8 +222,8 @@ var engineMutants = []mutant{
 	{"Close does not end leases", test{engine, "TestCloseWithHolds"}, []edit{
 		{engine + "close.go", "h.end(driver.ErrClosed)", "_, _ = h, driver.ErrClosed"},
 	}},
-	{"a leaked lease is renewed forever", test{engine, "TestForgottenLease"}, []edit{
-		{engine + "handle.go", "hd.leaked.Store(true)", ""},
+	{"a dropped lease is no longer renewed", test{engine, "TestDroppedLeaseStaysHeld"}, []edit{
+		{engine + "hold.go", "after = append(after, h.emitLaterLocked(Leaked, nil)...)", "h.renewal.inFlight = true"},
 	}},
 	{"each hold has its own goroutine", test{engine, "TestManyHolds"}, []edit{
 		{engine + "engine.go", "h.scheduleLocked(h.granted)\n", "h.scheduleLocked(h.granted)\ne.tasks.start(func(ctx context.Context) { <-ctx.Done() })\n"},

@@ -60,13 +60,12 @@ const (
 	Expired Cause = iota // no renewal was confirmed before the deadline
 	Gone                 // the store no longer had the hold
 	Revoked
-	Leaked
 	MaxHold
 	Closed
 )
 
 // Causes has the name of each Cause.
-var Causes = [...]string{"expired", "gone", "revoked", "leaked", "max_hold", "closed"}
+var Causes = [...]string{"expired", "gone", "revoked", "max_hold", "closed"}
 
 func (c Cause) String() string { return Causes[c] }
 
@@ -79,8 +78,6 @@ func Loss(e holdfast.Event) (Cause, bool) {
 	switch {
 	case !e.Ends:
 		return 0, false
-	case e.Kind == holdfast.Leaked:
-		return Leaked, true
 	case e.Err == nil:
 		return 0, false
 	case errors.Is(e.Err, holdfast.ErrRevoked):

@@ -9,21 +9,19 @@ tests:
     input_series:
       - {series: 'holdfast_losses_total{cause="expired"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="gone"}', values: 0 0 1x30}
-      - {series: 'holdfast_losses_total{cause="leaked"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="revoked"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="max_hold"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="closed"}', values: 0 0 1x30}
       - {series: holdfast_deadlocks_total, values: 0 0 1x30}
-      - {series: holdfast_misuses_total, values: 0 0 1x30}
+      - {series: holdfast_leaks_total, values: 0 0 1x30}
     promql_expr_test:
       - expr: &firing count without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="HoldfastLockLost", cause="expired"}', value: 1}
           - {labels: '{alertname="HoldfastLockLost", cause="gone"}', value: 1}
-          - {labels: '{alertname="HoldfastLeaseLeaked", cause="leaked"}', value: 1}
+          - {labels: '{alertname="HoldfastLeaseLeaked"}', value: 1}
           - {labels: '{alertname="HoldfastDeadlock"}', value: 1}
-          - {labels: '{alertname="HoldfastLockMisused"}', value: 1}
       - {expr: *firing, eval_time: 15m}
 
   - name: a wait alerts if nothing is acquired
