@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
@@ -168,6 +169,21 @@ func (c *connector) loginWithAnyPassword(ctx context.Context, addr string) (conn
 }
 
 func (c *connector) login(ctx context.Context, addr, password string) (sqldriver.Conn, error) {
+	conn, err := c.loginWithTLS(ctx, addr, password, c.tlsConfig())
+	// Old servers offer only versions and ciphers that Go refuses. Whoever could fake that
+	// failure could also hide the offer.
+	if c.tlsMode == tlsUnset && isTLSFailure(err) {
+		return c.loginWithTLS(ctx, addr, password, nil)
+	}
+	return conn, err
+}
+
+// isTLSFailure reads the text, because most errors of package tls have no type.
+func isTLSFailure(err error) bool {
+	return err != nil && errorNumber(err) == 0 && strings.Contains(err.Error(), "tls: ")
+}
+
+func (c *connector) loginWithTLS(ctx context.Context, addr, password string, t *tls.Config) (sqldriver.Conn, error) {
 	d := c.driver.Clone()
 	if c.table.database != "" { // The application's database may be dropped.
 		d.DBName = ""
@@ -176,7 +192,7 @@ func (c *connector) login(ctx context.Context, addr, password string) (sqldriver
 	// The server does not notice that the client of a waiting statement has left.
 	d.Params = map[string]string{"autocommit": "1", "innodb_lock_wait_timeout": "1", "lock_wait_timeout": "2"}
 	d.ConnectionAttributes = "program_name:holdfast"
-	d.TLS, d.AllowFallbackToPlaintext = c.tlsConfig(), c.tlsMode == tlsPreferred
+	d.TLS, d.AllowFallbackToPlaintext = t, c.tlsMode < tlsRequired
 	// The driver keeps the host's name for TLS.
 	d.DialFunc = func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return c.dial(ctx, network, addr)

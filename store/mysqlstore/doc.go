@@ -16,8 +16,11 @@
 //
 // The parameters ssl-ca, ssl-cert and ssl-key are synonyms of tls_ca, tls_cert and tls_key. user,
 // password, allowCleartextPasswords and allowNativePasswords work as in JDBC and go-sql-driver.
-// charset, parseTime, useSSL=false and other settings of an application's queries or pool have no
-// effect. Any parameter that is neither here nor in the manual is refused, including useSSL=true.
+// charset, parseTime and other settings of an application's queries or pool have no effect. Any
+// parameter that is neither here nor in the manual is refused, including useSSL=true.
+//
+// Without tls, a TCP connection uses TLS unless the server has none, or only a version or cipher that
+// Go refuses. useSSL=false, ssl=false and ssl_disabled=true turn that off.
 //
 // # Your own pool
 //

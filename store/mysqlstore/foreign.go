@@ -42,18 +42,35 @@ const (
 // checkForeign handles a parameter that is none of the known ones. Clients disagree on
 // whether their switches for TLS verify the server, so only turning it off is accepted.
 func checkForeign(p storeurl.Param) error {
-	name := strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))
-	on, notBool := p.Bool()
-	switch {
-	case slices.Contains(harmless, name):
+	switch name := plainName(p); {
+	case slices.Contains(harmless, name), turnsTLSOff(p):
 		return nil
-	case name == "ssldisabled" && on:
-		return nil
-	case slices.Contains([]string{"ssl", "usessl", "requiressl", "verifyservercertificate"}, name) && !on && notBool == nil:
+	case name == "requiressl" && isFalse(p), name == "verifyservercertificate" && isFalse(p): // as by default
 		return nil
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s belongs to another client; use %s", p.Name, equivalents[name])
 	}
 	known := []string{"table", "socket", "timeout", "user", "password", "password_file", "tls"}
 	return p.Unknown(append(known, slices.Sorted(maps.Keys(new(urlfile.TLSParams).ByName()))...)...)
+}
+
+// turnsTLSOff reports whether p is another client's form of tls=false.
+func turnsTLSOff(p storeurl.Param) bool {
+	switch plainName(p) {
+	case "ssl", "usessl":
+		return isFalse(p)
+	case "ssldisabled":
+		disabled, _ := p.Bool()
+		return disabled
+	}
+	return false
+}
+
+func isFalse(p storeurl.Param) bool {
+	on, err := p.Bool()
+	return err == nil && !on
+}
+
+func plainName(p storeurl.Param) string {
+	return strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))
 }

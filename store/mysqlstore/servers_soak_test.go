@@ -37,7 +37,7 @@ func TestTLS(t *testing.T) {
 	for _, params := range []string{"tls=true", "tls=true&tls_server_name=127.0.0.2&tls_ca=" + ca, "ssl-mode=VERIFY_CA&ssl-ca=" + otherCA} {
 		wantError(t, ping(t, url+params), holdfast.ErrRefused, "certificate")
 	}
-	wantError(t, ping(t, base), holdfast.ErrRefused, "TLS")
+	wantError(t, ping(t, base+"?tls=false"), holdfast.ErrRefused, "TLS")
 }
 
 // The address moves to a replica that lacks the latest grant. The old primary stays up.

@@ -3,6 +3,7 @@ package mysqlstore
 import (
 	"cmp"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +38,8 @@ type config struct {
 type tlsMode int
 
 const (
-	tlsDisabled tlsMode = iota
+	tlsUnset tlsMode = iota // like tlsPreferred, but also accepts a server whose TLS is unusable
+	tlsDisabled
 	tlsPreferred
 	tlsRequired
 	tlsVerifyCA
@@ -87,6 +89,9 @@ func parseURL(raw string) (*config, error) {
 		return nil, err
 	}
 	d.User = cmp.Or(d.User, usertext.Value(os.Getenv(userEnv)))
+	if d.Net == "unix" || slices.ContainsFunc(u.Params, turnsTLSOff) {
+		c.tlsMode = cmp.Or(c.tlsMode, tlsDisabled)
+	}
 	return c, c.validate()
 }
 
@@ -160,7 +165,7 @@ func (c *config) validate() error {
 		return lockerr.Invalid("the URL does not name one database; use the form %s", urlForm)
 	case d.Passwd != "" && c.passwordFile.Value != "":
 		return lockerr.Invalid("the URL has both a password and password_file; remove the password")
-	case c.tlsMode == tlsDisabled && t != urlfile.TLSParams{},
+	case c.tlsMode < tlsPreferred && t != urlfile.TLSParams{},
 		c.tlsMode < tlsVerifyCA && t.CA.Value != "",
 		c.tlsMode < tlsVerifyIdentity && t.ServerName.Value+t.Insecure.Value != "":
 		return lockerr.Invalid("the URL has a TLS parameter that has no effect in its TLS mode; set tls=true")

@@ -42,8 +42,8 @@ func TestInvalidURL(t *testing.T) {
 
 func TestParametersOfOtherClients(t *testing.T) {
 	for url, same := range map[string]string{
-		"jdbc:mysql://h/db?user=u&password=a%26b&useSSL=false": "mysql://u:a%26b@h/db",
-		"mariadb+pymysql://u@h/db?ssl_disabled=True":           "mysql://u@h/db",
+		"jdbc:mysql://h/db?user=u&password=a%26b&useSSL=false": "mysql://u:a%26b@h/db?tls=false",
+		"mariadb+pymysql://u@h/db?ssl_disabled=True":           "mysql://u@h/db?tls=false",
 		"mysql://u@h/db?useSSL=false&sslMode=VERIFY_IDENTITY":  "mysql://u@h/db?tls=true",
 		"mysql://u@h/db?sslMode=verify-full":                   "mysql://u@h/db?tls=true",
 	} {

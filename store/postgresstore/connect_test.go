@@ -66,14 +66,19 @@ func TestVerifyCAChecksTheHostOnlyWithoutARootCertificate(t *testing.T) {
 	server := pgtest.Start(t, pgtest.Options{TLS: true})
 	address, _, _ := strings.Cut(server.URL(t), "?")
 	ping := func(host, root string) error {
-		config, table, err := parseURL(strings.Replace(address, "127.0.0.1", host, 1) + "?sslmode=verify-ca&sslrootcert=" + root)
-		check(t, err)
-		config.ConnConfig.LookupFunc = func(context.Context, string) ([]string, error) { return []string{"127.0.0.1"}, nil }
-		db, err := openPool(config.Config)
-		check(t, err)
-		return place{TB: t}.adopt(newStore(db, table, testutil.Timeout, true), nil).Ping(t.Context())
+		return pingOnLoopback(t, strings.Replace(address, "127.0.0.1", host, 1)+"?sslmode=verify-ca&sslrootcert="+root)
 	}
 	check(t, ping("other.test", server.CAFile()))
 	wantError(t, ping("other.test", ""), driver.ErrRefused, "verifies the host name")
 	wantError(t, ping("127.0.0.1", ""), driver.ErrRefused, "set sslrootcert")
+}
+
+// pingOnLoopback resolves any host of url to this machine.
+func pingOnLoopback(t *testing.T, url string) error {
+	config, table, err := parseURL(url)
+	check(t, err)
+	config.ConnConfig.LookupFunc = func(context.Context, string) ([]string, error) { return []string{"127.0.0.1"}, nil }
+	db, err := openPool(config.Config)
+	check(t, err)
+	return place{TB: t}.adopt(newStore(db, table, testutil.Timeout, true), nil).Ping(t.Context())
 }

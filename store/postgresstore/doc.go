@@ -21,7 +21,7 @@
 //   - Without a schema in table, the tables are in the first schema of the search path. The first
 //     lock creates a missing schema, unless another schema has lock tables; "holdfast init" then does.
 //   - The tls_ parameters require TLS, and replace the ssl ones.
-//   - ssl is an sslmode, false, or true, which does not verify the server.
+//   - ssl is an sslmode, false, or true, which means verify-full unless the URL has an sslmode.
 //   - connect_timeout or connectTimeout gives the seconds for one address. The default is timeout,
 //     or two thirds of it with several hosts.
 //   - schema, currentSchema and ApplicationName mean what they mean to Prisma and JDBC.

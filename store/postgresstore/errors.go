@@ -145,7 +145,7 @@ func classify(err error, sent bool) error {
 	case is("53", "57014", "57P03"): // short of resources, statement timeout, starting or stopping
 		kind = storeutil.ErrRefusedForNow
 	case badCertificate(err):
-		remedy = "check the host name, and set sslrootcert to the server's CA certificate"
+		remedy = "check the host name, and set sslrootcert or tls_ca to the server's CA certificate, or use only sslmode=require to accept any"
 	case code == "" && !sent && strings.HasSuffix(err.Error(), "server refused TLS connection"):
 		remedy = "enable TLS on the server, or change sslmode"
 	case code == "" && !sent && otherProtocol().MatchString(err.Error()):

@@ -12,7 +12,7 @@ import (
 // equivalents says what replaces a parameter that has no effect here, but should have one.
 var equivalents = map[string]string{
 	"hostaddr": "host, and tls_server_name if the certificate has another name",
-	"tls":      "sslmode", "sslaccept": "sslmode", "sslfactory": "sslmode", "sslhostnameverifier": "sslmode",
+	"tls":      "sslmode", "sslaccept": "sslmode", "sslfactory": "sslmode", "sslhostnameverifier": "sslmode", "requiressl": "sslmode",
 	"loginTimeout": "connect_timeout", "socketTimeout": "timeout with a unit, as in timeout=5s", "command_timeout": "timeout with a unit, as in timeout=5s",
 }
 
@@ -35,6 +35,8 @@ func checkParam(p storeurl.Param) error {
 		return p.CheckList()
 	case name == "ssl" && sslMode(p.Value) == "":
 		return lockerr.Invalid("parameter ssl is neither true nor false nor a mode; use sslmode")
+	case name == "gssencmode" && p.Value == "require": // The server would refuse it only after the login.
+		return lockerr.Invalid("encryption with GSSAPI is not supported; replace gssencmode with sslmode=verify-full")
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s is not supported; use %s", name, equivalents[name])
 	case javaName().MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):
@@ -43,12 +45,26 @@ func checkParam(p storeurl.Param) error {
 	return nil
 }
 
+// turnsSSLOn reports whether p is ssl=true, which names no mode.
+func turnsSSLOn(p storeurl.Param) bool {
+	return p.Name == "ssl" && (strings.EqualFold(p.Value, "true") || p.Value == "1")
+}
+
+// requiresTLS reports whether u has an sslmode that accepts no connection without TLS.
+func requiresTLS(u *storeurl.URL) bool {
+	return slices.ContainsFunc(u.Params, func(p storeurl.Param) bool {
+		return p.Name == "sslmode" && slices.Contains([]string{"require", "no-verify", "verify-ca", "verify-full"}, p.Value)
+	})
+}
+
 // sslMode returns the sslmode for a value of ssl in JDBC, node-postgres or asyncpg, or "".
 func sslMode(value string) string {
 	switch value = strings.ToLower(value); value {
 	case "false", "0":
 		return "disable"
-	case "true", "1", "no-verify":
+	case "true", "1":
+		return "verify-full"
+	case "no-verify":
 		return "require"
 	case "disable", "allow", "prefer", "require", "verify-ca", "verify-full":
 		return value

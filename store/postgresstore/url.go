@@ -88,7 +88,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	for _, p := range u.Params {
 		_, first := conn.RuntimeParams[p.Name]
 		switch {
-		case slices.Contains(tuningParams, p.Name), p.Name == "ssl", p.Name == "gssencmode" && p.Value != "require":
+		case slices.Contains(tuningParams, p.Name), p.Name == "ssl", p.Name == "gssencmode":
 			delete(conn.RuntimeParams, p.Name)
 			continue
 		case p.Name == "timeout":
@@ -124,7 +124,11 @@ func appendEquivalents(raw string, u *storeurl.URL) (string, error) {
 	for _, p := range u.Params {
 		name, value := "sslmode", p.Value
 		switch {
-		case p.Name == "ssl" && value != "true":
+		case turnsSSLOn(p) && requiresTLS(u): // As in JDBC, sslmode says what is verified.
+			continue
+		case p.Name == "ssl" && value == "true" && u.Has("sslmode"): // As in libpq, the later one counts.
+			continue
+		case p.Name == "ssl":
 			value = sslMode(value)
 		case p.Name == "sslmode" && value == "no-verify":
 			value = "require"
@@ -184,9 +188,7 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 		return err
 	}
 	for _, p := range u.Params {
-		compatible := p.Name == "ssl" && sslMode(p.Value) == "require" ||
-			p.Name == "sslmode" && (p.Value == "require" || p.Value == "verify-full" && !files.Base.InsecureSkipVerify)
-		if strings.HasPrefix(p.Name, "ssl") && !compatible {
+		if strings.HasPrefix(p.Name, "ssl") && !agreesWithTLSParams(p, files.Base.InsecureSkipVerify) {
 			return lockerr.Invalid("the URL has both ssl and tls_ parameters; use only one kind")
 		}
 	}
@@ -200,6 +202,20 @@ func useTLSFiles(config *pgxpool.Config, u *storeurl.URL, params urlfile.TLSPara
 		return nil
 	}
 	return nil
+}
+
+// agreesWithTLSParams reports whether the tls_ parameters do all that an ssl parameter asks for.
+func agreesWithTLSParams(p storeurl.Param, insecure bool) bool {
+	if p.Name != "ssl" && p.Name != "sslmode" {
+		return false
+	}
+	switch mode := sslMode(p.Value); {
+	case turnsSSLOn(p), mode == "require":
+		return true
+	case mode == "verify-full":
+		return !insecure
+	}
+	return false
 }
 
 // usePassword makes each connection use the password from a file or variable.

@@ -59,6 +59,9 @@ func TestInvalidURL(t *testing.T) {
 		"ssl=" + secret:                     "use sslmode",
 		"hostaddr=127.0.0.1":                "use host",
 		"tls=true":                          "use sslmode",
+		"requiressl=1":                      "use sslmode",
+		"gssencmode=require":                "sslmode=verify-full",
+		"ssl=1&sslmode=disable":             "both ssl and sslmode",
 		"tls_insecure=true&sslmode=disable": "only one kind",
 		"password_file=a b":                 "both",
 		"sslmode=" + secret:                 "sslmode is invalid",
@@ -86,15 +89,17 @@ func TestParametersOfOtherClients(t *testing.T) {
 			return ""
 		}
 		c := config.ConnConfig
-		return fmt.Sprint(c.TLSConfig != nil, len(c.Fallbacks), c.ConnectTimeout, c.RuntimeParams, table)
+		verifies := c.TLSConfig != nil && !c.TLSConfig.InsecureSkipVerify
+		return fmt.Sprint(c.TLSConfig != nil, verifies, len(c.Fallbacks), c.ConnectTimeout, c.RuntimeParams, table)
 	}
 	for query, same := range map[string]string{
 		"ssl=false&":             "sslmode=disable",
 		"ssl=disable":            "sslmode=disable",
 		"ssl=prefer":             "sslmode=prefer",
 		"ssl=verify-full":        "sslmode=verify-full",
-		"ssl=True":               "sslmode=require",
-		"ssl=true":               "sslmode=require",
+		"ssl=True":               "sslmode=verify-full",
+		"ssl=true":               "sslmode=verify-full",
+		"ssl=no-verify":          "sslmode=require",
 		"sslmode=no-verify":      "sslmode=require",
 		"ApplicationName=a%20b":  "application_name=a%20b",
 		"connectTimeout=7":       "connect_timeout=7",

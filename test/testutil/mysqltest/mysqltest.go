@@ -18,7 +18,7 @@ type Options struct {
 	// Durable syncs each commit to disk, as a default server does. Commits survive Kill
 	// without it.
 	Durable    bool
-	Defaults   bool     // keep the server's own settings for replication, persistence and connections
+	Defaults   bool     // keep the server's own settings for replication, persistence, connections and TLS
 	Password   string   // the password of the user app; root has none
 	TLS        bool     // require TLS of the user app
 	ClientCert bool     // like TLS, and require a client certificate
@@ -119,8 +119,14 @@ func (s *Server) settings(port string) []string {
 	default:
 		list = append(list, "max-connections=500", "sync-binlog=0", "innodb-flush-log-at-trx-commit=2", "innodb-doublewrite=0", "loose-debug-no-sync")
 	}
-	if s.opts.TLS {
+	switch {
+	case s.opts.TLS:
 		list = append(list, "ssl-ca="+s.CAFile(), "ssl-cert="+s.CertFile(), "ssl-key="+s.KeyFile())
+	case s.opts.Defaults:
+	case s.mariaDB: // Recent servers make their own certificate, and a link cannot match encrypted requests.
+		list = append(list, "skip-ssl")
+	default:
+		list = append(list, "tls-version=")
 	}
 	return append(list, s.opts.Settings...)
 }
