@@ -19,7 +19,8 @@ type InitProgress = driver.InitProgress
 
 // Init prepares the store and checks that it can grant locks. It is safe to repeat, and
 // to call while locks are held. Set Options.NoPing to open a store that is not yet
-// prepared.
+// prepared. On PostgreSQL, it also revokes all rights of PUBLIC, anon and authenticated on
+// the tables, unless the client has that role.
 //
 // On a quorum, Init waits until no reachable node is in quarantine, which can take
 // minutes. With NewQuorum it does not wait, but returns [ErrUnavailable] if a node does

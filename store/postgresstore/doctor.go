@@ -126,17 +126,17 @@ func (b *backend) checkSnapshot(ctx context.Context, fs *findings) error {
 	return nil
 }
 
-// checkWriters warns of the roles that Supabase and PostgREST give to anybody.
+// checkWriters warns of the roles that anybody can use.
 func (b *backend) checkWriters(ctx context.Context, t table, fs *findings) error {
-	rows, err := b.query(ctx, load("writers"), array([]string{t.locks(), t.meta(), t.queue(), t.shared(), t.values()}, appendText))
+	rows, err := b.query(ctx, load("writers"), array(t.all(), appendText))
 	var others, exposed []string
 	for _, r := range rows {
-		if others = append(others, r[0]); r.bool(1) && slices.Contains([]string{"PUBLIC", "anon", "authenticated"}, r[0]) {
+		if others = append(others, r[0]); r.bool(1) && slices.Contains(anybody, r[0]) {
 			exposed = append(exposed, r[0])
 		}
 	}
 	if err == nil {
-		*fs = append(*fs, sqlstore.WritersFinding(others, exposed, "Revoke those rights, or stop all clients and move the locks to a private schema with "+b.tableOption()+"."))
+		*fs = append(*fs, sqlstore.WritersFinding(others, exposed, "Run holdfast init as the tables' owner, which revokes those rights."))
 	}
 	return err
 }

@@ -218,6 +218,13 @@ func ParseKind(s string) driver.Kind {
 	return driver.Mutex
 }
 
+// A Restricter is a Backend whose tables can be open to roles that anybody can use. Create and
+// CreateQueue close the tables that they create.
+type Restricter interface {
+	// Restrict closes the existing tables to those roles, or fails.
+	Restrict(ctx context.Context) error
+}
+
 // A Listener is a Backend that can be notified of releases and of new values.
 type Listener interface {
 	// Listen calls ready once notifications arrive, and then released for each release

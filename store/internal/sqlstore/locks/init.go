@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
 )
 
-// Init implements driver.Initializer. It creates the tables if they are missing.
+// Init implements driver.Initializer. It creates the tables if they are missing, and closes them
+// to the roles that anybody can use.
 func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 	if o.NewQuorum {
 		return lockerr.Invalid("the %s store is not a quorum; initialize it without that option", s.profile.Name)
@@ -20,8 +21,20 @@ func (s *Store) Init(ctx context.Context, o driver.InitOptions) error {
 		if err := s.sender.CheckTables(ctx, send.CreateAll); err != nil {
 			return send.BeforeRequest(err)
 		}
-		return s.sender.WithQueue(ctx, func() error { return cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)) })
+		return s.sender.WithQueue(ctx, func() error {
+			if err := cmp.Or(s.checkQueue(ctx), s.checkShared(ctx), s.checkValues(ctx)); err != nil {
+				return err
+			}
+			return s.restrict(ctx)
+		})
 	})
+}
+
+func (s *Store) restrict(ctx context.Context) error {
+	if r, ok := s.backend.(sqlstore.Restricter); ok {
+		return r.Restrict(ctx)
+	}
+	return nil
 }
 
 // checkQueue reads the table of tickets.

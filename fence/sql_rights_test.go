@@ -1,0 +1,38 @@
+package fence_test
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/fence/pgxfence"
+	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+)
+
+func TestNewTableIsClosedToTheRolesThatAnybodyCanUse(t *testing.T) {
+	s := pgtest.Start(t, pgtest.Options{}) // Roles belong to the whole server.
+	s.Exec(t, "CREATE ROLE anon; CREATE ROLE authenticated; CREATE ROLE colleague")
+	url := s.URL(t)
+	d := openPostgres(t, url)
+	must(d.Exec("ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO PUBLIC, anon, authenticated, colleague"))
+	users := func(table string) string {
+		return pgtest.Exec(t, url, `SELECT string_agg(role, ' ') FROM unnest(ARRAY['anon', 'authenticated', 'colleague']) role
+			WHERE has_table_privilege(role, '`+table+`', 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE')`)
+	}
+
+	want(t, pass(d.guard(t, nil), token(1)), nil)
+	equal(t, "the users of the guard's table", users("holdfast_fence"), "colleague")
+
+	pool := must(pgxpool.New(t.Context(), url))
+	defer pool.Close()
+	must(pgxfence.New(t.Context(), pool, &pgxfence.Options{Table: "of_pgx"}))
+	equal(t, "the users of pgx's table", users("of_pgx"), "colleague")
+
+	migration := must(fence.Schema(fence.Postgres, "migrated"))
+	must(must(d.Prepare(migration)).Exec()) // Some libraries accept only one statement.
+	equal(t, "the users of the migration's table", users("migrated"), "colleague")
+	must(d.Exec("GRANT SELECT ON migrated TO authenticated"))
+	must(d.Exec(migration))
+	equal(t, "the users after a grant and another migration", users("migrated"), "authenticated colleague")
+}
