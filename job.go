@@ -20,8 +20,7 @@ const JobReportInterval = 30 * time.Second
 const MaxOutputBytes = record.MaxOutput
 
 // A Job gives a scheduler and its operators access to what is known about a scheduled job beside
-// its ticks; see [JobState]. "holdfast cron" uses it. A [Once] ignores that state, so a pause holds
-// only where the scheduler checks it. A Job is safe for concurrent use.
+// its ticks; see [JobState]. "holdfast cron" uses it. A Job is safe for concurrent use.
 //
 // Its writes retry for 30 seconds while the store is unavailable.
 type Job struct {
@@ -67,7 +66,7 @@ func (j *Job) Register(ctx context.Context, first Tick) error {
 	})
 }
 
-// Pause asks the schedulers to skip the job's ticks until [Job.Resume]. It does not stop a run.
+// Pause makes every [Once] of the job skip until [Job.Resume]. It does not stop a run.
 func (j *Job) Pause(ctx context.Context) error {
 	return j.operate(ctx, "pause", func(s *record.JobState, now time.Time) {
 		host, _ := j.client.hostAndPID()

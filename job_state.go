@@ -47,7 +47,9 @@ func (s *JobState) Skips(tick time.Time) bool {
 func newJobState(s *record.JobState, now time.Time) JobState {
 	state := JobState{Schedule: s.Schedule, Registered: s.Registered, Due: s.Due, Group: s.Group, File: s.Origin.File, Line: s.Origin.Line}
 	for _, p := range s.Pauses {
-		state.Pauses = append(state.Pauses, Pause(p))
+		if !record.InFuture(p.Until, now) { // It has ended, whatever the clock of the resuming machine said.
+			state.Pauses = append(state.Pauses, Pause(p))
+		}
 	}
 	for _, r := range s.Runs {
 		state.Runs = append(state.Runs, newJobRun(r, now))

@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -64,7 +65,7 @@ func (found *Record) describeDue(r record.Record, state *record.JobState, now ti
 	}
 	late := !found.Due.IsZero() && now.Sub(found.Due) > min(gap, record.MaxLateness)
 	// A tick from a clock that was ahead keeps all earlier ticks from running.
-	blocked := r.Tick.Sub(now) > maxTickLead
+	blocked := record.InFuture(r.Tick, now)
 	found.Overdue = late || blocked
 }
 
@@ -116,19 +117,21 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		if run.Started.IsZero() || info.Outcome != RunFailed && info.Outcome != RunInterrupted {
 			continue
 		}
+		end := record.Rank(run.End(), now)
 		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
-		supersedes := !hidesOutput && !run.End().Before(failedAt)
+		supersedes := !hidesOutput && !end.Before(failedAt)
 		isSameRun := run.Token != 0 && run.Token == found.LastFailure.Token
 		if isSameRun || supersedes {
-			found.LastFailure, failedAt = info, run.End()
+			found.LastFailure, failedAt = info, end
 		}
 		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)
-		if !run.IsTickRun() && !startedAfterAll && !run.End().Before(latest) {
-			found.Failed, latest = true, run.End()
+		if !run.IsTickRun() && !startedAfterAll && !end.Before(latest) {
+			found.Failed, latest = true, end
 		}
 	}
-	if !state.Success.IsZero() && !state.Success.Before(latest) {
+	success := record.Rank(state.Success, now)
+	if !success.IsZero() && !success.Before(latest) {
 		found.Failed = false
 	}
-	found.LastSuccess = clock.Later(r.LastSuccess(now), state.Success)
+	found.LastSuccess = cmp.Or(clock.Later(r.LastSuccess(now), success), state.Success)
 }

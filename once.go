@@ -28,6 +28,8 @@ const defaultSetup = time.Second
 //
 // A run counts whether it succeeds, fails or crashes, unless OnceOptions.Attempts allows
 // another. A run holds the [Mutex] of the same name, so runs never overlap.
+//
+// A job that is paused ([Job.Pause]) is skipped, unless the client may not read its state.
 type Once struct {
 	lock     Mutex
 	period   time.Duration
@@ -36,6 +38,7 @@ type Once struct {
 	clock    Clock // may be nil
 	setup    time.Duration
 	program  string
+	byDaemon bool // see record.ForDaemon
 }
 
 // OnceOptions configures a [Once]. A nil *OnceOptions selects the defaults. The fields that
@@ -81,7 +84,8 @@ type OnceOptions struct {
 	// them. The default is one second.
 	Setup time.Duration
 
-	// Program says what runs, so that two jobs with one name can be told apart; see RunInfo.Program.
+	// Program says what runs, so that two jobs with one name can be told apart. A call that would
+	// skip because of another program's run returns [ErrRefused], so leave out any version.
 	// Its first 200 bytes are stored, so it must not contain a secret. It is optional.
 	Program string
 }
@@ -121,6 +125,9 @@ func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
 // A wrong clock does not stop the job in silence. The methods return [ErrRefused] if the tick
 // is more than two minutes ahead of the store's clock, or if the recorded tick is that far ahead
 // of the caller's. [Once.Reset] forgets such a tick.
+//
+// They also return ErrRefused instead of skipping a tick that has run with another Schedule and
+// another Next, and instead of adding a run because Tick.LocalZone differs between two machines.
 func (c *Client) OnceAt(name string, tick Tick, o *OnceOptions) *Once {
 	once := c.Once(name, min(max(tick.Next.Sub(tick.Time), MinPeriod), MaxPeriod), o)
 	once.tick = &tick
@@ -142,7 +149,7 @@ func (o *Once) now() time.Time {
 	return o.clock.Now().Round(0)
 }
 
-// Do runs fn if a run is due, records its outcome and the text of its error, and reports
+// Do runs fn if a run is due, records its outcome and the type of its error, and reports
 // whether it ran. Skipping is not an error. If the run of an earlier tick or period is still
 // going, Do waits for it to end. A run has failed if its lease ends before fn returns, whatever
 // fn returns. The errors are those of [Mutex.Do], and [*ExhaustedError].

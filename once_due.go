@@ -44,6 +44,8 @@ func (o *Once) checkDue(r record.Record) (standBy bool, err error) {
 		return false, err
 	}
 	switch order := o.compare(r); {
+	case order < 0 && o.tick != nil:
+		return false, o.tick.checkZone(r)
 	case order < 0:
 		return false, nil
 	case order > 0:
@@ -56,13 +58,21 @@ func (o *Once) checkDue(r record.Record) (standBy bool, err error) {
 	case r.Outcome == "" && r.Starting: // A skip would lose the tick if that run is undone.
 		return false, nil
 	case r.Outcome == "" || r.Outcome == record.Succeeded:
-		return false, o.notDue(r)
+		return false, o.duplicate(r)
 	case r.Retries+1 < o.attempts:
 		return false, nil
 	case o.reportsExhaustion():
 		return false, &ExhaustedError{Name: r.Name, Last: newRunInfo(r)}
 	}
-	return false, o.notDue(r)
+	return false, o.duplicate(r)
+}
+
+// duplicate returns the result of a call whose own tick or period has the run in r.
+func (o *Once) duplicate(r record.Record) error {
+	if err := o.checkSameJob(r); err != nil && !o.byDaemon {
+		return err
+	}
+	return o.notDue(r)
 }
 
 func (o *Once) notDue(r record.Record) *NotDueError {
@@ -85,11 +95,18 @@ type NotDueError struct {
 
 	// Overtaken means that a later tick has started, and that no success of Tick is on record.
 	Overtaken bool
+
+	// Pause is zero unless it is the reason for the skip. Due then assumes that it ends at once.
+	Pause Pause
 }
 
-// Error says which run is the reason for the skip.
+// Error says which run or pause is the reason for the skip.
 func (e *NotDueError) Error() string {
-	switch {
+	switch p := e.Pause; {
+	case !p.Until.IsZero():
+		return fmt.Sprintf("tick %s of %q came before the end of its pause at %s", formatTick(e.Tick), e.Name, p.Until.Format(time.RFC3339))
+	case !p.Since.IsZero():
+		return fmt.Sprintf("%q was paused at %s from host %q, until holdfast jobs --resume", e.Name, p.Since.Format(time.RFC3339), p.Host)
 	case e.Tick.IsZero():
 		return fmt.Sprintf("%q is not due for another %v; its last run started %v ago",
 			e.Name, duration.Brief(time.Until(e.Due)), duration.Brief(time.Since(e.Last.Started)))

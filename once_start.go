@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
@@ -29,6 +30,7 @@ type starter struct {
 	mutex   Mutex // Once.lock with the limits of this call
 	records *record.Store
 	begin   time.Time
+	waited  atomic.Bool // the call has found the lock held
 
 	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
 	endWait context.CancelCauseFunc
@@ -42,6 +44,10 @@ type starter struct {
 func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 	if err := o.check(ctx); err != nil {
 		return nil, err
+	}
+	if record.IsForDaemon(ctx) {
+		o = new(*o)
+		o.byDaemon = true
 	}
 	s := &starter{Once: o, mutex: o.lock, records: o.lock.client.records, begin: time.Now()}
 	s.waiting, s.endWait = context.WithCancelCause(ctx)
@@ -93,10 +99,16 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 		// This call will not get the lock, which would show that the run was interrupted.
 		last, err = s.checkInterrupted(ctx, last, patience)
 	}
-	if err == nil {
-		err = s.decide(last)
+	if err != nil {
+		return err
 	}
-	if err != nil || s.tick == nil {
+	// A pause outranks a failure and a stand-by. A call that skips anyway need not read it.
+	if _, err := s.checkDue(last); !errors.Is(err, ErrNotDue) {
+		if err := s.checkPause(ctx, last, patience); err != nil {
+			return err
+		}
+	}
+	if err := s.decide(last); err != nil || s.tick == nil {
 		return err
 	}
 	return s.tick.checkStoreClock(ctx, s.records, s.Name(), patience)
@@ -182,6 +194,11 @@ func (s *starter) standByEnded() *HeldError {
 // because SQLite frees the lock of a dead process.
 func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
+	if s.waited.Load() && time.Since(s.begin) >= giveWay { // The job may have been paused meanwhile.
+		if err := s.checkPause(ctx, s.lastRecord(), patience()); err != nil {
+			return nil, lockerr.Attribute(err, lockerr.DeadlineSetting)
+		}
+	}
 	last, err := s.records.Get(ctx, s.Name(), patience())
 	for err == nil {
 		run := &Run{Lease: l, previous: last, read: time.Now()}

@@ -16,7 +16,10 @@ import (
 func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
 	// Following the record can take further connections, so a call that finds the lock free does not.
 	blocked := make(chan struct{})
-	s.mutex.blocked = new(sync.OnceFunc(func() { close(blocked) }))
+	s.mutex.blocked = new(sync.OnceFunc(func() {
+		s.waited.Store(true)
+		close(blocked)
+	}))
 	s.lock.client.engine.Go(func() {
 		select {
 		case <-blocked:
@@ -65,7 +68,7 @@ func isDecision(err error) bool {
 	case *NotDueError, *ExhaustedError, *HeldError:
 		return true
 	}
-	return false
+	return errors.Is(err, ErrRefused)
 }
 
 // lockInTurn acquires the lock, but first leaves it to others if they may have a better claim.

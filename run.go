@@ -3,6 +3,8 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -124,7 +126,7 @@ func (r *Run) recordBeginning() {
 
 // Do is the part of [Once.Do] that follows [Once.Start]: it runs fn unless the lease has ended,
 // reports the outcome and unlocks. If fn calls Unlock, that ends its lease, but the lock stays held
-// until the outcome is recorded.
+// until the outcome is recorded. Only the type of fn's error is stored, unless fn calls [Run.Report].
 func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease) error) (ran bool, err error) {
 	if r == nil || !r.acquired() {
 		return false, wrap("hold", "", errNeverAcquired)
@@ -154,15 +156,26 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 		ended := l.handle.Err()
 		switch unlockedEarly = errors.Is(ended, ErrNotHeld); {
 		case ended != nil && !unlockedEarly: // fn may have stopped early without an error
-			details = storedText(lockerr.Join(ended, withoutCanceled(err)).Error())
+			details = storedText(ended.Error())
 		case err != nil:
-			details = storedText(err.Error())
+			details = storedText(describeError(err))
 		default:
 			outcome, details = RunSucceeded, ""
 		}
 		return err
 	})
 	return ran, err
+}
+
+// describeError names only a type, because an error's text can hold secrets that no mask knows.
+func describeError(err error) string {
+	for ; err != nil; err = errors.Unwrap(err) {
+		name := fmt.Sprintf("%T", err)
+		if !strings.HasPrefix(name, "*fmt.") && !strings.HasPrefix(name, "*errors.") {
+			return "the job returned an error of type " + name
+		}
+	}
+	return "the job returned an error"
 }
 
 // Report records the run's outcome: [RunSucceeded], [RunFailed] or, for work that was told to stop,
@@ -249,12 +262,9 @@ func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started
 	late, cancel := context.WithTimeout(ctx, 2*l.handle.Config().TTL)
 	defer cancel()
 	records := r.client.records
-	// After a restored backup, a later run can have a lower version. The read is not repeated, and
-	// its failure is ignored, because a report that comes too late lets the tick run again.
-	if errors.Is(l.handle.Err(), ErrLost) {
-		if stored, _ := records.Get(context.Background(), r.Name(), 0); stored.Started.After(r.record.Started) {
-			return nil
-		}
+	mayBeLost := errors.Is(l.handle.Err(), ErrLost) || time.Since(r.started) > minRestore
+	if mayBeLost && r.isReplaced() {
+		return nil
 	}
 	err := records.ReplaceRun(context.Background(), r.record, next, started, 0)
 	for _, ctx := range []context.Context{l.Context(), late} {
@@ -266,4 +276,16 @@ func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started
 		}
 	}
 	return err
+}
+
+// minRestore is less than the time that a store needs to restore a backup and to start another run.
+const minRestore = time.Second
+
+// isReplaced reports whether a later run is on record. After a restored backup, its version can be
+// the lower one, if its clock is behind or it is of v0.9.0. The read is not repeated, and its
+// failure is ignored, because a report that comes too late lets the tick run again.
+func (r *Run) isReplaced() bool {
+	stored, _ := r.client.records.Get(context.Background(), r.Name(), 0)
+	laterTick := !r.tick.IsZero() && stored.Tick.After(r.tick)
+	return laterTick || stored.Started.After(r.record.Started)
 }

@@ -11,10 +11,7 @@ import (
 )
 
 const (
-	// maxTickLead is how far a tick may be ahead of a clock. A start may be a minute early, and
-	// the other minute is for the difference between clocks.
-	maxTickLead = 2 * time.Minute
-
+	maxTickLead      = record.MaxLead
 	maxScheduleBytes = 1024
 )
 
@@ -33,6 +30,10 @@ type Tick struct {
 
 	// Schedule describes all ticks to operators, in at most 1,024 bytes. It is optional.
 	Schedule string
+
+	// LocalZone means that the schedule names no time zone, and has this machine's. Package
+	// schedule sets it; see [Client.OnceAt].
+	LocalZone bool
 }
 
 func (t *Tick) check(now time.Time) error {

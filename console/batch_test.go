@@ -18,7 +18,7 @@ func TestBatchChangesExactlyTheConfirmedJobs(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		e.get("/jobs").omits("forget-jobs", "resume-jobs")
 		link := e.get("/jobs?q=shop/*").shows("Pause 3 jobs…").link("pause-jobs?")
-		form := e.get(link).shows("Pause 3 jobs? shop/a new shop/php-5c7923e0d5 new shop/<img> new", "1 job has no name in the crontab").omits("<img").form()
+		form := e.get(link).shows("Pause 3 jobs? shop/a new shop/php-5c7923e0d5 new shop/<img> new").omits("<img").form()
 		replica.Load("a", "php-5c7923e0d5", "<img>", "late")
 		e.follow(e.post("/pause-jobs", form)).shows("The confirmed jobs were paused", "Pause 1 job…", "Resume 3 jobs…")
 		e.get("/api/v1/jobs?state=paused").listsJobs("shop/a shop/php-5c7923e0d5 shop/<img>")

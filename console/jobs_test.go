@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -37,6 +38,9 @@ func (e *env) startRun(c *holdfast.Client, name string, tick holdfast.Tick) *hol
 // endRun ends a run with the given result.
 func (e *env) endRun(run *holdfast.Run, result error) {
 	e.Helper()
+	if result != nil {
+		e.check(run.Report(holdfast.RunFailed, record.Cut(result.Error(), holdfast.MaxValueBytes)))
+	}
 	if _, err := run.Do(e.Context(), func(context.Context, *holdfast.Lease) error { return result }); !errors.Is(err, result) {
 		e.Fatal(err)
 	}

@@ -55,14 +55,15 @@ func parse(words []string, zone *time.Location) (s *Schedule, err error) {
 		words = words[1:]
 		zone, err = loadZone(name)
 	}
-	if zone == time.Local {
+	localZone := zone == time.Local
+	if localZone {
 		zone, err = machineZone()
 	}
 	if err = cmp.Or(err, checkDialect(words)); err != nil {
 		return nil, err
 	}
 	// Earlier releases could not read the recorded schedule with its year.
-	s = &Schedule{expression: strings.Join(words[:min(len(words), len(units))], " "), zone: zone}
+	s = &Schedule{expression: strings.Join(words[:min(len(words), len(units))], " "), zone: zone, localZone: localZone}
 	if s.fields, err = parseFields(words); err != nil {
 		return nil, err
 	}

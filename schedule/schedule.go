@@ -35,6 +35,7 @@ type Schedule struct {
 	fields
 	expression string
 	zone       *time.Location
+	localZone  bool // as in holdfast.Tick
 }
 
 // String returns the expression with its zone, in the form that [Parse] reads.
@@ -47,7 +48,7 @@ func (s *Schedule) Tick(start time.Time) holdfast.Tick {
 	if next.Sub(start) <= record.Tolerance(next.Sub(at)) {
 		at, next = next, s.Next(next)
 	}
-	return holdfast.Tick{Time: at, Next: next, Previous: s.latest(at.Add(-1)), Schedule: s.String()}
+	return holdfast.Tick{Time: at, Next: next, Previous: s.latest(at.Add(-1)), Schedule: s.String(), LocalZone: s.localZone}
 }
 
 // Next returns the first tick after t, in the schedule's zone, or the zero time if there is none.

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 )
@@ -56,7 +57,7 @@ func (s *scene) apply(a Action, targets ...Target) (outcomes []error) {
 
 func TestJobThatChangedAfterItWasListedIsLeftAsItIs(t *testing.T) {
 	run := func(s *scene) {
-		run, err := s.locks.OnceAt("g/a", s.replica.Schedule.Tick(time.Now()), nil).Start(s.Context())
+		run, err := s.locks.OnceAt("g/a", s.replica.Schedule.Tick(time.Now()), nil).Start(record.ForDaemon(s.Context())) // It has not seen the pause yet.
 		s.check(err)
 		s.check(run.Unlock())
 	}

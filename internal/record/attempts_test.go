@@ -106,7 +106,7 @@ func TestStartAfterTheLastAttemptIsAnError(t *testing.T) {
 		e.must(run.Unlock())
 		e.wantText(errorOf(job(c, once).Do(e.Context(), noop)), "attempt 1 was interrupted")
 		e.wantErr(errorOf(job(c, twice).Do(e.Context(), fail)), errJob)
-		e.wantText(errorOf(job(c, twice).Do(e.Context(), noop)), "attempt 2 failed", errJob.Error())
+		e.wantText(errorOf(job(c, twice).Do(e.Context(), noop)), "attempt 2 failed", "the job returned an error")
 		e.wantErr(errorOf(c.tick(holdfast.OnceOptions{}).Do(e.Context(), noop)), holdfast.ErrExhausted)
 		e.wantRun(c.hourly(), false)
 	})
@@ -181,7 +181,7 @@ func TestCallerWithoutTheLockStartsNoAttempt(t *testing.T) {
 		slow, operator := e.open(), e.open()
 		slow.always(drivertest.Get, drivertest.Fault{Before: time.Second})
 		late := e.start(func(ctx context.Context) error { return errorOf(slow.tick(twice).Do(ctx, fail)) })
-		time.Sleep(1500 * time.Millisecond)
+		time.Sleep(2500 * time.Millisecond)
 		holder, err := operator.Holder(e.Context(), "k")
 		e.must(err)
 		slow.net.Partition(nil) // it misses the notification

@@ -165,11 +165,11 @@ func (s *JobState) Add(run JobRun, now time.Time) {
 		if same { // It had only seemed to be interrupted.
 			s.Failure = JobRun{}
 		}
-		if run.End().After(s.Success) {
+		if run.End().After(Rank(s.Success, now)) {
 			s.Success = run.End()
 		}
 	case run.Manual && run.Output == "" && s.Failure.Output != "": // An operator still needs that.
-	case same && run.Output != "", !same && !run.End().Before(s.Failure.End()):
+	case same && run.Output != "", !same && !run.End().Before(Rank(s.Failure.End(), now)):
 		s.Failure = run
 		s.Failure.Output = Cut(run.Output, MaxOutput)
 	}
@@ -182,7 +182,7 @@ func (s *JobState) Add(run JobRun, now time.Time) {
 	} else if run.Outcome != "" || s.Runs[i].Outcome == "" {
 		s.Runs[i] = run
 	}
-	slices.SortStableFunc(s.Runs, func(a, b JobRun) int { return b.Started.Compare(a.Started) })
+	slices.SortStableFunc(s.Runs, func(a, b JobRun) int { return Rank(b.Started, now).Compare(Rank(a.Started, now)) })
 	kept := s.Runs[:0]
 	for i, r := range s.Runs { // A long run stays for a while, so that its crash is noticed.
 		if i < MaxRuns || len(kept) < 2*MaxRuns && r.Outcome == "" && now.Sub(r.Expires) < IdleTTL {

@@ -48,13 +48,22 @@ func (e *env) wantJob(c *client, want string) holdfast.Record {
 // runTick runs the latest hourly tick for a second.
 func (e *env) runTick(c *client, result error) {
 	e.Helper()
-	ran, _ := c.OnceAt("j", everyHour.Tick(time.Now()), nil).Do(e.Context(), func(context.Context, *holdfast.Lease) error {
-		time.Sleep(time.Second)
-		return result
-	})
-	if time.Sleep(time.Second); !ran {
-		e.Fatal("the tick did not run")
+	run, err := c.OnceAt("j", everyHour.Tick(time.Now()), nil).Start(e.Context())
+	e.must(err)
+	time.Sleep(time.Second)
+	e.finish(run, result)
+	time.Sleep(time.Second)
+}
+
+// finish reports the text of result, and unlocks.
+func (e *env) finish(run *holdfast.Run, result error) {
+	e.Helper()
+	if result == nil {
+		e.must(run.Report(holdfast.RunSucceeded, ""))
+	} else {
+		e.must(run.Report(holdfast.RunFailed, result.Error()))
 	}
+	e.must(run.Unlock())
 }
 
 func TestRegisteredJobIsOverdueWithoutItsFirstRun(t *testing.T) {
@@ -84,7 +93,6 @@ func TestPausedJobIsNotOverdueUntilTheTickAfterItsPause(t *testing.T) {
 		e.must(c.Job("j").Pause(e.Context()))
 		time.Sleep(200*24*time.Hour + 30*time.Minute)
 		e.wantJob(c, "paused")
-		e.runTick(c, nil)
 		time.Sleep(3 * time.Hour)
 		e.must(c.Job("j").Resume(e.Context(), nextTick(everyHour)))
 		if s := e.wantJob(c, "").State; !s.Skips(everyHour.Tick(time.Now()).Time) || s.Skips(nextTick(everyHour).Time) {

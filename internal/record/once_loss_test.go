@@ -1,6 +1,7 @@
 package record_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -56,6 +57,57 @@ func TestReportFromBeforeARestoreReplacesNoLaterRun(t *testing.T) {
 
 		e.wantRun(job(e.open(), twice), true)
 		e.must(old.Report(holdfast.RunFailed, ""))
+		e.wantRun(job(e.open(), twice), false)
+	})
+}
+
+// restoreOldRun restores a backup that lacks the returned run, and several writes before it. The run is not told.
+func (e *env) restoreOldRun(c *client, job jobFunc) *holdfast.Run {
+	e.Helper()
+	e.wantRun(job(c, twice), true)
+	backup := e.value()
+	for range 3 {
+		time.Sleep(time.Hour)
+		e.wantRun(job(c, twice), true)
+	}
+	time.Sleep(time.Hour)
+	run, err := job(c, holdfast.OnceOptions{TTL: 24 * time.Hour}).Start(e.Context())
+	e.must(err)
+	e.Cleanup(func() { _ = run.Unlock() })
+	run.Begin()
+	settle()
+	c.net.Partition(driver.ErrUnavailable)
+	e.server.Forget()
+	e.must(errorOf(e.server.Store().(driver.ValueStore).Put(e.Context(), driver.Put{Name: "k", Version: backup.Version, Data: backup.Data})))
+	return run
+}
+
+func TestReportThatIsRetriedThroughARestoreReplacesNoLaterRun(t *testing.T) {
+	forTicksAndPeriods(t, func(e *env, job jobFunc) {
+		c := e.open()
+		old := e.restoreOldRun(c, job)
+		report := e.start(func(context.Context) error { return old.Report(holdfast.RunSucceeded, "") })
+		time.Sleep(time.Hour)
+		e.wantRun(job(e.open(), twice), true)
+		c.net.Heal()
+		e.must(report.wait())
+		e.wantRun(job(e.open(), twice), false)
+	})
+}
+
+// v0.9.0 counts on from the backup's version.
+func TestReportReplacesNoLaterRunWithALowerVersion(t *testing.T) {
+	forTicksAndPeriods(t, func(e *env, job jobFunc) {
+		c := e.open()
+		old := e.restoreOldRun(c, job)
+		backup := e.value()
+		time.Sleep(time.Hour)
+		e.wantRun(job(e.open(), twice), true)
+		later := driver.Put{Name: "k", Version: backup.Version + 2, Data: e.value().Data}
+		e.server.Forget()
+		e.must(errorOf(e.server.Store().(driver.ValueStore).Put(e.Context(), later)))
+		c.net.Heal()
+		e.must(old.Report(holdfast.RunSucceeded, ""))
 		e.wantRun(job(e.open(), twice), false)
 	})
 }

@@ -49,8 +49,8 @@ func TestStartOnAFreeLockDoesNotFollowTheRecord(t *testing.T) {
 		c := e.open()
 		c.always(drivertest.Try, drivertest.Fault{Before: time.Second / 2})
 		e.must(errorOf(c.hourly().Do(e.Context(), noop)))
-		if reads, waits := len(c.net.Calls(drivertest.Get)), len(c.net.Calls(drivertest.WaitValue)); reads != 2 || waits != 0 {
-			e.Errorf("the start read the record %d times and waited for it %d times, want 2 and 0", reads, waits)
+		if reads, waits := len(c.net.Calls(drivertest.Get)), len(c.net.Calls(drivertest.WaitValue)); reads != 3 || waits != 0 {
+			e.Errorf("the start read the record or the state %d times and waited %d times, want 3 and 0", reads, waits)
 		}
 	})
 }

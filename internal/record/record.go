@@ -116,9 +116,12 @@ func (r Record) Check(wanted Kind) error {
 // NextVersion returns the version of the record that replaces r by compare-and-set, as those
 // of runs and latches do. A first version comes from the clock, so that it is above those of an
 // earlier record that has expired. A leader's versions follow from its token instead.
+//
+// All versions of runs follow the clock. After a restored backup, a new run then outranks one that
+// the store has lost, whose report may still be on its way.
 func (r Record) NextVersion() int64 {
-	if r.Version == 0 {
-		return max(time.Now().UnixMicro(), 1)
+	if r.Version == 0 || r.Kind == Once {
+		return max(time.Now().UnixMicro(), r.Version+1)
 	}
 	return r.Version + 1
 }

@@ -36,6 +36,10 @@ func (s *JobState) SetSchedule(schedule string, due, next, now time.Time) {
 		s.Schedule, s.Origin = schedule, Origin{}
 		s.SetDue(due, next, now)
 	}
+	if InFuture(s.Since, now) { // A wrong clock must not excuse the ticks until its time.
+		s.SetDue(due, next, now)
+		s.Returned = time.Time{}
+	}
 }
 
 // SetDue sets the first tick of the registered schedule that needs a run, and the one after it.
@@ -47,7 +51,8 @@ func (s *JobState) SetDue(due, next, now time.Time) {
 // The group is nil if it is unknown.
 func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
 	r.File = Cut(r.File, maxEarlierText)
-	if s.yieldsTo(r, g, now) && (s.Schedule != r.Schedule || s.Origin != r.Origin) {
+	outdated := s.Schedule != r.Schedule || s.Origin != r.Origin || InFuture(s.Since, now)
+	if outdated && s.yieldsTo(r, g, now) {
 		s.SetSchedule(r.Schedule, r.Due, r.Next, now)
 		s.Origin = r.Origin
 	}

@@ -17,6 +17,10 @@ const MaxRuns = 20
 // counts as interrupted. It may have succeeded during an outage, and its report may need two requests.
 const ReportGrace = 7 * time.Second
 
+// MaxLead is how far a tick or another recorded time may be ahead of a clock. A start may be a minute
+// early, and the other minute is for the difference between clocks.
+const MaxLead = 2 * time.Minute
+
 // MaxProgram is the limit of Record.Program in bytes.
 const MaxProgram = 200
 
@@ -52,6 +56,25 @@ type EarlierRun struct {
 
 // Tolerance returns how early a start may be, given the time between two starts.
 func Tolerance(gap time.Duration) time.Duration { return min(gap/10, time.Minute) }
+
+// InFuture reports whether t, the time of something that has happened, shows a clock to be wrong.
+func InFuture(t, now time.Time) bool { return t.Sub(now) > MaxLead }
+
+// Rank returns the time by which to order an event. One that a wrong clock has put in the future
+// counts as the oldest, so that it hides no later event.
+func Rank(t, now time.Time) time.Time {
+	if InFuture(t, now) {
+		return time.Time{}
+	}
+	return t
+}
+
+// ProgramsDiffer reports whether two programs are known to be different jobs. Operators run true to
+// mark a job as done.
+func ProgramsDiffer(a, b string) bool {
+	known := func(program string) bool { return program != "" && program != "true" }
+	return known(a) && known(b) && a != b
+}
 
 // SinceStart returns the time since the last run started, on the store's clock.
 func (r Record) SinceStart() time.Duration { return r.Age + r.Took }

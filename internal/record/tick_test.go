@@ -226,12 +226,12 @@ func TestRecordKeepsTheLastRuns(t *testing.T) {
 		c, start := e.open(), time.Now()
 		for i := range 25 {
 			time.Sleep(time.Until(start.Add(time.Duration(i) * time.Hour)))
-			_, _ = c.tick(holdfast.OnceOptions{}).Do(e.Context(), func(context.Context, *holdfast.Lease) error {
-				if time.Sleep(time.Minute); i == 1 {
-					return nil
-				}
-				return fmt.Errorf("%d \xff%s", i, strings.Repeat("é", 5000))
-			})
+			run, err := c.tick(holdfast.OnceOptions{}).Start(e.Context())
+			e.must(err)
+			if time.Sleep(time.Minute); i != 1 {
+				err = fmt.Errorf("%d %s", i, strings.Repeat("é", 500))
+			}
+			e.finish(run, err)
 		}
 		r := e.record()
 		if len(r.Runs()) != 20 || !r.LastSuccess.Equal(start.Add(61*time.Minute)) || r.LastRun.Schedule != hours.String() {
@@ -240,7 +240,7 @@ func TestRecordKeepsTheLastRuns(t *testing.T) {
 		for i, run := range r.Runs() {
 			tick := start.Add(time.Duration(24-i) * time.Hour)
 			if !run.Tick.Equal(tick) || !run.Started.Equal(tick) || run.Took != time.Minute || run.Outcome != holdfast.RunFailed || run.Host == "" ||
-				!strings.HasPrefix(run.Details, fmt.Sprintf("%d \uFFFDé", 24-i)) || !strings.HasSuffix(run.Details, "é...") {
+				!strings.HasPrefix(run.Details, fmt.Sprintf("%d é", 24-i)) || strings.HasSuffix(run.Details, "é...") != (i > 0) {
 				e.Errorf("run %d is %.300s", i, fmt.Sprintf("%+v", run))
 			}
 		}

@@ -84,16 +84,6 @@ type BatchFailure struct {
 	Err  error
 }
 
-// Unloaded counts the jobs that may ignore a pause.
-func (b Batch) Unloaded() int {
-	return b.count(func(j *snapshot.Job) bool { return !timeline.IsRegistered(*j.Record) })
-}
-
-// Unnamed counts the jobs that have default names.
-func (b Batch) Unnamed() int {
-	return b.count(func(j *snapshot.Job) bool { return timeline.HasDefaultName(*j.Record) })
-}
-
 // InUse counts the jobs that have not been removed.
 func (b Batch) InUse() int { return b.count(func(j *snapshot.Job) bool { return !j.Removed }) }
 

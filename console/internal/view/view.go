@@ -92,7 +92,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
-		"defaultName": timeline.HasDefaultName, "replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
+		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
 		"setting": shellquote.Setting,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 

@@ -20,7 +20,7 @@ func IsPeriodic(r holdfast.Record) bool {
 	return HasRun(r) && r.LastRun.Tick.IsZero() && r.Schedule == ""
 }
 
-// IsRegistered reports whether a scheduler that obeys a pause has loaded the job.
+// IsRegistered reports whether a scheduler has recorded the job's schedule.
 func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Schedule != "" }
 
 var defaultName = lazyregexp.New(`/.+-[0-9a-f]{10}$`)

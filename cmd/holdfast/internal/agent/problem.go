@@ -72,10 +72,12 @@ var libraryErrors = []struct {
 	{holdfast.ErrRefused, http.StatusServiceUnavailable, "refused"},
 }
 
+var optionNames = strings.NewReplacer("; raise MaxHold", "; raise max_hold", " in --schedule", " in the call's schedule")
+
 func problemOf(err error) *problem {
 	for _, known := range libraryErrors {
 		if errors.Is(err, known.err) {
-			return newProblem(known.status, known.code, strings.Replace(err.Error(), "; raise MaxHold", "; raise max_hold", 1))
+			return newProblem(known.status, known.code, optionNames.Replace(err.Error()))
 		}
 	}
 	return newProblem(http.StatusServiceUnavailable, codeUnavailable, err.Error())

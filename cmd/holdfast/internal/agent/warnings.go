@@ -17,8 +17,8 @@ var withoutFlags = strings.NewReplacer(
 	"give --schedule", "give the call's schedule", "--schedule", "the call's schedule", "; use --store URL to select the store", "; give it to connect to select the store",
 )
 
-// warningsFor returns what "holdfast run" would say about a call whose wait has ended with err.
-func (c *call) warningsFor(err error) []string {
+// judge returns the warnings and the error of "holdfast run" for a call whose wait has ended with err.
+func (c *call) judge(err error) ([]string, error) {
 	s := c.spec
 	var list []string
 	if text := cmdline.NameWarning(s.Name); text != "" {
@@ -29,7 +29,9 @@ func (c *call) warningsFor(err error) []string {
 	}
 	if s.Schedule != "" {
 		list = append(list, cronstep.Oversized(s.Schedule)...)
-		list = append(list, locker.TickWarnings(s.Schedule, c.started, c.run, err)...)
+		var doubts []string
+		doubts, err = locker.JudgeTick(s.Schedule, c.started, c.run, err)
+		list = append(list, doubts...)
 	}
 	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {
 		list = append(list, fmt.Sprintf("the ZooKeeper session timeout is %v, so a dead agent's lock lasts that long instead of the ttl of %v",
@@ -38,5 +40,5 @@ func (c *call) warningsFor(err error) []string {
 	for i, text := range list {
 		list[i] = withoutFlags.Replace(strings.ReplaceAll(text, strconv.Quote(s.Name), quoteName(s.Name)))
 	}
-	return list
+	return list, err
 }

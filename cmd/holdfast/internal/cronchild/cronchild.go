@@ -32,6 +32,9 @@ const (
 // --kill-grace. A store may grant less without a warning.
 const TTLFlag = "cron-ttl"
 
+// LocalZoneFlag is the name of a hidden flag that says that the crontab names no zone for the schedule.
+const LocalZoneFlag = "cron-local-zone"
+
 // SettleFlag is the name of a hidden flag that makes the success of a manual run count for its tick.
 // Its value is the job's schedule.
 const SettleFlag = "cron-settle"

@@ -17,13 +17,32 @@ func scheduled(name, spec string, fn func(context.Context, *holdfast.Lease) erro
 			return err
 		}
 		tick := s.Tick(time.Now())
-		_, err = c.OnceAt(name, tick, nil).Do(ctx, fn)
+		err = runTick(ctx, c.OnceAt(name, tick, nil), fn)
 		select {
 		case <-time.After(time.Until(tick.Next)):
 		case <-ctx.Done():
 		}
 		return err
 	}
+}
+
+// runTick is like Once.Do, but stores the text of fn's error, which has no secret here.
+func runTick(ctx context.Context, tick *holdfast.Once, fn func(context.Context, *holdfast.Lease) error) error {
+	run, err := tick.Start(ctx)
+	if errors.Is(err, holdfast.ErrNotDue) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	_, err = run.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
+		err := fn(ctx, lease)
+		if err != nil {
+			_ = run.Report(holdfast.RunFailed, err.Error()) // The run counts as interrupted then.
+		}
+		return err
+	})
+	return err
 }
 
 // failing is like work, but the function ends with an error.

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
@@ -37,6 +38,7 @@ type Flags struct {
 	Tick           holdfast.Tick // of Schedule, for the start of this process
 	CronTick       int64         // see cronchild.TickFlag
 	CronTTL        time.Duration // see cronchild.TTLFlag
+	CronLocalZone  bool          // see cronchild.LocalZoneFlag
 	CronSettle     string        // see cronchild.SettleFlag
 	Every          time.Duration
 	Attempts       int
@@ -58,6 +60,8 @@ func (f *Flags) Register(s *pflag.FlagSet) {
 	s.Var(cmdline.Count(&f.Limit, holdfast.MaxLimit, "N"), "limit", "let up to N runs hold the lock at once, as a semaphore with N permits")
 	s.Var(cmdline.Count(&f.Permits, holdfast.MaxPermits, "K"), "permits", "count this run as K of the --limit (default 1)")
 	s.Var(cmdline.String(&f.spec, "SPEC"), "schedule", "run once per tick of this cron expression, and otherwise skip")
+	s.BoolVar(&f.CronLocalZone, cronchild.LocalZoneFlag, false, "")
+	s.Lookup(cronchild.LocalZoneFlag).Hidden = true
 	s.Var(cmdline.Period(&f.Every), "every", "skip if the last run started less than this long ago")
 	s.Var(cmdline.Count(&f.Attempts, holdfast.MaxAttempts, "N"), "attempts", "allow N runs per tick or period, until one succeeds (default 1)")
 	s.BoolVar(&f.FinishesOnStop, "finishes-on-stop", false, "count exit code 0 as a success even after SIGTERM or SIGINT")

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // resetCommand ends the library's error about a recorded tick that lies in the future.
@@ -33,6 +34,9 @@ func (l *Locker) onceFuncs(opts *holdfast.OnceOptions) (lock, try lockFunc) {
 // startFunc adapts a method of [holdfast.Once].
 func (l *Locker) startFunc(start startFunc) lockFunc {
 	return single(func(ctx context.Context) (_ *holdfast.Lease, err error) {
+		if l.Flags.FromCron() {
+			ctx = record.ForDaemon(ctx)
+		}
 		if l.Run, err = l.startOrResume(ctx, start); err != nil {
 			return nil, l.explainStart(err)
 		}
@@ -46,8 +50,8 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 // explainStart reports the results that only a [holdfast.Once] has, and returns other errors as
 // they are.
 func (l *Locker) explainStart(err error) error {
+	err = l.Flags.checkSkip(err)
 	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
-		l.warnAboutSchedule(skip.Last)
 		return l.reportSkipped(skip)
 	}
 	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
@@ -71,17 +75,21 @@ func (l *Locker) warnAboutSchedule(last holdfast.RunInfo) {
 }
 
 // reportSkipped ends a run that is not due. An ordinary skip prints text only to a terminal,
-// because cron mails any output. Any other may have lost work, so even --quiet reports it.
+// because cron mails any output. One that may have lost work is reported even with --quiet.
 func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
 	text := fmt.Sprintf("%v%s", skip, l.notRun())
 	l.Out.Emit(output.Event{
 		Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Tick: skip.Tick.UTC(), Overtaken: skip.Overtaken, Message: text,
 	})
-	if doubt := l.Flags.doubtSkip(skip.Last, l.Program); doubt != "" && !skip.Overtaken {
-		l.Out.WarnOnce(text + ": " + doubt)
-	} else if skip.Overtaken {
-		l.Out.WarnOnce(text)
-	} else if !l.Out.JSON && l.Out.ShowsProgress() {
+	switch warnings := l.Flags.skipWarnings(skip, text); {
+	case len(warnings) > 0:
+		for _, warning := range warnings {
+			l.Out.WarnOnce(warning)
+		}
+	case l.Out.JSON:
+	case isPaused(skip):
+		l.Out.Infof("skipped", "%s", text)
+	case l.Out.ShowsProgress():
 		l.Out.Printf("skipped", "%s", text)
 	}
 	return exit.Silent(l.Flags.SkipExit.Code)

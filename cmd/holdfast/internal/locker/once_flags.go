@@ -37,6 +37,7 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 		f.start = time.Unix(f.CronTick, 0)
 	}
 	f.Tick = f.Schedule.Tick(f.start)
+	f.Tick.LocalZone = f.Tick.LocalZone || f.CronLocalZone
 	return nil
 }
 

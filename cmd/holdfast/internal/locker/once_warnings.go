@@ -1,42 +1,38 @@
 package locker
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// TickWarnings returns the warnings of "holdfast run --schedule spec" for a start at the given time,
-// which has led to run or to err.
-func TickWarnings(spec string, start time.Time, run *holdfast.Run, err error) []string {
+// JudgeTick returns the warnings and the error of "holdfast run --schedule spec" for a start at the
+// given time, which has led to run or to err.
+func JudgeTick(spec string, start time.Time, run *holdfast.Run, err error) (warnings []string, _ error) {
 	ticks, invalid := schedule.Parse(spec)
 	if invalid != nil {
-		return nil
+		return nil, err
 	}
 	f := &Flags{Schedule: ticks, Tick: ticks.Tick(start), spec: spec, start: start}
 	if err == nil {
-		return f.runWarnings(run)
+		return f.runWarnings(run), nil
 	}
+	err = f.checkSkip(err)
 	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
-		return nonEmpty(ticks.Disagreement(exhausted.Last))
+		warnings = nonEmpty(ticks.Disagreement(exhausted.Last))
 	}
-	skip, ok := errors.AsType[*holdfast.NotDueError](err)
-	if !ok {
-		return nil
+	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
+		warnings = f.skipWarnings(skip, skip.Error())
 	}
-	list := nonEmpty(ticks.Disagreement(skip.Last))
-	if skip.Overtaken {
-		return append(list, skip.Error())
-	}
-	if doubt := f.doubtSkip(skip.Last, skip.Last.Program); doubt != "" {
-		return append(list, skip.Error()+": "+doubt)
-	}
-	return list
+	return warnings, err
 }
 
 func nonEmpty(texts ...string) []string {
@@ -55,17 +51,43 @@ func (f *Flags) runWarnings(run *holdfast.Run) []string {
 	return nonEmpty(disagreement, lateness, timeline.MissedBefore(run, f.Tick))
 }
 
-// doubtSkip says why a skipped start of program is probably not a duplicate of the last run, or returns "".
-func (f *Flags) doubtSkip(last holdfast.RunInfo, program string) string {
-	if text := OtherProgram(last, program); text != "" || f.Schedule == nil {
-		return text
+func isPaused(skip *holdfast.NotDueError) bool { return !skip.Pause.Since.IsZero() }
+
+// followsRun reports whether the start is too long after that of a run to be the same time of the scheduler.
+func (f *Flags) followsRun(run holdfast.RunInfo) bool {
+	return f.start.Sub(run.Started) > minLateness*3/2
+}
+
+// checkSkip turns a skip into a refusal if the start is punctual by another reading of the schedule, and
+// is no duplicate of the last run's. It returns other errors as they are.
+func (f *Flags) checkSkip(err error) error {
+	skip, ok := errors.AsType[*holdfast.NotDueError](err)
+	if !ok || f.Schedule == nil || isPaused(skip) || skip.Overtaken {
+		return err
 	}
-	if f.Schedule.Disagreement(last) != "" {
-		return "that run had another schedule; if it is another job, give each its own name"
+	zones := cronZones()
+	if !isLate(f.start, f.Tick) || !f.followsRun(skip.Last) || f.causeOfLateness(zones) == "" {
+		return err
 	}
-	text := f.explainLateness(true, cronZones()...)
-	if host, _ := os.Hostname(); text == "" && host == last.Host && f.start.Sub(last.Started) > minLateness*3/2 {
-		return "this host ran the tick itself, so the scheduler probably has more times than --schedule"
+	return lockerr.Matching(fmt.Errorf("%v: %s", skip, f.explainLateness(true, zones...)), holdfast.ErrRefused)
+}
+
+// skipWarnings says why a skip, which text describes, may have lost work.
+func (f *Flags) skipWarnings(skip *holdfast.NotDueError, text string) []string {
+	if f.Schedule == nil || isPaused(skip) {
+		return nil
 	}
-	return text
+	disagreement := f.Schedule.Disagreement(skip.Last)
+	if skip.Overtaken {
+		return nonEmpty(disagreement, text)
+	}
+	// One start cannot show whether it is a late duplicate, or a time that the schedule lacks.
+	doubt := cmp.Or(disagreement, f.explainLateness(true, cronZones()...))
+	if host, _ := os.Hostname(); doubt == "" && host == skip.Last.Host && f.followsRun(skip.Last) {
+		doubt = "this host ran the tick itself, so the scheduler probably has more times than --schedule"
+	}
+	if doubt == "" {
+		return nil
+	}
+	return []string{text + ": " + doubt}
 }

@@ -66,10 +66,9 @@ func isProgram(word string) bool {
 	return err == nil || strings.HasPrefix(word, "./")
 }
 
-// OtherProgram returns a warning if run was of another program, and otherwise "". Operators run
-// true to mark a job as done.
+// OtherProgram returns a warning if run was of another program, and otherwise "".
 func OtherProgram(run holdfast.RunInfo, program string) string {
-	if run.Program == "" || run.Program == "true" || run.Program == program {
+	if !record.ProgramsDiffer(run.Program, program) {
 		return ""
 	}
 	return fmt.Sprintf("that run was of another command, %q; give each job its own name", record.Cut(run.Program, record.MaxProgram))

@@ -157,11 +157,7 @@ func (j job) describePause() string {
 		return ""
 	}
 	p := j.State.Pauses[0]
-	text := fmt.Sprintf("since %s, from %s", j.describeTime(p.Since), quoteCell(p.Host))
-	if !timeline.IsRegistered(j.Record) {
-		text += "; it may still run, because no holdfast cron that obeys a pause has loaded it"
-	}
-	return text
+	return fmt.Sprintf("since %s, from %s", j.describeTime(p.Since), quoteCell(p.Host))
 }
 
 func describeOutcome(run holdfast.RunInfo) string {

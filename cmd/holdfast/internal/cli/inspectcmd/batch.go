@@ -109,9 +109,6 @@ func (in *jobsCommand) changeAll(ctx context.Context, action jobbatch.Action, jo
 		}
 	}
 	done := filter(jobs, func(r holdfast.Record) bool { return changed[r.Name] })
-	if action == jobbatch.Pause && len(done) > 0 {
-		in.explainPause(done)
-	}
 	var err error
 	if len(done) < len(jobs) {
 		err = exit.Errorf(cmp.Or(code, exit.Unavailable), "%s: %d of %s; failed: %d; not tried: %d",

@@ -46,7 +46,7 @@ func TestPatternChangesItsJobsOnlyAfterConfirmation(t *testing.T) {
 
 		_, err = runChange(t, jobsCommand{inspector: *in, pause: true, yes: true}, "shop/*")
 		must(t, err)
-		wantText(t, stderr.String(), `job "shop/b" was paused`, `job "shop/php-5c7923e0d5" is named after its line`, "--name php-5c7923e0d5")
+		wantText(t, stderr.String(), `job "shop/b" was paused`)
 		wantNames(t, inState("paused"), "shop/a shop/b shop/php-5c7923e0d5")
 		_, err = runChange(t, jobsCommand{inspector: *in, resume: true, yes: true}, "*/?")
 		must(t, err)

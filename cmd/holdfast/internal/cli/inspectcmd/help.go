@@ -87,7 +87,7 @@ after two minutes of silence. Replicas with the same DIGEST have jobs with the
 same names, schedules and flags.
 
 A pause stops no run, and its ticks are never made up. A paused job is not
-overdue. Only holdfast cron obeys a pause.
+overdue. Only holdfast cron --run starts it.
 
 Except to pause or resume one NAME, jobs lists what it would change and asks
 first. Without a terminal, use --yes. If a job has PATTERN as its name, only

@@ -129,12 +129,8 @@ func TestPauseAndResume(t *testing.T) {
 			return stdout + stderr.String()
 		}
 		runTick(t, in, "k", holdfast.RunSucceeded, "")
-		in.Out.Quiet = true
-		wantText(t, change(true), `job "k" may keep running`, "run --schedule")
-		wantText(t, runJobs(t, in, "k"), "it may still run")
-		in.Out.Quiet = false
+		wantText(t, change(true), "a run in progress finishes")
 		register(t, in, "k")
-		wantText(t, change(true), "a run in progress finishes", "only holdfast cron newer than v0.4.0 obeys")
 
 		time.Sleep(150 * time.Minute)
 		wantLines(t, runJobs(t, in), `k paused _ - "0 * * * *" _`)

@@ -3,7 +3,6 @@ package inspectcmd
 import (
 	"context"
 	"fmt"
-	"path"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -34,23 +33,7 @@ func (in *jobsCommand) pauseJob(ctx context.Context, r holdfast.Record) error {
 		return err
 	}
 	in.Out.Infof("paused", "job %q is paused until holdfast jobs --resume; a run in progress finishes", r.Name)
-	in.explainPause([]holdfast.Record{r})
 	return nil
-}
-
-// explainPause says how the jobs may run in spite of a pause.
-func (in *jobsCommand) explainPause(jobs []holdfast.Record) {
-	const others = "run --schedule, run --every, the Go, Python and Node APIs and cron of v0.4.0 ignore"
-	if unloaded := filter(jobs, func(r holdfast.Record) bool { return !timeline.IsRegistered(r) }); len(unloaded) > 0 {
-		in.Out.WarnOnce(fmt.Sprintf("%s may keep running, because no holdfast cron newer than v0.4.0 has loaded it, "+
-			"and %s a pause; stop it where it is started", nameFirst(unloaded), others))
-	} else {
-		in.Out.Infof("paused", "only holdfast cron newer than v0.4.0 obeys a pause; %s it", others)
-	}
-	if unnamed := filter(jobs, timeline.HasDefaultName); len(unnamed) > 0 {
-		in.Out.WarnOnce(fmt.Sprintf("%s is named after its line, so an edited line is a new job that is not paused; "+
-			"to keep the pause, put \"# holdfast: --name %s\" above the line", nameFirst(unnamed), path.Base(unnamed[0].Name)))
-	}
 }
 
 // nameFirst returns the subject of a sentence that is true of each of the jobs.
