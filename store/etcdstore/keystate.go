@@ -13,6 +13,7 @@ type lease struct {
 	id      int64
 	seconds int64     // as requested; the server may have raised it
 	expiry  time.Time // the lease lasts at least until then, on Store.clock
+	audit   *leaseAudit
 }
 
 // seconds rounds d up to the unit of etcd's TTLs.
@@ -68,6 +69,7 @@ type keyTable struct {
 	byID    map[keyID]*keyState
 	idle    map[int64][]lease // by lease.seconds, most recently used last
 	sweepAt time.Time
+	audits  []auditRequest // the first one is running
 }
 
 const sweepInterval = time.Minute
@@ -135,7 +137,9 @@ func (t *keyTable) takeIdle(ttl time.Duration, now, until time.Time) (lease, boo
 	secs := seconds(ttl)
 	for i, l := range slices.Backward(t.idle[secs]) {
 		t.idle[secs] = t.idle[secs][:i]
-		if l.expiry.Sub(now) > ttl/3 && !l.expiry.Before(until) {
+		lasts := l.expiry.Sub(now) > ttl/3 && !l.expiry.Before(until)
+		if lasts && !l.audit.running {
+			l.audit.needed = true
 			return l, true
 		}
 	}

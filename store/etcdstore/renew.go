@@ -154,6 +154,9 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 					k.lease.expiry = clock.Later(k.lease.expiry, start.Add(n.left))
 				}
 			})
+			if s.keyStates.queueAudit(n.id, start) {
+				s.etcd.Go(s.runAudits)
+			}
 		}
 	}
 }
@@ -210,5 +213,6 @@ func (s *Store) attach(ctx context.Context, id keyID, e entry, l lease) error {
 func (s *Store) grant(ctx context.Context, ttl time.Duration) (lease, error) {
 	sent := s.clock.Now()
 	reply, err := s.etcd.Grant(ctx, seconds(ttl))
-	return lease{reply.GetID(), seconds(ttl), sent.Add(time.Duration(reply.GetTTL()) * time.Second)}, err
+	expiry := sent.Add(time.Duration(reply.GetTTL()) * time.Second)
+	return lease{id: reply.GetID(), seconds: seconds(ttl), expiry: expiry, audit: &leaseAudit{next: expiry}}, err
 }

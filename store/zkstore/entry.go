@@ -2,6 +2,7 @@ package zkstore
 
 import (
 	"context"
+	"path"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -15,6 +16,16 @@ import (
 const watchDelay = 100 * time.Millisecond
 
 type entryKey struct{ dir, owner string }
+
+// entryKeyOf returns the entry that a node belongs to, and its permits if the lock is a semaphore.
+// The owner is empty for another library's node.
+func entryKeyOf(nodePath string) (key entryKey, permits int) {
+	dir, node := path.Dir(nodePath), path.Base(nodePath)
+	if t := parseSemaphoreNode(path.Base(dir), node); t.capacity > 0 {
+		return entryKey{path.Dir(dir), t.owner}, t.permits
+	}
+	return entryKey{dir, ownerOf(node)}, 0
+}
 
 // An entry is the store's state for one owner of one lock. It exists for as long as the
 // current session may have nodes for that owner.
@@ -48,6 +59,10 @@ type entry struct {
 	watchAt  time.Time
 	watched  *conn
 	replaced string // the path of the node that a downgrade deletes, which is no loss
+}
+
+func newEntry(key entryKey, name string, permits int) *entry {
+	return &entry{entryKey: key, name: name, permits: permits, sem: make(chan struct{}, 1)}
 }
 
 // A serverTime is a reading of the leader's clock, and the local time of its arrival.
@@ -106,14 +121,11 @@ func (s *Store) entryFor(ctx context.Context, c *conn, r driver.Request) (e *ent
 		return nil, false, err // the owner's next request may already have run
 	}
 	if e = s.entries[key]; e == nil {
-		e = &entry{entryKey: key, name: r.Name, permits: r.Permits, sem: make(chan struct{}, 1)}
+		e = newEntry(key, r.Name, r.Permits)
 		if s.size > 0 && s.size+e.size() > maxSessionBytes {
 			return nil, false, errSessionFull
 		}
-		s.size += e.size()
-		e.prolongLocked(r.TTL)
-		e.timer = time.AfterFunc(r.TTL, func() { s.onTimer(e) })
-		s.entries[key] = e
+		s.addLocked(e, r.TTL)
 	} else if e.endedLocked() {
 		return e, false, nil
 	} else if e.loss == nil {
@@ -127,6 +139,13 @@ func (s *Store) find(name, owner string) *entry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.entries[key]
+}
+
+func (s *Store) addLocked(e *entry, ttl time.Duration) {
+	s.size += e.size()
+	e.prolongLocked(ttl)
+	e.timer = time.AfterFunc(ttl, func() { s.onTimer(e) })
+	s.entries[e.entryKey] = e
 }
 
 func (s *Store) removeLocked(e *entry) {

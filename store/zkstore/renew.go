@@ -4,7 +4,6 @@ import (
 	"context"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -145,10 +144,9 @@ func (s *Store) watchHold(c *conn, e *entry) error {
 // nodeChanged ends the hold that a changed node belongs to, if any. It runs in the
 // goroutine that reads replies, so it must not block.
 func (s *Store) nodeChanged(ev zk.Event) {
-	dir, node := path.Dir(ev.Path), path.Base(ev.Path)
-	key := entryKey{dir, ownerOf(node)}
-	if strings.HasSuffix(unnumbered(node), permitSuffix) {
-		key = entryKey{path.Dir(dir), parseSemaphoreNode(permitsNode, node).owner}
+	key, permits := entryKeyOf(ev.Path)
+	if permits > 0 && path.Base(path.Dir(ev.Path)) == ticketsNode {
+		return // A grant deletes the ticket, which another waiter may be watching.
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

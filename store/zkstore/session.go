@@ -27,6 +27,7 @@ var errSessionExpired = fmt.Errorf("%w: its ZooKeeper session expired", driver.E
 type conn struct {
 	*zkconn.Conn
 
+	resumed        bool        // its session had an earlier connection
 	checking       atomic.Bool // see checkConn
 	queues         sharedread.Group[queue]
 	semaphoreNodes sharedread.Group[[]ticket]
@@ -106,7 +107,7 @@ func (s *Store) connect(old *conn) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{Conn: c}, nil
+	return &conn{Conn: c, resumed: old != nil && old.SessionID() == c.SessionID()}, nil
 }
 
 // dialer returns a new Dialer for each attempt, because Pace replaces s.pace after newStore.
@@ -139,9 +140,13 @@ func (s *Store) sessionExpired() {
 // idle parents. When c fails, it reconnects for as long as the session has nodes.
 func (s *Store) maintain(c *conn) {
 	var quiet quietPeriod
+	compared := !c.resumed
 	for c.Alive() {
 		due := s.dueEntries(c)
 		forEach(len(due), func(i int) { s.tend(c, due[i]) })
+		if !compared { // after the watches, which renewals wait for
+			compared = s.dropForgottenNodes(c) == nil
+		}
 		s.deleteIdleParents(c, time.Now())
 		s.endUnusedSession(c, &quiet)
 		backoff.Sleep(c.Context(), maintenancePause)

@@ -60,6 +60,7 @@ type Store struct {
 
 	use        callCount
 	lastServer atomic.Pointer[string] // of the latest unused session, or nil
+	cannotList atomic.Bool            // the servers lack the request for a session's nodes
 
 	mu      sync.Mutex
 	conn    *conn    // the latest connection, which may have failed since

@@ -167,6 +167,10 @@ func (s *Server) Wipe() {
 	servertest.Check(s.tb, os.RemoveAll(filepath.Join(s.process.Dir, "version-2")))
 }
 
+// Backup copies the server's data. The function that it returns kills the server and puts the copy
+// back, for Restart.
+func (s *Server) Backup() (restore func()) { return s.process.Backup(s.tb, "version-2") }
+
 // Freeze suspends the process. The kernel still accepts connections for it.
 func (s *Server) Freeze() { servertest.Check(s.tb, s.process.Freeze()) }
 

@@ -28,6 +28,13 @@ func (c *Client) readLease(ctx context.Context, id int64) (*pb.LeaseTimeToLiveRe
 	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: id})
 }
 
+// LeaseKeys returns the keys of a lease, or none if it does not exist.
+func (c *Client) LeaseKeys(ctx context.Context, id int64) ([][]byte, error) {
+	request := &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}
+	reply, err := unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", request)
+	return reply.GetKeys(), err
+}
+
 // Elapsed returns a lower bound of the time since a lease was granted or restarted, or 0 if
 // it does not exist. It is complete if the leader of the given Raft term still counts it. A new
 // leader restarts all leases, or resumes them from a checkpoint.

@@ -42,6 +42,9 @@ type Conn struct {
 	ctx    context.Context // done once the connection has failed
 	cancel context.CancelCauseFunc
 
+	raw        net.Conn
+	ephemerals chan []byte // the reply to getEphemerals
+
 	session        session // set by the handshake
 	latestPassword string  // what the password file had at the login
 
@@ -82,6 +85,7 @@ func (d *Dialer) dial(ctx context.Context, server hosts.Server, resume session) 
 		return nil, err
 	}
 	c := &Conn{Addr: server.String(), dialer: d, server: server, opened: time.Now(), watches: map[string]*watch{}}
+	c.raw, c.ephemerals = raw, make(chan []byte, 1)
 	c.gauge.timeout, c.gauge.report = d.Timeout, d.Pace
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
@@ -91,7 +95,8 @@ func (d *Dialer) dial(ctx context.Context, server hosts.Server, resume session) 
 		raw.Close()
 		return nil, err
 	}
-	sock := &socket{Conn: raw, owner: c, reader: io.MultiReader(bytes.NewReader(reply), bufio.NewReader(raw))}
+	replies := &replyFilter{source: bufio.NewReader(rawReader{c}), ephemerals: c.ephemerals}
+	sock := &socket{Conn: raw, owner: c, reader: io.MultiReader(bytes.NewReader(reply), replies)}
 	host := &oneHost{conn: c}
 	var events <-chan zk.Event
 	c.Conn, events, err = zk.Connect([]string{server.Addr}, c.Timeout,
@@ -202,24 +207,32 @@ func (s *socket) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Read gives up on a silent server while the leases have time left to move to another.
 func (s *socket) Read(p []byte) (int, error) {
-	_ = s.Conn.SetReadDeadline(time.Now().Add(s.owner.Timeout / 4)) // if this fails, so does Read
 	n, err := s.reader.Read(p)
-	s.owner.lastRead.Store(int64(time.Since(s.owner.opened)))
 	if err != nil {
 		s.owner.Fail(fmt.Errorf("connection lost: %w", err))
 	}
 	return n, err
 }
 
-// The deadline in Read replaces the library's. It also ends a blocked Write.
+// The deadline in rawReader.Read replaces the library's. It also ends a blocked Write.
 func (s *socket) SetReadDeadline(time.Time) error  { return nil }
 func (s *socket) SetWriteDeadline(time.Time) error { return nil }
 
 func (s *socket) Close() error {
 	s.owner.Fail(zk.ErrConnectionClosed)
 	return s.Conn.Close()
+}
+
+// A rawReader gives up on a silent server while the leases have time left to move to another.
+type rawReader struct{ conn *Conn }
+
+func (r rawReader) Read(p []byte) (int, error) {
+	c := r.conn
+	_ = c.raw.SetReadDeadline(time.Now().Add(c.Timeout / 4)) // if this fails, so does Read
+	n, err := c.raw.Read(p)
+	c.lastRead.Store(int64(time.Since(c.opened)))
+	return n, err
 }
 
 // oneHost is a zk.HostProvider that makes the library pause after a failure, until it

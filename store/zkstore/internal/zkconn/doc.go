@@ -15,7 +15,9 @@
 //
 // A [Conn] is one network connection to one server, and never reconnects. When it fails, its
 // requests and watches end with it. The caller then passes it to [Dialer.Connect], which resumes
-// its session on a new Conn, or reports that the session has expired and starts another.
+// its session on a new Conn, or reports that the session has expired and starts another. The
+// servers may have been restored from a backup in between, so the caller compares the nodes of a
+// resumed session, from [Conn.Ephemerals], with its own.
 //
 // # What it needs
 //

@@ -72,7 +72,7 @@ func (c *Conn) Classify(err error) error {
 	}
 	cause := cmp.Or(context.Cause(c.ctx), err)
 	err = fmt.Errorf("%w: %s: %v", driver.ErrUnknown, c.Addr, cause)
-	if errors.Is(cause, os.ErrDeadlineExceeded) { // see socket.Read
+	if errors.Is(cause, os.ErrDeadlineExceeded) { // see rawReader
 		return lockerr.WithSetting(err, "the limit for a silent server (a quarter of session_timeout)")
 	}
 	return err

@@ -1,0 +1,103 @@
+package zkstore
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// A backup has the sessions of its time, with their nodes. A client that resumes its session on
+// restored servers would keep the nodes alive that it has deleted since. No zxid shows a restore,
+// because an ensemble starts a new epoch, so each resumed session is compared with the entries.
+
+// ownedNodes are the nodes that a session has for one owner of one lock.
+type ownedNodes struct {
+	nodes   []string // relative to the lock
+	permits int      // 0 unless the lock is a semaphore
+}
+
+// dropForgottenNodes sees to it that the session's nodes end unless an entry accounts for them. It
+// takes one request if there are no others.
+func (s *Store) dropForgottenNodes(c *conn) error {
+	if s.cannotList.Load() {
+		return nil
+	}
+	paths, err := c.Ephemerals()
+	if err != nil {
+		// Such a server also ends the connection, so another request would end the next.
+		s.cannotList.Store(errors.Is(err, errors.ErrUnsupported))
+		return err
+	}
+	for key, owned := range groupByOwner(paths) {
+		if err := s.dropForgotten(c, key, owned); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func groupByOwner(paths []string) map[entryKey]ownedNodes {
+	groups := map[entryKey]ownedNodes{}
+	for _, p := range paths {
+		key, permits := entryKeyOf(p)
+		if key.owner != "" {
+			groups[key] = ownedNodes{append(groups[key].nodes, strings.TrimPrefix(p, key.dir+"/")), permits}
+		}
+	}
+	return groups
+}
+
+// dropForgotten is like dropForgottenNodes for one owner.
+func (s *Store) dropForgotten(c *conn, key entryKey, owned ownedNodes) error {
+	s.mu.Lock()
+	e := s.entries[key]
+	s.mu.Unlock()
+	if e != nil {
+		err := s.withSem(c.Context(), e, func() error { return c.deleteFormerNodes(e, owned.nodes) })
+		if err != driver.ErrGone {
+			return err
+		}
+	}
+	// The owner may merely have left since the list was made.
+	found, _, err := c.Exists(key.dir + "/" + owned.nodes[0])
+	if found && err == nil {
+		s.addForgotten(c, key, owned.permits)
+	}
+	return err
+}
+
+// deleteFormerNodes deletes those of the nodes that are from an earlier attempt of the entry's
+// owner, who would otherwise wait for them. The caller holds the entry's sem.
+func (c *conn) deleteFormerNodes(e *entry, nodes []string) error {
+	if e.unsure { // Its next request looks up all nodes of the owner.
+		return nil
+	}
+	current := func(node string) bool {
+		return node == e.ticket.node || node == e.ticket.twin || e.ticket.isPermit() && unnumbered(node) == unnumbered(e.ticket.node)
+	}
+	for _, node := range slices.DeleteFunc(nodes, current) {
+		if _, err := c.Write(e.dir, &zk.DeleteRequest{Path: e.dir + "/" + node, Version: -1}); ignore(err, zk.ErrNoNode) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addForgotten adds an entry whose expiry deletes the owner's nodes. It lasts for a session
+// timeout, as the nodes of a dead client would, because the restore may have erased a later holder
+// that is still at work.
+func (s *Store) addForgotten(c *conn, key entryKey, permits int) {
+	name, _ := unescape(path.Base(key.dir))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c.Alive() && !s.tasks.Stopped() && s.entries[key] == nil {
+		e := newEntry(key, name, permits)
+		e.unsure = true
+		s.addLocked(e, c.Timeout)
+	}
+}
