@@ -54,7 +54,7 @@ func (b *backend) checkNotifications(ctx context.Context) driver.Finding {
 	defer stop()
 	var err error
 	if n, _ := b.Connections(ctx); !n.Crowded() {
-		err = b.Listen(listen, stop, func(string) {}, func(string, int64) {})
+		err = b.Listen(listen, stop, func(sqlstore.Digest) {}, func(sqlstore.Digest, int64) {})
 	}
 	switch failure, ok := errors.AsType[net.Error](err); {
 	case listen.Err() != nil:

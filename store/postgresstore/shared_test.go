@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
@@ -96,11 +97,11 @@ func TestReleaseDuringGrant(t *testing.T) {
 // listen returns the notifications for the lock that is named after the role.
 func (p place) listen(b *backend) <-chan string {
 	events := make(chan string, 1)
-	go b.Listen(p.Context(), func() { events <- p.role }, func(name string) {
-		if name == p.role { // Other tests use the same channel.
-			events <- name
+	go b.Listen(p.Context(), func() { events <- p.role }, func(d sqlstore.Digest) {
+		if d == sqlstore.DigestOf(p.role) { // Other tests use the same channel.
+			events <- p.role
 		}
-	}, func(string, int64) {})
+	}, func(sqlstore.Digest, int64) {})
 	testutil.Receive(p, "the listener", events)
 	return events
 }

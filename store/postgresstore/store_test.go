@@ -225,8 +225,8 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	p := newPlace(t, pgtest.Start(t, pgtest.Options{})) // The channel is shared by a database.
 	s, b := p.open(), p.backend()
 	events := make(chan string, 3)
-	go b.Listen(t.Context(), func() { events <- "" }, func(name string) { events <- name }, func(name string, version int64) {
-		events <- fmt.Sprint(name, " ", version)
+	go b.Listen(t.Context(), func() { events <- "" }, func(d sqlstore.Digest) { events <- string(d) }, func(d sqlstore.Digest, version int64) {
+		events <- fmt.Sprint(d, " ", version)
 	})
 	testutil.Receive(t, "the listener", events)
 	s.release(s.acquire("nobody waits"))
@@ -235,7 +235,8 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 		t.Fatalf("Poll returned %+v, %v", rows, err)
 	}
 	s.release(h)
-	if got := testutil.Receive(t, "a notification", events); got != h.Name {
+	digest := string(sqlstore.DigestOf(h.Name))
+	if got := testutil.Receive(t, "a notification", events); got != digest {
 		t.Errorf("notified of %q", got)
 	}
 	for _, put := range []driver.Put{{Version: 7}, {Version: 8}, {IfAtMost: 7, Version: 9}} {
@@ -244,7 +245,7 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 		check(t, err)
 	}
 	for _, want := range []string{" 7", " 9"} {
-		if got := testutil.Receive(t, "a notification", events); got != h.Name+want {
+		if got := testutil.Receive(t, "a notification", events); got != digest+want {
 			t.Errorf("notified of %q, want version%s", got, want)
 		}
 	}

@@ -230,7 +230,7 @@ type Listener interface {
 	// Listen calls ready once notifications arrive, and then released for each release
 	// of a Watched row and written for each applied Put, until ctx is done or the connection
 	// fails. It returns errors.ErrUnsupported if notifications would not arrive.
-	Listen(ctx context.Context, ready func(), released func(name string), written func(name string, version int64)) error
+	Listen(ctx context.Context, ready func(), released func(Digest), written func(d Digest, version int64)) error
 }
 
 // An Op is one operation of a batch, with its result.

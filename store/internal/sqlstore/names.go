@@ -21,3 +21,12 @@ const NotesField = "&notes=1"
 
 // PinName returns the name of a lock's pin. No lock can have that name.
 func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
+
+// A Digest stands for a name in a notification, which any user of the database can receive.
+type Digest string
+
+// DigestOf returns the SHA-256 hash of name.
+func DigestOf(name string) Digest {
+	sum := sha256.Sum256([]byte(name))
+	return Digest(sum[:])
+}

@@ -8,4 +8,4 @@ WHERE {durable} AND at_most >= coalesce((SELECT v.version FROM {values} AS v WHE
 ON CONFLICT (name) DO UPDATE SET
     version = excluded.version, data = excluded.data, written_at = clock_timestamp(), expires_at = excluded.expires_at
 WHERE v.version <= ($2::bigint[])[width_bucket(v.name, $1::bytea[])] OR NOT {kept}
-RETURNING {index}, pg_notify('{table}', encode(name, 'hex') || ':' || version)::text
+RETURNING {index}, pg_notify('{table}', encode(sha256(name), 'hex') || ':' || version)::text

@@ -110,7 +110,7 @@ func (f *Backend) Poll(_ context.Context, names []string) (rows []sqlstore.Row, 
 	return rows, nil
 }
 
-func (f *Backend) Listen(ctx context.Context, ready func(), released func(string), written func(string, int64)) error {
+func (f *Backend) Listen(ctx context.Context, ready func(), released func(sqlstore.Digest), written func(sqlstore.Digest, int64)) error {
 	if f.Notifications == nil {
 		return errors.ErrUnsupported
 	}
@@ -123,10 +123,10 @@ func (f *Backend) Listen(ctx context.Context, ready func(), released func(string
 			}
 			if name, version, ok := strings.Cut(name, ":"); ok {
 				n, _ := strconv.ParseInt(version, 10, 64)
-				written(name, n)
+				written(sqlstore.DigestOf(name), n)
 				continue
 			}
-			released(name)
+			released(sqlstore.DigestOf(name))
 		case <-ctx.Done():
 			return ctx.Err()
 		}

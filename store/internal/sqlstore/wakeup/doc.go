@@ -16,7 +16,8 @@
 // A [Poller] watches the rows of locks, and values. Its interval is half the time since the newest
 // wait began, from 2 to 100 ms, and 100 ms for values. A poll is one statement for all names, or one
 // per 500 on MySQL. On PostgreSQL, the waiters share one LISTEN connection, outside any pool. A name
-// whose release will be notified is polled only once a second.
+// whose release will be notified is polled only once a second. Any role can listen, so a
+// notification has only a hash of the name.
 //
 // A [QueuePoller] watches lines. A release wakes only the first waiter, or the readers at the
 // front. Within two turns of the front, the others read the first 32 tickets every 2 to 100 ms. For

@@ -76,7 +76,7 @@ func (p *Poller) listen(ctx context.Context, l sqlstore.Listener) {
 			p.listeners++
 			id, p.listener, failures = p.listeners, p.listeners, 1
 			signal(p.added)
-		}, p.Wake, p.WakeValue)
+		}, p.released, p.written)
 		p.mu.Lock()
 		if p.listener == id {
 			p.listener = 0
@@ -86,5 +86,35 @@ func (p *Poller) listen(ctx context.Context, l sqlstore.Listener) {
 			return
 		}
 		backoff.Sleep(ctx, 10*backoff.Delay(min(failures, 3))) // Polls cover the gap.
+	}
+}
+
+func (p *Poller) released(d sqlstore.Digest) {
+	if name, ok := p.nameOf(d); ok {
+		p.Wake(name)
+	}
+}
+
+func (p *Poller) written(d sqlstore.Digest, version int64) {
+	if name, ok := p.nameOf(d); ok {
+		p.WakeValue(name, version)
+	}
+}
+
+// nameOf reports false if nothing waits for the name.
+func (p *Poller) nameOf(d sqlstore.Digest) (string, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	name, ok := p.names[d]
+	return name, ok
+}
+
+// updateDigest follows each change of the waiters for name. The caller holds p.mu.
+func (p *Poller) updateDigest(name string) {
+	switch len(p.waiters[name]) + len(p.values[name]) {
+	case 0:
+		delete(p.names, sqlstore.DigestOf(name))
+	case 1:
+		p.names[sqlstore.DigestOf(name)] = name
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/fakebackend"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
 )
@@ -33,4 +34,20 @@ func TestListenerEndsOnlyIfAllWaitsAreInQuickLines(t *testing.T) {
 			f.Want("unlisten", time.Second, want...)
 		})
 	}
+}
+
+func TestNotificationFindsItsNameUntilTheLastWaitEnds(t *testing.T) {
+	run(t, func(t *testing.T, p *Poller, f *fakebackend.Backend) {
+		f.Notifications = make(chan string)
+		stopLock := watchHeld(p)
+		woken, stopValue := p.WatchValue("k", 1)
+		time.Sleep(time.Second)
+		stopLock()
+		f.Notifications <- "k:2"
+		<-woken
+		stopValue()
+		if _, known := p.nameOf(sqlstore.DigestOf("k")); known {
+			t.Error("the poller keeps a name for which nothing waits")
+		}
+	})
 }

@@ -63,8 +63,9 @@ type Poller struct {
 	mu        sync.Mutex // guards the fields below and each waiter
 	waiters   map[string][]*waiter
 	values    map[string][]*valueWaiter
-	newest    time.Time // when the latest wait for a lock began
-	used      time.Time // when a wait last began, or one for a value ended
+	names     map[sqlstore.Digest]string // of waiters and values
+	newest    time.Time                  // when the latest wait for a lock began
+	used      time.Time                  // when a wait last began, or one for a value ended
 	running   bool
 	listener  int // identifies the working listener; 0 if there is none
 	listeners int // the number of listeners so far
@@ -78,6 +79,7 @@ func NewPoller(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, scarc
 	p := &Poller{
 		backend: b, tasks: tasks, sender: sender, scarcity: scarcity, guard: guard,
 		added: make(chan struct{}, 1), waiters: make(map[string][]*waiter), values: make(map[string][]*valueWaiter),
+		names: make(map[sqlstore.Digest]string),
 	}
 	p.receiver.next = make(chan *waiter, 1)
 	p.receiver.line.init(b, scarcity.HasRoom)
@@ -96,6 +98,7 @@ func (p *Poller) add(w *waiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiters[w.name] = append(p.waiters[w.name], w)
+	p.updateDigest(w.name)
 	p.newest = time.Now()
 	signal(p.added)
 	p.keepRunning()
@@ -119,6 +122,7 @@ func (p *Poller) remove(w *waiter) {
 	if len(p.waiters[w.name]) == 0 {
 		delete(p.waiters, w.name)
 	}
+	p.updateDigest(w.name)
 }
 
 // Wake is called after a release.

@@ -29,6 +29,7 @@ func (p *Poller) WatchValue(name string, version int64) (woken <-chan struct{}, 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.values[name] = append(p.values[name], w)
+	p.updateDigest(name)
 	p.keepRunning()
 	return w.woken, func() {
 		p.mu.Lock()
@@ -38,6 +39,7 @@ func (p *Poller) WatchValue(name string, version int64) (woken <-chan struct{}, 
 		if len(p.values[name]) == 0 {
 			delete(p.values, name)
 		}
+		p.updateDigest(name)
 	}
 }
 

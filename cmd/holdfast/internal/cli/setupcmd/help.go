@@ -36,7 +36,8 @@ Exit codes (0 to 3 follow the convention of monitoring plugins):
    77  the store refused the request`
 
 const initHelp = `Init prepares a store and checks that it can grant locks. It is safe to repeat,
-to interrupt, and to run while locks are held.`
+to interrupt, and to run while locks are held. On PostgreSQL, it also closes the
+tables to PUBLIC and the roles anon and authenticated.`
 
 const initExamples = `  holdfast init --store redis://redis.example
   holdfast init --print --store postgres://app@db.example/shop >holdfast.sql
