@@ -153,7 +153,7 @@ func TestSparePoolReconnectsAndClosesWithSilentServer(t *testing.T) {
 	}
 	start := time.Now()
 	check(t, s.Close(t.Context()))
-	if d := time.Since(start); d > 3*spareCloseWait {
+	if d := time.Since(start); d > 3*closeWait {
 		t.Errorf("Close took %v", d)
 	}
 }

@@ -106,10 +106,10 @@ func TestBatchLocksWhileItsTransactionsFillThePool(t *testing.T) {
 	t.Parallel()
 	p, hook := withSchema(t)
 	pool := p.appPool(0, hook)
-	release := pool.exhaust()
 	locks, err := New(pool.Pool, &Options{Client: holdfast.Options{Timeout: testutil.Timeout}})
 	check(t, err)
 	defer locks.Close(t.Context())
+	release := pool.exhaust()
 
 	ctx, errs := soon(t), make([]error, 20)
 	var renewed, done sync.WaitGroup
@@ -160,7 +160,8 @@ func TestSparePoolHasTheHooksButNoMinimum(t *testing.T) {
 		}
 	})
 	testutil.Eventually(t, "the minimum", func() bool { return pool.Stat().IdleConns() == 3 })
-	pool.exhaust()
+	pool.introduce().exhaust()
+	released.Store(0)
 	d := borrowPool(pool.Pool)
 	defer d.Close()
 	_, err := d.query(context.WithValue(soon(t), tenant{}, true), load("status"))
@@ -288,7 +289,7 @@ func (a *appPool) awaitEarlyEndOfSpare() {
 func TestSparePoolEndsWhenIdleAndReturns(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
-	pool := p.appPool(1)
+	pool := p.appPool(1).introduce()
 	pool.exhaust()
 	d := borrowPool(pool.Pool)
 	defer d.Close()

@@ -14,12 +14,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
-const (
-	// learnTimeout limits each step of a loan that waits for the server.
-	learnTimeout = 10 * time.Second
-	// placeTimeout limits New if a hook of the pool blocks and ignores its context.
-	placeTimeout = time.Second
-)
+// placeTimeout limits New if a hook of the pool blocks and ignores its context.
+const placeTimeout = time.Second
 
 // homes has the *home of each application's pool, by a weak pointer. A home outlasts its clients,
 // because a program may create a client for each call.
@@ -61,13 +57,13 @@ func (h *home) leave() {
 	h.mu.Unlock()
 	if last && stop != nil {
 		stop()
-		task.AwaitBriefly(context.Background(), stopped, spareCloseWait)
+		task.AwaitBriefly(context.Background(), stopped, 2*closeWait) // A hook may block.
 	}
 }
 
-// record notes the target of a connection from the application's pool.
+// record notes the target of an open connection from the application's pool.
 func (h *home) record(c *pgx.Conn) {
-	if info := knownInfo(c); info != nil && !c.IsClosed() {
+	if info := knownInfo(c); info != nil {
 		h.latest.Store(info.target)
 	}
 }
@@ -83,53 +79,26 @@ func (h *home) learn(pool *pgxpool.Pool) <-chan struct{} {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	h.stop, h.stopped = stop, make(chan struct{})
-	full := pool.Stat().AcquiredConns() == pool.Stat().MaxConns()
 	placed, markPlaced := context.WithTimeout(ctx, placeTimeout)
+	learned, markLearned := context.WithCancel(ctx)
+	s := &survey{
+		pool:    pool,
+		full:    pool.Stat().AcquiredConns() == pool.Stat().MaxConns(),
+		placed:  markPlaced,
+		record:  h.record,
+		learned: markLearned,
+	}
 	go func() {
 		defer stop()
-		if !full { // The pool may ping an idle connection that is dead.
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(ctx, learnTimeout)
-			defer cancel()
-		}
-		c, err := pool.Acquire(&placeContext{Context: ctx, placed: markPlaced})
-		if markPlaced(); err == nil { // After an error, the next request that lacks the target calls learn again.
-			h.examine(c)
-		}
+		s.run(ctx) // After a failure, the next request that lacks the target calls learn again.
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.stop = nil
 		close(h.stopped)
 	}()
-	if full {
+	if s.full {
 		return nil
 	}
 	<-placed.Done()
-	return h.stopped
-}
-
-// examine records the target of c, and releases it.
-func (h *home) examine(c *pgxpool.Conn) {
-	defer c.Release()
-	// Close does not cancel the statement, which would cost the application its connection.
-	ctx, cancel := context.WithTimeout(context.Background(), learnTimeout)
-	defer cancel()
-	if _, err := connInfoOf(ctx, c.Conn(), false); err == nil {
-		h.record(c.Conn())
-	}
-}
-
-// A placeContext reports when a pool's Acquire has taken a place, and waits for the server. Acquire
-// calls Done once before that, to see whether the context has ended already.
-type placeContext struct {
-	context.Context
-	calls  atomic.Int32
-	placed func()
-}
-
-func (c *placeContext) Done() <-chan struct{} {
-	if c.calls.Add(1) == 2 {
-		c.placed()
-	}
-	return c.Context.Done()
+	return learned.Done()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/test/testutil"
@@ -76,7 +77,7 @@ func TestNewOutlastsAHookThatBlocks(t *testing.T) {
 	p, returned := shared(t), make(chan struct{})
 	pool := p.appPool(1, func(c *pgxpool.Config) {
 		c.MinConns = 1
-		c.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { <-returned; return false }
+		c.PrepareConn = func(context.Context, *pgx.Conn) (bool, error) { <-returned; return true, nil }
 	})
 	testutil.Eventually(t, "an idle connection", func() bool { return pool.Stat().IdleConns() == 1 })
 	s := p.borrow(pool)

@@ -12,6 +12,7 @@ import (
 	"weak"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -27,6 +28,14 @@ func (a *appPool) awaitTarget() {
 		h, ok := homes.Load(weak.Make(a.Pool))
 		return ok && h.(*home).latest.Load() != nil
 	})
+}
+
+// introduce lets an earlier client learn where the pool leads.
+func (a *appPool) introduce() *appPool {
+	d := borrowPool(a.Pool)
+	defer d.Close()
+	a.awaitTarget()
+	return a
 }
 
 // connectTo returns a hook that sends new connections to the URL that it gets from url.
@@ -47,10 +56,17 @@ func fixed(url string) func() string { return func() string { return url } }
 func dialing(addr string) func(*pgxpool.Config) {
 	return func(config *pgxpool.Config) {
 		config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
-			c.DialFunc = func(context.Context, string, string) (net.Conn, error) { return net.Dial("tcp", addr) }
+			c.DialFunc = dialerOf(addr)
 			return nil
 		}
 	}
+}
+
+// dialerOf is not inlined, so that all its results have the same code.
+//
+//go:noinline
+func dialerOf(addr string) pgconn.DialFunc {
+	return func(context.Context, string, string) (net.Conn, error) { return net.Dial("tcp", addr) }
 }
 
 func inSchema(name string) func(*pgxpool.Config) {
@@ -141,6 +157,43 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 			s.wantNoGrant(name)
 		})
 	}
+	run("reused Config of a pool that is full from the start", func(p place, name string) {
+		p.via(promoted.Addr()).open().acquire(name)
+		pool := p.reconfigured(connectTo(fixed(newURL)), withoutHooks)
+		pool.exhaust()
+		p.borrow(pool).wantNoGrant(name)
+	})
+	run("reused Config with dialers of the same code", func(p place, name string) {
+		pool := p.reconfigured(func(c *pgxpool.Config) {
+			c.ConnConfig.DialFunc = dialerOf(old.Addr())
+			dialing(promoted.Addr())(c)
+		}, withoutHooks)
+		s := p.borrow(pool)
+		s.acquire(name)
+		pool.exhaust()
+		s.wantNoGrant(name)
+	})
+	run("failover with a hook that parses the URL", func(p place, name string) {
+		link := servertest.NewLink(p, old.Addr())
+		pool := p.appPool(1, connectTo(fixed(p.via(link.Addr()).base)))
+		s := p.borrow(pool)
+		s.acquire(name)
+		pool.exhaust()
+		link.Redirect(promoted.Addr())
+		check(p, s.trySoon(name))
+	})
+	run("failover behind the dialer of the Config", func(p place, name string) {
+		var addr atomic.Value
+		addr.Store(old.Addr())
+		pool := p.appPool(1, func(c *pgxpool.Config) {
+			c.ConnConfig.DialFunc = func(context.Context, string, string) (net.Conn, error) { return net.Dial("tcp", addr.Load().(string)) }
+		})
+		s := p.borrow(pool)
+		s.acquire(name)
+		pool.exhaust()
+		addr.Store(promoted.Addr())
+		check(p, s.trySoon(name))
+	})
 	run("failover behind one address", func(p place, name string) {
 		link := servertest.NewLink(p, old.Addr())
 		pool := p.via(link.Addr()).appPool(1)
@@ -203,7 +256,7 @@ func TestOnlyTheSameAddressLeadsToTheSuccessorOfAServer(t *testing.T) {
 		hooked := base.Copy()
 		tt.hook(hooked)
 		plain, other := &target{server: "1", config: base}, &target{server: "2", config: hooked}
-		for _, pair := range [][2]*target{{plain, other}, {other, plain}, {nil, other}} {
+		for _, pair := range [][2]*target{{plain, other}, {other, plain}} {
 			if got := sameDatabase(pair[0], pair[1], base); got != tt.same {
 				t.Errorf("after a change of the %s, sameDatabase returned %v", name, got)
 			}
@@ -225,8 +278,10 @@ func tenants(t *testing.T) place {
 func TestOnlyTheApplicationsConnectionChoosesAmongTables(t *testing.T) {
 	t.Parallel()
 	p := tenants(t)
-	pool := p.appPool(1, withoutHooks)
-	release, s := pool.exhaust(), p.adopt(NewStore(pool.Pool, nil))
+	pool := p.reconfigured(withoutHooks, inSchema("b"))
+	s := p.adopt(NewStore(pool.Pool, nil))
+	pool.awaitTarget()
+	release := pool.exhaust()
 	ctx, cancel := context.WithTimeout(soon(t), 500*time.Millisecond)
 	defer cancel()
 	_, err := s.Try(ctx, request("guessed"))
@@ -234,9 +289,9 @@ func TestOnlyTheApplicationsConnectionChoosesAmongTables(t *testing.T) {
 	check(t, p.borrow(pool).trySoon("with a schema"))
 
 	release()
-	pool.awaitTarget()
+	check(t, s.trySoon("chosen"))
 	pool.exhaust()
-	check(t, s.trySoon("learned"))
+	check(t, s.trySoon("known"))
 }
 
 func TestSchemaThatIsCreatedAfterTheFirstLoanIsServed(t *testing.T) {
@@ -288,13 +343,15 @@ func TestLoanIsRepeatedIfTheFirstHasFailed(t *testing.T) {
 	defer d.Close()
 	testutil.Receive(t, "the end of the first loan", d.borrower.firstLoan)
 	release := pool.exhaust()
-	_, err := d.query(soon(t), load("status"))
-	check(t, err)
+	ctx, cancel := context.WithTimeout(soon(t), 2*maxWait)
+	defer cancel()
+	_, err := d.query(ctx, load("status"))
+	wantError(t, err, driver.ErrUnavailable, "all connections of the pool (1) are in use")
 	release()
 	pool.awaitTarget()
 }
 
-func TestFullPoolWithItsOwnConfigServesItsFirstClient(t *testing.T) {
+func TestPoolThatIsFilledAfterNewServesItsFirstRequest(t *testing.T) {
 	t.Parallel()
 	beforeAcquire := func(c *pgxpool.Config) {
 		//lint:ignore SA1019 Applications still set it.
@@ -303,9 +360,27 @@ func TestFullPoolWithItsOwnConfigServesItsFirstClient(t *testing.T) {
 	for _, hooks := range []func(*pgxpool.Config){withoutHooks, inSchema("a"), beforeAcquire} {
 		p := shared(t)
 		pool := p.appPool(1, hooks)
+		s := p.borrow(pool)
 		pool.exhaust()
-		check(t, p.borrow(pool).trySoon("a"))
+		check(t, s.trySoon("a"))
 	}
+}
+
+func TestPoolThatIsFullFromTheStartMakesRequestsWait(t *testing.T) {
+	t.Parallel()
+	p := shared(t)
+	pool := p.appPool(1)
+	release, s := pool.exhaust(), p.borrow(pool)
+	ctx, cancel := context.WithTimeout(soon(t), 2*maxWait)
+	defer cancel()
+	_, err := s.Try(ctx, request("a"))
+	wantError(t, err, driver.ErrUnavailable, "all connections of the pool (1) are in use")
+	if n := pool.attempts.Load(); n != 1 {
+		t.Errorf("the pool and its copy have opened %d connections", n)
+	}
+	granted := async(func() error { return s.trySoon("b") })
+	release()
+	check(t, testutil.Receive(t, "the grant", granted))
 }
 
 func TestTargetIsLearnedWithoutARequestAndOutlastsItsClient(t *testing.T) {

@@ -57,7 +57,10 @@ var sqlMutants = []mutant{
 		{postgres + "borrow.go", "own.path == spare.path", "true"},
 	}},
 	{"a spare connection may choose among lock tables", test{postgres, "TestOnlyTheApplicationsConnectionChoosesAmongTables"}, []edit{
-		{postgres + "borrow.go", "own != nil && (own.path", "own == nil || (own.path"},
+		{postgres + "borrow.go", "samePath || !use.exact", "true"},
+	}},
+	{"dialers with the same code count as one", test{postgres, "TestSparePoolFollowsOnlyItsPoolToAnotherServer"}, []edit{
+		{postgres + "target.go", " && own.peer == spare.peer", ""},
 	}},
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "locks/store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},

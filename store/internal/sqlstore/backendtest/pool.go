@@ -1,6 +1,7 @@
 package backendtest
 
 import (
+	"context"
 	"database/sql"
 	"errors"
 	"strings"
@@ -9,7 +10,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
 	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // ErrorsNameFullPool fills db, which c uses with the default timeout. It takes a few seconds.
@@ -64,4 +67,22 @@ func LossNamesIdleConnections(t *testing.T, c *holdfast.Client, db *sql.DB, forg
 	if db.Stats().Idle == 0 {
 		t.Error("the store has drained the application's pool")
 	}
+}
+
+// CloseOnSilentNetwork closes s after a request that got no reply. It uses db, which connects
+// through link.
+func CloseOnSilentNetwork(t *testing.T, s *locks.Store, db *sql.DB, link *servertest.Link) {
+	check(t, s.Ping(t.Context()))
+	link.Stall()
+	defer link.Heal()
+	link.ClearHistory()
+	ctx, cancel := context.WithCancel(t.Context())
+	var request sync.WaitGroup
+	request.Go(func() { _ = s.Ping(ctx) })
+	link.WaitRequest(t, "")
+	cancel()
+	request.Wait()
+	check(t, s.Close(t.Context()))
+	testutil.Eventually(t, "the return of the connection", func() bool { return db.Stats().InUse == 0 })
+	check(t, db.Close())
 }

@@ -1,0 +1,69 @@
+package postgresstore
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// brokenConns returns closed connections to the application's pool. After a failed statement, pgx
+// gives a silent server 15 seconds to cancel it, and the pool's Close would wait for that.
+type brokenConns struct {
+	patience context.Context
+	giveUp   context.CancelFunc
+
+	mu      sync.Mutex // guards closed, and is held for pending.Go
+	closed  bool
+	pending sync.WaitGroup
+}
+
+func newBrokenConns() *brokenConns {
+	b := new(brokenConns)
+	b.patience, b.giveUp = context.WithCancel(context.Background())
+	return b
+}
+
+func (b *brokenConns) release(c *pgxpool.Conn) {
+	if isDone(c.Conn().PgConn().CleanupDone()) {
+		c.Release()
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closed {
+		go b.releaseAfterCleanup(c)
+	} else {
+		b.pending.Go(func() { b.releaseAfterCleanup(c) })
+	}
+}
+
+// releaseAfterCleanup prefers Release, because Hijack skips the pool's hook BeforeClose.
+func (b *brokenConns) releaseAfterCleanup(c *pgxpool.Conn) {
+	select {
+	case <-c.Conn().PgConn().CleanupDone():
+		c.Release()
+	case <-b.patience.Done():
+		c.Hijack() // pgx finishes the cleanup outside the pool.
+	}
+}
+
+// close returns once the pool is rid of the connections, at the latest at the deadline.
+func (b *brokenConns) close(deadline time.Time) {
+	b.mu.Lock()
+	b.closed = true
+	b.mu.Unlock()
+	defer b.giveUp()
+	defer time.AfterFunc(time.Until(deadline), b.giveUp).Stop()
+	b.pending.Wait()
+}
+
+func isDone(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
