@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
@@ -332,6 +333,19 @@ func (w *fixtureWriter) replica() {
 	<-daemon.done
 }
 
+// awaitRemoval reads the job's state, because no command shows when the removal is in it.
+func (w *fixtureWriter) awaitRemoval(job string) {
+	c, err := holdfast.Open(w.Context(), w.cli.url, nil)
+	must(w, err)
+	defer c.Close(w.Context())
+	records, err := record.StoreOf(c, job)
+	must(w, err)
+	testutil.Eventually(w, "the removal is on record", func() bool {
+		state, err := records.GetJob(w.Context(), job, 0)
+		return err == nil && !state.Removed.IsZero()
+	})
+}
+
 // emptiedReplica leaves emptiedGroup and its jobs.
 func (w *fixtureWriter) emptiedReplica() {
 	dir := w.TempDir()
@@ -344,12 +358,9 @@ func (w *fixtureWriter) emptiedReplica() {
 	}
 	w.awaitField(returnedJob, "cron")
 
-	// No command shows when the removal is in the job's state, but the warning of a paused job follows it.
 	w.cli.run(w.T, 0, "jobs --pause", returnedJob)
 	reload(orphaned)
-	testutil.Eventually(w, "the removal is on record", func() bool {
-		return strings.Contains(readFile(w.T, daemon.output), "is paused, but is not in the crontab")
-	})
+	w.awaitRemoval(returnedJob)
 	reload(orphaned + line("--name returned --attempts 2")) // With its old digest, it would seem back before its state says so.
 	pollCommand(w.T, "the job has returned", func() bool {
 		return w.cli.run(w.T, 0, "jobs --json", returnedJob).withField(w.T, "state")["removed"] == nil

@@ -143,6 +143,11 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	}
 }
 
+// Admit must precede Run and each reload; see [roster.Member.Admit].
+func (d *Daemon) Admit(ctx context.Context, jobs []*crontab.Job) <-chan error {
+	return d.member.Admit(ctx, jobs)
+}
+
 // SetRefused tells operators whether this replica has refused the latest version of its file. It is
 // safe for concurrent use.
 func (d *Daemon) SetRefused(refused bool) { d.member.SetRefused(refused) }

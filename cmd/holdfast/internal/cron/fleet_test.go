@@ -124,10 +124,14 @@ func (f *fleet) newReplica() *replica {
 
 func (f *fleet) start(text string) *replica {
 	r := f.newReplica()
+	f.run(r, f.parse(text))
+	return r
+}
+
+func (f *fleet) run(r *replica, jobs []*crontab.Job) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
 	var running sync.WaitGroup
-	jobs := f.parse(text)
 	running.Go(func() { r.Run(ctx, jobs, r.reloads) })
 	r.stop = func() {
 		cancel()
@@ -135,7 +139,6 @@ func (f *fleet) start(text string) *replica {
 	}
 	f.Cleanup(r.stop)
 	synctest.Wait()
-	return r
 }
 
 // wantAlerts checks the calls of OnFailure on all replicas since its last call.

@@ -215,16 +215,6 @@ func TestJobRunsWithoutAccessToItsGroup(t *testing.T) {
 	}
 }
 
-func TestPausedJobThatLeavesTheFileIsNamed(t *testing.T) {
-	inStep(t, func(f *fleet) {
-		r := f.start(daily)
-		job, _ := f.job()
-		f.must(job.Pause(f.Context()))
-		f.reload(r, "@yearly ./ok")
-		f.after(time.Minute, "", leftTheCrontab, "warning 00:00 this job is paused, but is not in the crontab")
-	})
-}
-
 func TestReplicaIsLostAfterTwoMinutesOfSilence(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		states := func() (text string) {

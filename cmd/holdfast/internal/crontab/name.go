@@ -52,6 +52,17 @@ func defaultName(zone string, times []string, command string) string {
 	return fmt.Sprintf("%.40s-%x", program, hash[:5])
 }
 
+var defaultNameForm = lazyregexp.New(`^(.+)-([0-9a-f]{10})$`)
+
+// SplitDefaultName returns the parts of a name without its group, if it has the form of a default name.
+func SplitDefaultName(name string) (program, hash string, ok bool) {
+	m := defaultNameForm().FindStringSubmatch(name)
+	if m == nil {
+		return "", "", false
+	}
+	return m[1], m[2], true
+}
+
 // Lookalikes counts the jobs whose default name differs from another only by its hash. It leaves out
 // those with --each, which are not listed.
 func (f *File) Lookalikes() (n int) {

@@ -5,14 +5,16 @@ package croncmd
 import (
 	"context"
 	"log/slog"
+	"net/http"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
 )
 
-// serveHealth implements --listen.
-func (cmd *command) serveHealth(running context.Context, s store) (stop func(), err error) {
+// serveHealth implements --listen. A replica whose file is in doubt is not ready, so that a deployment
+// keeps the old ones.
+func (cmd *command) serveHealth(running context.Context, s store, inDoubt func() bool) (stop func(), err error) {
 	if cmd.listen == "" {
 		return func() {}, nil
 	}
@@ -24,12 +26,24 @@ func (cmd *command) serveHealth(running context.Context, s store) (stop func(), 
 	ctx, stop := context.WithCancel(context.Background())
 	probes := s.JobProbes(running, func() error { return cmd.openLikeAJob(running) })
 	probes.Handle("GET /metrics", cmd.metrics)
+	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/readyz" && inDoubt() && s.isOpen() {
+			http.Error(w, "the crontab has not been compared with those of the other replicas", http.StatusServiceUnavailable)
+			return
+		}
+		probes.ServeHTTP(w, r)
+	})
 	go func() {
-		if err := server.Serve(ctx, probes, slog.New(slog.DiscardHandler)); err != nil {
+		if err := server.Serve(ctx, handler, slog.New(slog.DiscardHandler)); err != nil {
 			cmd.logf("warning", "the health check has stopped: %v", err)
 		}
 	}()
 	return stop, nil
+}
+
+func (s store) isOpen() bool {
+	_, err := s.Opened()
+	return err == nil
 }
 
 // openLikeAJob opens the store with new connections, and closes it again.

@@ -53,5 +53,9 @@ func (cmd *command) runNow() error {
 	if jobs[i].Schedule == nil {
 		return exit.Silent(children.attempt(cron.Start{Job: jobs[i], Tick: rebootTick(), Manual: true}, func(int64) {}).Code)
 	}
-	return exit.Silent(cron.New(config).RunNow(ctx, jobs[i]).Code)
+	daemon := cron.New(config)
+	if err := cmd.printEdits(daemon.CheckManual(ctx, file.Jobs, jobs[i])); err != nil {
+		return err
+	}
+	return exit.Silent(daemon.RunNow(ctx, jobs[i]).Code)
 }

@@ -3,7 +3,6 @@
 package croncmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,13 +11,13 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
@@ -46,7 +45,8 @@ func (cmd *command) serve() error {
 	defer stop(nil)
 	store := cmd.openStore(ctx, stop)
 	defer store.Close()
-	stopHealth, err := cmd.serveHealth(ctx, store)
+	var inDoubt atomic.Bool // the file may still be refused
+	stopHealth, err := cmd.serveHealth(ctx, store, inDoubt.Load)
 	if err != nil {
 		stop(nil)
 		return err
@@ -59,6 +59,17 @@ func (cmd *command) serve() error {
 		config.OnFailure = hook.notify
 	}
 	daemon := cron.New(config)
+	admission := daemon.Admit(ctx, table.Jobs)
+	select {
+	case verdict := <-admission:
+		if err := cmd.printEdits(verdict); err != nil {
+			stop(nil)
+			cmd.awaitHook(hook)
+			return err
+		}
+	default:
+		inDoubt.Store(true)
+	}
 	reloads, done := make(chan []*crontab.Job), make(chan struct{})
 	cmd.reboot = table.Reboot
 	rebooted := newChildren(cmd)
@@ -72,14 +83,22 @@ func (cmd *command) serve() error {
 		runs.Wait()
 	}()
 	waits := &stopLog{children: children, rebooted: rebooted}
+	reloader := &reloader{command: cmd, file: file, admit: daemon.Admit, jobs: reloads}
 	for checks := time.Tick(watchInterval); ; {
 		select {
 		case <-checks:
 			if ctx.Err() != nil {
 				waits.update()
-			} else if v, ok := file.changed(); ok && cmd.wantsChange(file, v) {
-				cmd.reload(ctx, file, v, reloads)
+			} else if v, ok := file.changed(); ok {
+				reloader.noteChange(ctx, v)
 			}
+		case verdict := <-admission:
+			inDoubt.Store(false)
+			if err := cmd.printEdits(verdict); err != nil {
+				stop(err)
+			}
+		case verdict := <-reloader.verdict:
+			reloader.finish(ctx, verdict)
 		case <-done:
 			if cause := context.Cause(ctx); cause != errStopping {
 				return cause
@@ -88,7 +107,7 @@ func (cmd *command) serve() error {
 		case s := <-sigs:
 			switch {
 			case s == syscall.SIGHUP || s == syscall.SIGUSR2:
-				cmd.reload(ctx, file, file.current(), reloads)
+				reloader.reload(ctx, file.current())
 			case ctx.Err() == nil:
 				stop(errStopping)
 				cmd.logf("stopping", "%s: starting no more jobs", proc.SignalName(s))
@@ -120,44 +139,6 @@ func catch(list []os.Signal) <-chan os.Signal {
 	sigs := make(chan os.Signal, 16)
 	signal.Notify(sigs, list...)
 	return sigs
-}
-
-const keptPrevious = "the previous crontab stays in use"
-
-// wantsChange reports whether to load a new version without a signal, and otherwise notes why not.
-func (cmd *command) wantsChange(file *watcher, v version) bool {
-	switch damage := file.damage(v); {
-	case !cmd.watch && v.equal(file.inUse): // The change was undone.
-		file.refused = false
-	case !cmd.watch:
-		cmd.logf("changed", "%s has changed, but its previous jobs stay in use; send SIGHUP, or start holdfast cron with --watch", cmd.path)
-	case damage != "":
-		file.refused = true
-		cmd.logf("warning", "%s %s", cmd.path, damage)
-	default:
-		return true
-	}
-	return false
-}
-
-func (cmd *command) reload(ctx context.Context, file *watcher, v version, reloads chan<- []*crontab.Job) {
-	if v.err == errNotRegular {
-		cmd.logf("warning", "%s is not a regular file; %s", cmd.path, keptPrevious)
-		return
-	}
-	table, err := cmd.load(v.content, v.err)
-	if coded, ok := errors.AsType[*exit.Error](err); ok {
-		file.refused = true
-		cmd.logf("warning", "%v; %s", cmp.Or(coded.Err, errors.New("the file has errors")), keptPrevious)
-		return
-	}
-	select {
-	case reloads <- table.Jobs:
-		file.loaded(v)
-		cmd.logLoaded(table.Jobs)
-		cmd.warnAboutNewRebootLines(table)
-	case <-ctx.Done():
-	}
 }
 
 func (cmd *command) logLoaded(jobs []*crontab.Job) {

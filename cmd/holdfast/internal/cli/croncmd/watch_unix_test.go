@@ -4,6 +4,7 @@ package croncmd
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -57,22 +58,20 @@ func TestWatchJudgesAFileByTheOneInUse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
 			cmd := &command{out: output.NewPrinter(&log), watch: true, path: "crontab"} // No such file may be read.
-			file, reloads := new(watcher), make(chan []*crontab.Job, 4)
+			r := newTestReloader(cmd)
 			for _, content := range c.signaled {
-				cmd.reload(t.Context(), file, version{content: content}, reloads)
+				r.apply(t, r.reload, content)
 			}
 			for _, content := range c.watched {
 				log.Reset()
-				if v := (version{content: content}); cmd.wantsChange(file, v) {
-					cmd.reload(t.Context(), file, v, reloads)
-				}
+				r.apply(t, r.noteChange, content)
 			}
 			loaded := strings.Contains(log.String(), "loaded ")
 			if loaded != (c.warning == "") || !strings.Contains(log.String(), c.warning) {
 				t.Errorf("the log is %q, want the warning %q", log.String(), c.warning)
 			}
-			if file.refused == loaded {
-				t.Errorf("refused is %v", file.refused)
+			if r.file.refused == loaded {
+				t.Errorf("refused is %v", r.file.refused)
 			}
 		})
 	}
@@ -80,13 +79,45 @@ func TestWatchJudgesAFileByTheOneInUse(t *testing.T) {
 
 func TestRefusalEndsWhenTheChangeIsUndoneWithoutASignal(t *testing.T) {
 	cmd := &command{out: output.NewPrinter(io.Discard), path: "crontab"}
-	file, reloads, good := new(watcher), make(chan []*crontab.Job, 1), version{content: "@daily true\n"}
-	cmd.reload(t.Context(), file, good, reloads)
-	cmd.reload(t.Context(), file, version{content: "nonsense\n"}, reloads)
-	if cmd.wantsChange(file, version{content: "@hourly true\n"}) || !file.refused {
+	const good = "@daily true\n"
+	r := newTestReloader(cmd)
+	r.apply(t, r.reload, good)
+	r.apply(t, r.reload, "nonsense\n")
+	if r.apply(t, r.noteChange, "@hourly true\n"); !r.file.refused {
 		t.Error("a version that was not loaded has ended the refusal")
 	}
-	if cmd.wantsChange(file, good) || file.refused {
+	if r.apply(t, r.noteChange, good); r.file.refused {
 		t.Error("the refusal lasts, although the file is the one in use")
+	}
+}
+
+func TestReloadReplacesAVersionThatStillWaits(t *testing.T) {
+	r, loads := newTestReloader(&command{out: output.NewPrinter(io.Discard), path: "crontab"}), make(chan []*crontab.Job, 2)
+	admitAll := r.admit
+	r.jobs, r.admit = loads, func(ctx context.Context, _ []*crontab.Job) <-chan error {
+		verdict := make(chan error, 1)
+		context.AfterFunc(ctx, func() { verdict <- ctx.Err() })
+		return verdict
+	}
+	r.reload(t.Context(), version{content: "@daily ./first\n"})
+	r.admit = admitAll
+	r.apply(t, r.reload, "@daily ./second\n")
+	if jobs := <-loads; jobs[0].Command != "./second" || len(loads) > 0 || r.file.refused {
+		t.Errorf("%q was loaded first, and refused is %v", jobs[0].Command, r.file.refused)
+	}
+}
+
+// newTestReloader admits every file.
+func newTestReloader(cmd *command) *reloader {
+	return &reloader{command: cmd, file: new(watcher), jobs: make(chan []*crontab.Job, 4), admit: func(context.Context, []*crontab.Job) <-chan error {
+		verdict := make(chan error, 1)
+		verdict <- nil
+		return verdict
+	}}
+}
+
+func (r *reloader) apply(t *testing.T, step func(context.Context, version), content string) {
+	if step(t.Context(), version{content: content}); r.verdict != nil {
+		r.finish(t.Context(), <-r.verdict)
 	}
 }

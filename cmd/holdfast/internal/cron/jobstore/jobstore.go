@@ -61,6 +61,27 @@ func (s *Store) List(ctx context.Context) ([]holdfast.Record, error) {
 	return c.Records(ctx)
 }
 
+// Group returns the named group, or nil if it has no record.
+func (s *Store) Group(ctx context.Context, name string) (*record.GroupState, error) {
+	records, err := s.records(record.GroupPrefix + name)
+	if err != nil {
+		return nil, err
+	}
+	g, err := records.GetGroup(ctx, name)
+	return g, asOutage(err)
+}
+
+// States returns the states of all jobs by their names. A client may lack the right to list them.
+func (s *Store) States(ctx context.Context) (map[string]*record.JobState, error) {
+	records, err := s.records(record.JobPrefix)
+	if err != nil {
+		return nil, err
+	}
+	all, err := records.ListValues(ctx)
+	_, states, _ := record.SplitStates(all)
+	return states, asOutage(err)
+}
+
 // IsWaiting reports whether a wait is on record. Unlike Record.Waiting, it needs no live replica,
 // because the next one would take the tick over.
 func (s *Store) IsWaiting(ctx context.Context, name string, tick time.Time, attempts int) bool {

@@ -1,5 +1,5 @@
-// Package roster keeps a replica of "holdfast cron" and its jobs on record. That is for operators, and
-// no job depends on it.
+// Package roster keeps a replica of "holdfast cron" and its jobs on record. That is for operators,
+// and lets a replica refuse an [Edit] of a job that another still has. Jobs also run without the record.
 //
 // A member is a replica's entry in the record of its group, and a beat is the sign of life that
 // rewrites it. A table is the jobs of one load of the crontab. To register a job is to put its
@@ -7,8 +7,8 @@
 package roster
 
 import (
+	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -51,6 +51,9 @@ type Member struct {
 	changed sema.Signal           // the next beat has something new to say
 	beaten  sema.Signal
 
+	gate      gate
+	announced atomic.Pointer[table] // a reload that is admitted, but not loaded yet
+
 	passNeeded atomic.Bool // some job may not be registered
 	refused    atomic.Bool // see SetRefused
 
@@ -69,7 +72,7 @@ type view struct {
 
 // New returns a Member. Call Load before Run.
 func New(c Config) *Member {
-	return &Member{config: c, id: rand.Text()[:12], started: time.Now(), changed: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
+	return &Member{config: c, id: newID(), started: time.Now(), changed: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
 }
 
 // Load replaces the jobs. It must not be called concurrently with itself.
@@ -82,6 +85,9 @@ func (m *Member) Load(l Load) {
 		t.previous = before.byName
 	}
 	m.table.Store(t)
+	if next := m.announced.Load(); next != nil && next.Digest == t.Digest {
+		m.announced.CompareAndSwap(next, nil)
+	}
 	m.changed.Give()
 }
 
@@ -97,6 +103,9 @@ func (m *Member) RequestPass() { m.passNeeded.Store(true) }
 
 // Run gives signs of life, and keeps the jobs registered, until ctx is done.
 func (m *Member) Run(ctx context.Context) {
+	if !m.gate.await(ctx) {
+		return
+	}
 	requests, cancel := jobstore.Outlast(ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() {
@@ -147,11 +156,9 @@ func (m *Member) keepBeating(running, requests context.Context) {
 func (m *Member) beat(ctx context.Context, stopped bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	next := m.announced.Load()
 	t := m.table.Load()
-	self := record.Replica{
-		ID: m.id, Host: m.config.Host, PID: os.Getpid(), Version: m.config.Version, Started: record.Stamp(m.started),
-		Crontab: t.Digest, Jobs: t.Jobs, Each: t.Jobs - len(t.Shared), Loading: !t.registered.Load(), Stopped: stopped, Refused: m.refused.Load(),
-	}
+	self := m.entry(cmp.Or(next, t), stopped)
 	var group *record.GroupState
 	listed := false
 	err := m.config.Store.UpdateGroup(ctx, m.config.Group, func(g *record.GroupState, now time.Time) bool {
@@ -172,6 +179,13 @@ func (m *Member) beat(ctx context.Context, stopped bool) error {
 		m.config.Store.WarnAboutState("", "this replica is not listed", err)
 	}
 	return err
+}
+
+func (m *Member) entry(t *table, stopped bool) record.Replica {
+	return record.Replica{
+		ID: m.id, Host: m.config.Host, PID: os.Getpid(), Version: m.config.Version, Started: record.Stamp(m.started),
+		Crontab: t.Digest, Jobs: t.Jobs, Each: t.Jobs - len(t.Shared), Loading: !t.registered.Load(), Stopped: stopped, Refused: m.refused.Load(),
+	}
 }
 
 func (m *Member) latestView() view {

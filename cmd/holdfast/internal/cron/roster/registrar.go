@@ -119,7 +119,7 @@ func (r *registrar) registerAll(ctx context.Context, v view) (done, refused bool
 // register also reports whether the job was not registered at all.
 func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (missing bool, err error) {
 	due := job.Schedule.Next(r.config.Now())
-	isNew := first && job.First.After(v.table.At)
+	isNew := first && job.First.After(v.table.At) && !r.RanBeforeEdit(job.Name, job.First)
 	if isNew { // Its first tick may have come meanwhile.
 		due = job.First
 	}

@@ -56,8 +56,6 @@ func (r *registrar) reviewOther(ctx context.Context, t *table, group *record.Gro
 	needsReview := (first || dropped || justRemoved) && !t.warned[job.Name]
 	switch {
 	case !needsReview:
-	case job.State.Paused() && (dropped || !job.Removed):
-		text = "this job is paused, but is not in the crontab; if its line was edited, that has made a new job, which is not paused"
 	case justRemoved && !dropped: // The daemon has named those that its reload has dropped.
 		text = "this job is not in the crontab of any replica, so it counts as removed and raises no alarm"
 	case job.Due.IsZero():

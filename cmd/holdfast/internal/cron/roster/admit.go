@@ -1,0 +1,175 @@
+package roster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+const (
+	// lookInterval is the pause between two looks of an inquiry.
+	lookInterval = time.Second
+
+	// firstLookLimit is how long a store that does not answer may delay a start, or a signal.
+	firstLookLimit = 2 * time.Second
+)
+
+// errOvertaken means that another replica has loaded a file since the last look.
+var errOvertaken = errors.New("the group has changed")
+
+// Admit checks a file before it is loaded. The channel gets nil, an [*EditError] or the error of ctx.
+// Admit waits briefly for that. Calls must not be concurrent, and one for a reload must have its
+// result before the next.
+//
+// At the start, the file may be loaded before the result. The replica then stays off the record, and
+// [Member.Holds] names the jobs that must wait. A reload in that time gets nil, and becomes the subject
+// of the first result.
+func (m *Member) Admit(ctx context.Context, file []*crontab.Job) <-chan error {
+	q, result := m.newInquiry(), make(chan error, 1)
+	if m.gate.replace(file) || len(q.added(file)) == 0 {
+		result <- nil
+		return result
+	}
+	once := func() error { return m.admitReload(ctx, q, file) }
+	if q.inUse == nil {
+		m.gate.close(file)
+		once = func() error { return m.admitStart(ctx, q) }
+	}
+	looked := make(chan struct{})
+	go func() {
+		notify := sync.OnceFunc(func() { close(looked) })
+		defer notify()
+		result <- untilDecided(ctx, once, notify)
+	}()
+	select {
+	case <-looked:
+	case <-time.After(firstLookLimit):
+	}
+	return result
+}
+
+// errUndecided means that an inquiry needs another look.
+var errUndecided = errors.New("some job is in doubt")
+
+// untilDecided repeats look, and calls pausing before each pause.
+func untilDecided(ctx context.Context, look func() error, pausing func()) error {
+	for ctx.Err() == nil {
+		err := look()
+		if _, refused := errors.AsType[*EditError](err); refused || err == nil {
+			return err
+		}
+		if err != errOvertaken {
+			pausing()
+			backoff.Sleep(ctx, lookInterval)
+		}
+	}
+	return ctx.Err()
+}
+
+func (m *Member) admitStart(ctx context.Context, q *inquiry) error {
+	file, version := m.gate.subject()
+	f, err := q.look(ctx, file, q.added(file))
+	if err != nil {
+		return err
+	}
+	if len(f.doubted) > 0 {
+		m.gate.holdOnly(version, f.doubted)
+		return errUndecided
+	}
+	// A replica that has stopped during the wait may have run the ticks that were held here.
+	ran := map[string]time.Time{}
+	for name, old := range q.replaced {
+		r, err := m.config.Store.Ticks(ctx, old)
+		if err := outageOf(ctx, err); err != nil {
+			return err
+		}
+		if tick := r.LastRun.Tick; !tick.After(m.config.Now().Add(time.Minute)) { // A wrong clock must not stop the job.
+			ran[name] = tick
+		}
+	}
+	if err := m.announce(ctx, file, f); err != nil {
+		return err
+	}
+	if !m.gate.open(version, ran) {
+		return errOvertaken
+	}
+	return nil
+}
+
+func (m *Member) admitReload(ctx context.Context, q *inquiry, file []*crontab.Job) error {
+	f, err := q.look(ctx, file, q.added(file))
+	if err == nil && len(f.doubted) > 0 {
+		return errUndecided
+	}
+	if err == nil {
+		err = m.announce(ctx, file, f)
+	}
+	switch {
+	case err == nil || ctx.Err() != nil || outageOf(ctx, err) == nil:
+		return err
+	case !q.editsOwnJob(file): // An outage must not delay an ordinary reload.
+		return nil
+	case !q.loggedOutage:
+		q.loggedOutage = true
+		m.config.Log(output.Event{Event: "checking", Message: "a line without a name may have been edited, so the reload waits for the store"})
+	}
+	return err
+}
+
+// announce puts the file on record, unless the group has one that the finding lacks. Of two replicas
+// that load different files at the same moment, one therefore looks again and sees the other.
+func (m *Member) announce(ctx context.Context, file []*crontab.Job, f finding) error {
+	next := &table{Load: Load{Digest: crontab.Digest(file), Jobs: len(file)}}
+	for _, job := range file {
+		if !job.Each {
+			next.Shared = append(next.Shared, Job{Job: job})
+		}
+	}
+	isNews := func(r record.Replica) bool {
+		differs := r.ID != m.id && r.Crontab != next.Digest
+		return differs && !slices.Contains(f.replicas, keyOf(r))
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	overtaken := false
+	err := m.config.Store.UpdateGroup(ctx, m.config.Group, func(g *record.GroupState, now time.Time) bool {
+		overtaken = slices.ContainsFunc(g.Replicas, isNews)
+		return !overtaken && g.Beat(m.entry(next, false), now)
+	})
+	switch {
+	case err != nil:
+		return outageOf(ctx, err)
+	case overtaken:
+		return errOvertaken
+	case !m.gate.isClosed():
+		m.announced.Store(next)
+	}
+	return nil
+}
+
+// CheckManual returns an [*EditError] if a manual run of the job might overlap a replica's run of its
+// earlier line. It leaves an outage for the run to report.
+func (m *Member) CheckManual(ctx context.Context, file []*crontab.Job, job *crontab.Job) error {
+	q := m.newInquiry()
+	added := q.added([]*crontab.Job{job})
+	if len(added) == 0 {
+		return nil
+	}
+	return untilDecided(ctx, func() error {
+		f, err := q.look(ctx, file, added)
+		if _, refused := errors.AsType[*EditError](err); refused || ctx.Err() != nil {
+			return err
+		}
+		if len(f.doubted) > 0 {
+			return errUndecided
+		}
+		return nil
+	}, func() {})
+}
