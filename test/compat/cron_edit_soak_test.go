@@ -61,7 +61,7 @@ func testEditedLine(t *testing.T, old, upgraded cli) {
 	stop(replicas[2])
 
 	var previous time.Time
-	for _, line := range slices.Sorted(strings.Lines(readFile(t, runs))) {
+	for _, line := range slices.Sorted(strings.Lines(strings.TrimLeft(readFile(t, runs), "\n"))) {
 		tick, err := time.Parse(time.RFC3339, strings.Fields(line)[0])
 		must(t, err)
 		if !previous.IsZero() && tick.Sub(previous) != gap {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // connectionLimit is that of a default PostgreSQL for ordinary users.
@@ -68,7 +69,7 @@ func (f *fleet) attempt(r *replica, c *holdfast.Client, s Start, started func(in
 		}
 	default:
 		options := &holdfast.OnceOptions{Attempts: s.Job.Attempts(), TTL: s.Job.TTL(s.Tick), Clock: f, Program: program}
-		run, err := c.OnceAt(s.Job.Name, s.Tick, options).TryStart(ctx)
+		run, err := c.OnceAt(s.Job.Name, s.Tick, options).TryStart(record.ForDaemon(ctx))
 		if err != nil {
 			return Result{Reason: err.Error()}
 		}

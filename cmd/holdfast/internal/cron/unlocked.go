@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // This file has the runs whose outcome is not in the record of the ticks.
@@ -38,7 +39,7 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 		return Result{Reason: unreachable}, holdfast.RunInfo{}
 	}
 	options := &holdfast.OnceOptions{Clock: clockFunc(f.Now), Setup: holdfast.MaxPeriod, Program: locker.ProgramName(s.Job.Argv())}
-	claim, err := c.OnceAt(f.name, f.tick, options).TryStart(context.WithoutCancel(f.daemonCtx))
+	claim, err := c.OnceAt(f.name, f.tick, options).TryStart(record.ForDaemon(context.WithoutCancel(f.daemonCtx)))
 	if err != nil {
 		return Result{Reason: err.Error(), Broken: jobstore.IsRefusal(err)}, holdfast.RunInfo{}
 	}

@@ -24,6 +24,9 @@ func (cmd *command) childArgs(s cron.Start) []string {
 		args = append(args, "--label=@reboot")
 	default:
 		args = slices.Concat(args, []string{"--schedule", job.Schedule.String()}, job.Args("finishes-on-stop"))
+		if s.Tick.LocalZone {
+			args = append(args, "--"+cronchild.LocalZoneFlag)
+		}
 	}
 	if s.Settles {
 		args = slices.Concat(args, []string{"--" + cronchild.SettleFlag, job.Schedule.String()}, job.Args("finishes-on-stop"))
