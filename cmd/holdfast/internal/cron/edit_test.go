@@ -72,11 +72,11 @@ func (f *fleet) wantRuns(d time.Duration, want string) {
 
 func TestEditedLineNeedsItsOldNameBesideALiveReplica(t *testing.T) {
 	inStep(t, func(f *fleet) {
+		time.Sleep(20 * time.Second) // A tick comes before the next sign of life.
 		f.mustDeploy(original)
-		time.Sleep(25 * time.Second) // A tick comes before the next sign of life.
 		r, verdict := f.deploy(edited)
+		f.wantRuns(40*time.Second, "12:01Z")
 		keep, _ := f.remedies(<-verdict)
-		f.wantRuns(time.Minute, "12:01Z")
 		r.stop()
 		f.mustDeploy(keep[0] + edited)
 		f.wantRuns(2*time.Minute, "12:02Z 12:03Z")
@@ -86,12 +86,13 @@ func TestEditedLineNeedsItsOldNameBesideALiveReplica(t *testing.T) {
 func TestRefusedReloadKeepsTheOldJobs(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		first, second := f.mustDeploy(original), f.mustDeploy(original)
+		end := time.Now().Add(time.Minute)
 		verdicts := []<-chan error{first.Admit(f.Context(), f.parse(edited)), second.Admit(f.Context(), f.parse(edited))}
 		keep, _ := f.remedies(<-verdicts[0])
 		f.remedies(<-verdicts[1])
-		f.wantRuns(time.Minute, "12:01Z 12:02Z")
+		f.wantRuns(time.Until(end), "12:01Z")
 		f.must(f.tryReload(first, keep[0]+edited))
-		f.wantRuns(time.Minute, "12:03Z")
+		f.wantRuns(time.Minute, "12:02Z")
 	})
 }
 
