@@ -4,14 +4,18 @@ import (
 	"context"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 func init() {
 	record.StoreOf = func(client any, name string) (*record.Store, error) {
 		c := client.(*Client)
-		if err := c.checkRecordCall(name, record.Once); err != nil {
+		if err := c.checkName(name); err != nil {
 			return nil, err
+		}
+		if err := c.checkRecordCall(name, record.Once); err != nil {
+			return nil, lockerr.Matching(err, record.ErrNoRuns)
 		}
 		return c.records, nil
 	}

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -9,6 +10,9 @@ import (
 
 // GroupPrefix comes before the name of a cron group in that of its record.
 const GroupPrefix = "holdfast:group:"
+
+// ErrNoRuns matches the error of [StoreOf] for a store that cannot record runs.
+var ErrNoRuns = errors.New("the store cannot record runs")
 
 const (
 	// BeatInterval is how often a replica gives a sign of life.

@@ -1,9 +1,7 @@
 // Package cronlock runs jobs of github.com/robfig/cron/v3 so that each tick runs on one of
 // several machines and a job does not overlap itself.
 //
-// Use [Jobs] for jobs with a cron expression. [Func] and [Wrap] also work on a quorum, but do not
-// know the schedule. They need punctual starts and clocks within 30 seconds of each other, or
-// else [Options.AtLeast], as "@every" does. They may skip ticks that are less than 50 ms apart.
+// Use [Jobs] for jobs with a cron expression, and [Func] or [Wrap] for "@every" and on a quorum.
 // docs/guides/schedulers.md has the details.
 package cronlock
 
@@ -27,14 +25,12 @@ type Options struct {
 	// on the other machines. Zero means no limit.
 	MaxHold time.Duration
 
-	// AtLeast is the shortest time between the starts of two runs. Set it a little below the
-	// interval if the machines' ticks fall at different times, as with "@every". By default,
-	// ticks are told apart by the second in which they start.
+	// AtLeast is the shortest time between the starts of two runs. Only a quorum needs it, because
+	// that cannot record the runs. Set it a little below the shortest time between two ticks.
 	AtLeast time.Duration
 
-	// Logger receives a skipped tick as Info. It receives a failure of the store, a lost lock,
-	// a late start, a step of the clock and the job's error as Error. The default is
-	// cron.DefaultLogger, which prints only errors.
+	// Logger receives a skipped tick as Info. It receives a failure of the store, a lost lock and
+	// the job's error as Error. The default is cron.DefaultLogger, which prints only errors.
 	Logger cron.Logger
 }
 
@@ -54,19 +50,21 @@ func Wrap(locks *holdfast.Client, name string, o *Options, j cron.Job) cron.Job 
 //
 // Func sends no request. An invalid argument is logged as [holdfast.ErrInvalid] at each tick.
 //
-// Each tick has a lock of its own, such as report@07, which each machine names from its own clock.
-// Ticks are skipped while the previous run continues. With AtLeast, a crash does not free the job
-// earlier, except on SQLite. Redlock limits AtLeast to its max_ttl, and etcd rounds AtLeast up, to
-// at least two seconds. The error of a skip matches [holdfast.ErrHeld]. Any other error means that
-// perhaps no machine ran the tick.
+// A tick is skipped if another machine has run the job since the previous tick here, so an interval
+// runs once among all machines, and each schedule needs a name of its own. Call Func just before the
+// job is added. Each tick also has a lock, such as report@07, which each machine names from its own
+// clock. Ticks are skipped while the previous run continues, and may be if they are less than 50 ms
+// apart. The error of a skip matches [holdfast.ErrHeld], or [holdfast.ErrNotDue] for a paused job.
+// Any other error means that perhaps no machine ran the tick.
+//
+// With AtLeast, a crash does not free the job earlier, except on SQLite. Redlock limits AtLeast to
+// its max_ttl, and etcd rounds AtLeast up, to at least two seconds.
 func Func(locks *holdfast.Client, name string, o *Options, fn func(ctx context.Context, lease *holdfast.Lease) error) cron.Job {
 	if o == nil {
 		o = new(Options)
 	}
-	log := orDefault(o.Logger)
-	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
-		func(msg, name string, cause error) { log.Error(cause, msg, "job", name) })
-	return &claimingJob{name: name, fn: fn, log: log, guard: guard}
+	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast})
+	return &claimingJob{name: name, fn: fn, log: orDefault(o.Logger), guard: guard}
 }
 
 type claimingJob struct {
@@ -77,8 +75,8 @@ type claimingJob struct {
 }
 
 func (j *claimingJob) Run() {
-	lease, err := j.guard.Acquire(context.Background(), j.name)
-	if errors.Is(err, holdfast.ErrHeld) {
+	run, err := j.guard.Acquire(context.Background(), j.name)
+	if errors.Is(err, holdfast.ErrHeld) || errors.Is(err, holdfast.ErrNotDue) {
 		j.log.Info("tick skipped", "job", j.name, "reason", err)
 		return
 	}
@@ -87,13 +85,14 @@ func (j *claimingJob) Run() {
 		return
 	}
 	defer func() {
-		if err := j.guard.Release(lease); err != nil {
+		if err := j.guard.Release(run); err != nil {
 			j.log.Error(err, "the job's lock ended abnormally", "job", j.name)
 		}
 	}()
-	ctx := lease.Context()
+	ctx := run.Lease.Context()
+	err = run.Do(func() error { return j.fn(ctx, run.Lease) })
 	// If the job only reports that its lease has ended, Release gives the reason.
-	if err := j.fn(ctx, lease); err != nil && !errors.Is(err, ctx.Err()) {
+	if err != nil && !errors.Is(err, ctx.Err()) {
 		j.log.Error(err, "job failed", "job", j.name)
 	}
 }

@@ -3,8 +3,8 @@ package cronlock_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -27,6 +27,7 @@ type site struct {
 	starts []int // in seconds
 	tokens []int64
 	skips  int
+	reason string // of the last skip
 	errs   []error
 }
 
@@ -44,7 +45,10 @@ func (s *site) update(fn func()) {
 	fn()
 }
 
-func (s *site) Info(string, ...any) { s.update(func() { s.skips++ }) }
+func (s *site) Info(_ string, attrs ...any) {
+	s.update(func() { s.skips, s.reason = s.skips+1, fmt.Sprint(attrs...) })
+}
+
 func (s *site) Error(err error, _ string, _ ...any) {
 	s.update(func() { s.errs = append(s.errs, err) })
 }
@@ -198,7 +202,7 @@ func TestFailingJobs(t *testing.T) {
 	onSite(t, func(_ *testing.T, s *site) {
 		c, o := s.lab.Client(nil).Client, &cronlock.Options{Logger: s}
 		s.start("1 * * * * *", 0, cronlock.Wrap(c, "report", o, cron.FuncJob(func() { panic(bug) })))
-		s.start("2 * * * * *", 0, cronlock.Func(c, "report", o, func(context.Context, *holdfast.Lease) error { return bug }))
+		s.start("2 * * * * *", 0, cronlock.Func(c, "other", o, func(context.Context, *holdfast.Lease) error { return bug }))
 		s.start("3 * * * * *", 0, cronlock.Wrap(nil, "report", o, cron.FuncJob(func() {})))
 		s.expect(5, nil, bug, bug, holdfast.ErrInvalid)
 		s.expectFree()
@@ -212,15 +216,5 @@ func TestJobDoesNotStartWithAnEndedLease(t *testing.T) {
 		c.Delay(time.Second)
 		job.Run()
 		s.expect(10, nil, holdfast.ErrMaxHold)
-	})
-}
-
-func TestLateStartIsLogged(t *testing.T) {
-	onSite(t, func(t *testing.T, s *site) {
-		job, _ := s.job(cronlock.Options{}, 0)
-		time.Sleep(1500 * time.Millisecond)
-		if job.Run(); len(s.starts) != 1 || len(s.errs) != 1 || !strings.Contains(s.errs[0].Error(), "late") {
-			t.Errorf("runs at %v with errors %q, want one run and a warning", s.starts, s.errs)
-		}
 	})
 }

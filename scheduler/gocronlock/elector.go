@@ -35,7 +35,8 @@ type ElectorOptions struct {
 // after each loss. It is safe for concurrent use.
 //
 // It does not keep a job from overlapping itself on the leader; use gocron.WithSingletonMode.
-// gocron does not tell an elector when a job ends, and ignores lockers if it has an elector.
+// gocron does not tell an elector when a job ends, and ignores lockers if it has an elector. Nor
+// does it tell a job's name, so only the jobs of [Jobs] are on record, and can be paused.
 type Elector struct {
 	election *holdfast.Election
 	value    string

@@ -6,6 +6,3 @@ import "time"
 func SetSkew(l *Locker, d time.Duration) {
 	l.guard.SetClock(func() time.Time { return time.Now().Add(d) })
 }
-
-// SetClock replaces the clock of l.
-func SetClock(l *Locker, now func() time.Time) { l.guard.SetClock(now) }

@@ -36,8 +36,8 @@ type JobOptions struct {
 	// Clock must be the scheduler's clock, if that was set with gocron.WithClock.
 	Clock holdfast.Clock
 
-	// Logger receives an ordinary skip at level Debug, a skipped tick that may have had no success
-	// at level Warn, and failures at level Error. The default is slog.Default().
+	// Logger receives an ordinary skip at level Debug, one for a pause at level Info, a skipped tick
+	// that may have had no success at level Warn, and failures at level Error. The default is slog.Default().
 	Logger *slog.Logger
 }
 
@@ -64,8 +64,8 @@ func NewJobs(s gocron.Scheduler, locks *holdfast.Client) *Jobs {
 // [holdfast.Once.Start].
 //
 // The error of an ordinary skip matches [holdfast.ErrNotDue], and gocron's monitors count a Skip.
-// RunNow and WithStartImmediately run the current tick unless it has run already. To change a job,
-// remove it and add it again.
+// RunNow and WithStartImmediately run the current tick unless it has run already or the job is
+// paused. To change a job, remove it and add it again.
 //
 // Add reads spec as Debian's cron does. That differs from the scheduler's own parser in two
 // ways. A job for 02:30 still runs when daylight saving time skips 02:30, and */2 in one day field

@@ -1,8 +1,8 @@
 // Package gocronlock lets several machines run the same schedule with github.com/go-co-op/gocron/v2.
 //
 // Use [Jobs] for jobs with a cron expression. With an [Elector], one machine runs all jobs until it
-// stops or fails, whatever their schedules. A [Locker] does not know the schedule, and needs
-// punctual starts. docs/guides/schedulers.md compares them.
+// stops or fails, whatever their schedules. A [Locker] suits an interval such as
+// gocron.DurationJob. docs/guides/schedulers.md compares them.
 package gocronlock
 
 import (
@@ -31,28 +31,28 @@ type LockerOptions struct {
 	// on the other machines. Zero means no limit.
 	MaxHold time.Duration
 
-	// AtLeast is the shortest time between the starts of two runs of a job. Set it a little below
-	// the interval if the machines' ticks fall at different times, as with gocron.DurationJob.
-	// By default, ticks are told apart by the second in which they start.
+	// AtLeast is the shortest time between the starts of two runs of a job. Only a quorum needs it,
+	// because that cannot record the runs. Set it a little below the shortest time between two ticks.
 	AtLeast time.Duration
 
-	// Logger receives a skipped tick at level Debug, a late start or a step of the clock at level
-	// Warn, and a failure of the store or a lost lock at level Error. The default is slog.Default().
+	// Logger receives a skipped tick at level Debug, or at level Info if the job is paused. It
+	// receives a failure of the store or a lost lock at level Error. The default is slog.Default().
 	Logger *slog.Logger
 }
 
 // A Locker is a [gocron.Locker] that runs each tick on one machine, and keeps a job from
 // overlapping itself. It is safe for concurrent use.
 //
-// The machines need the same schedule, clocks within 30 seconds of each other, and starts that are
-// less than a second late, so prefer [Jobs]. Give each job a name of its own with gocron.WithName,
-// because the default is the name of its function. Ticks that are less than 50 ms apart may be
-// skipped.
+// A tick is skipped if another machine has run the job since the previous tick here, so an interval
+// runs once among all machines. RunNow counts as a tick. Give each job a name of its own with
+// gocron.WithName, because the default is the name of its function.
 //
-// Each tick has a lock of its own, such as report@07, which each machine names from its own clock.
-// Ticks are skipped while the previous run continues. With AtLeast, a crash does not free the job
-// earlier, except on SQLite. Redlock limits AtLeast to its max_ttl, and etcd rounds AtLeast up, to
-// at least two seconds.
+// Each tick also has a lock, such as report@07, which each machine names from its own clock. Ticks
+// are skipped while the previous run continues, and may be if they are less than 50 ms apart. A run
+// is on record as started, unless its task comes from [Locker.Task] and so has an outcome.
+//
+// With AtLeast, a crash does not free the job earlier, except on SQLite. Redlock limits AtLeast to
+// its max_ttl, and etcd rounds AtLeast up, to at least two seconds.
 type Locker struct {
 	prefix string
 	log    *slog.Logger
@@ -65,20 +65,21 @@ func NewLocker(locks *holdfast.Client, o *LockerOptions) *Locker {
 	if o == nil {
 		o = new(LockerOptions)
 	}
-	log := cmp.Or(o.Logger, slog.Default())
-	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast},
-		func(msg, name string, cause error) { log.Warn(msg, "job", name, "reason", cause) })
-	return &Locker{prefix: o.Prefix, log: log, guard: guard}
+	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast})
+	return &Locker{prefix: o.Prefix, log: cmp.Or(o.Logger, slog.Default()), guard: guard}
 }
 
 // Lock implements [gocron.Locker]. It does not wait for a holder. Its error, which gocron passes to
 // an AfterLockError listener, matches [holdfast.ErrHeld] if another machine has the tick or the
-// previous run has not ended. Any other error means that perhaps no machine runs the tick.
+// previous run has not ended, and [holdfast.ErrNotDue] if the job is paused. Any other error means
+// that perhaps no machine runs the tick.
 func (l *Locker) Lock(ctx context.Context, job string) (gocron.Lock, error) {
-	lease, err := l.guard.Acquire(ctx, l.prefix+job)
+	run, err := l.guard.Acquire(ctx, l.prefix+job)
 	switch {
 	case err == nil:
-		return &lock{l, job, lease}, nil
+		return &lock{l, job, run}, nil
+	case errors.Is(err, holdfast.ErrNotDue):
+		l.log.InfoContext(ctx, "tick skipped", "job", job, "reason", err)
 	case errors.Is(err, holdfast.ErrHeld), ctx.Err() != nil:
 		l.log.DebugContext(ctx, "tick skipped", "job", job, "reason", err)
 	default:
@@ -90,12 +91,12 @@ func (l *Locker) Lock(ctx context.Context, job string) (gocron.Lock, error) {
 type lock struct {
 	locker *Locker
 	job    string
-	lease  *holdfast.Lease
+	run    *claim.Run
 }
 
 // Unlock logs its error, because gocron discards it.
 func (k *lock) Unlock(ctx context.Context) error {
-	err := k.locker.guard.Release(k.lease)
+	err := k.locker.guard.Release(k.run)
 	if err != nil {
 		k.locker.log.ErrorContext(ctx, "the job's lock ended abnormally", "job", k.job, "error", err)
 	}
@@ -108,14 +109,14 @@ func (k *lock) Unlock(ctx context.Context) error {
 // does not call fn with a lease that has ended already.
 func (l *Locker) Task(job string, fn func(ctx context.Context, lease *holdfast.Lease) error) gocron.Task {
 	return gocron.NewTask(func(ctx context.Context) error {
-		lease := l.guard.Lease(l.prefix + job)
-		if lease == nil {
+		run := l.guard.Running(l.prefix + job)
+		if run == nil {
 			err := fmt.Errorf("%w: job %q was started without its lock; give it this Locker and gocron.WithName(%[2]q)",
 				holdfast.ErrInvalid, job)
 			l.log.ErrorContext(ctx, "cannot run the job", "job", job, "error", err)
 			return err
 		}
-		return runTask(ctx, lease, fn)
+		return run.Do(func() error { return runTask(ctx, run.Lease, fn) })
 	})
 }
 

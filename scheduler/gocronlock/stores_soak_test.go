@@ -22,7 +22,11 @@ func TestRealStores(t *testing.T) {
 	for _, s := range sample.Pick(t.Name(), 2, stores.All()) {
 		t.Run(s.Name, func(t *testing.T) {
 			url := s.Start(t).URL
-			checkStore(t, func() (*holdfast.Client, error) { return holdfast.Open(t.Context(), url, nil) })
+			var atLeast time.Duration
+			if s.Has(stores.Quorum) {
+				atLeast = quorumAtLeast
+			}
+			checkStore(t, atLeast, func() (*holdfast.Client, error) { return holdfast.Open(t.Context(), url, nil) })
 		})
 	}
 }

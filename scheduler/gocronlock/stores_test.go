@@ -1,7 +1,9 @@
 package gocronlock_test
 
 import (
+	"errors"
 	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,16 +21,29 @@ import (
 func TestQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, c := memstore.NewServer(), memstore.NewServer(), memstore.NewServer()
-		checkStore(t, func() (*holdfast.Client, error) {
+		checkStore(t, quorumAtLeast, func() (*holdfast.Client, error) {
 			return quorum.New([]driver.Store{a.Store(), b.Store(), c.Store()}, &quorum.Options{NoQuarantine: true, MaxTTL: storeTTL})
 		})
 	})
 }
 
-const storeTTL = 10 * time.Second
+func TestLockerDemandsAtLeastOnAQuorum(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		a, b, c := memstore.NewServer(), memstore.NewServer(), memstore.NewServer()
+		locks, err := quorum.New([]driver.Store{a.Store(), b.Store(), c.Store()}, &quorum.Options{NoQuarantine: true})
+		f.check(err)
+		defer locks.Close(f.Context())
+		_, err = gocronlock.NewLocker(locks, &gocronlock.LockerOptions{Logger: f.logger()}).Lock(f.Context(), "report")
+		if !errors.Is(err, holdfast.ErrInvalid) || !strings.Contains(err.Error(), "set AtLeast") {
+			f.Errorf("got %v, want a demand for AtLeast", err)
+		}
+	})
+}
+
+const storeTTL, quorumAtLeast = 10 * time.Second, 500 * time.Millisecond
 
 // checkStore runs both adapters with a tick in each second, on machines with different clocks.
-func checkStore(t *testing.T, open func() (*holdfast.Client, error)) {
+func checkStore(t *testing.T, atLeast time.Duration, open func() (*holdfast.Client, error)) {
 	const ticks = 5
 	f := &fleet{T: t}
 	var clients []*holdfast.Client
@@ -46,7 +61,7 @@ func checkStore(t *testing.T, open func() (*holdfast.Client, error)) {
 	f.start = time.Now().Truncate(time.Second).Add(2 * time.Second)
 	var schedulers []gocron.Scheduler
 	for i, lag := range []time.Duration{0, 0, 1500 * time.Millisecond} {
-		l := gocronlock.NewLocker(clients[i], &gocronlock.LockerOptions{TTL: storeTTL, Logger: f.logger()})
+		l := gocronlock.NewLocker(clients[i], &gocronlock.LockerOptions{TTL: storeTTL, AtLeast: atLeast, Logger: f.logger()})
 		gocronlock.SetSkew(l, -lag)
 		var times []time.Time
 		for n := range ticks {

@@ -82,10 +82,16 @@ func (j *Job) Start(ctx context.Context) (*holdfast.Run, error) {
 		return nil, j.reportNoRun(ctx, tick, err)
 	}
 	j.compareSchedules(ctx, run.Previous())
-	if text := timeline.MissedBefore(run, tick); text != "" {
+	if text := timeline.MissedBefore(run, tick); text != "" && !j.wasPaused(ctx, run.Previous().Due) {
 		j.Log(ctx, slog.LevelWarn, "ticks were missed", errors.New(text))
 	}
 	return run, nil
+}
+
+// wasPaused reports whether a pause is known to excuse the tick.
+func (j *Job) wasPaused(ctx context.Context, tick time.Time) bool {
+	state, err := j.Locks.Job(j.Name).State(ctx)
+	return err == nil && state.Skips(tick)
 }
 
 func (j *Job) startInTurn(ctx context.Context, tick holdfast.Tick) (*holdfast.Run, error) {
@@ -134,7 +140,9 @@ func (j *Job) reportNoRun(ctx context.Context, tick holdfast.Tick, err error) er
 	switch e := err.(type) {
 	case *holdfast.NotDueError:
 		j.compareSchedules(ctx, e.Last)
-		if !e.Overtaken {
+		if !e.Pause.Since.IsZero() {
+			level = slog.LevelInfo
+		} else if !e.Overtaken {
 			level = slog.LevelDebug
 		}
 	case *holdfast.ExhaustedError:
