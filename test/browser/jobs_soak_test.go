@@ -172,7 +172,7 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	servertest.Check(t, c.Job(r.Name).Pause(t.Context()))
 	visit("job-paused", "lock?name=billing/invoices", "Replicas of billing")
 	b.want("document.images.length", "0")
-	visit("job-pause", "pause?name=cache/warm", "may keep running")
+	visit("job-pause", "pause?name=cache/warm", "never made up")
 	visit("job-reset", "reset?name=billing/invoices", "pause ends")
 	b.open(s.url + "jobs?q=mail")
 	openRuns("jobs-open")

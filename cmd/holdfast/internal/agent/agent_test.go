@@ -358,3 +358,20 @@ func TestReleaseEndsOnlyTheLeasesOfDeadCallersAndUncollectedGrants(t *testing.T)
 		}
 	})
 }
+
+func TestSecondJobWithOneNameIsRefused(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		r.want("200", r.put(1, `{"name": "k", "kind": "once", "schedule": "CRON_TZ=UTC @hourly"}`))
+		r.want("204", r.delete(1, `{"outcome": "succeeded"}`))
+		r.want("503 refused", r.put(2, `{"name": "k", "kind": "once", "schedule": "CRON_TZ=UTC @daily"}`))
+	})
+}
+
+func TestPausedJobIsNotDue(t *testing.T) {
+	inBubble(t, func(r *rig) {
+		if err := r.client.Job("k").Pause(r.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r.want("409 not_due", r.put(1, yearly))
+	})
+}

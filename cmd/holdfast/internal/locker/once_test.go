@@ -234,3 +234,29 @@ func TestRunAfterMissedTicksWarns(t *testing.T) {
 		}
 	})
 }
+
+// Cron starts the job at 01:00 and 02:00 in Tokyo, which both follow the second tick in UTC.
+func TestStartThatAnotherZoneMakesADuplicateIsRefused(t *testing.T) {
+	t.Setenv("CRON_TZ", "Asia/Tokyo")
+	synctest.Test(t, func(t *testing.T) {
+		const flag = "--schedule=0 1,2 * * *"
+		local := time.Local
+		time.Local = time.UTC
+		defer func() { time.Local = local }()
+		server := memstore.NewServer()
+		start := func() error {
+			l, _ := newParsedLocker(t, server.Store(), flag)
+			_, err := l.Acquire(t.Context())
+			return err
+		}
+		time.Sleep(16 * time.Hour)
+		endRun(t, startRun(t, server.Store(), flag), holdfast.RunSucceeded)
+		if err := start(); exit.Code(err) != 0 {
+			t.Errorf("another machine's start at the same time: %v", err)
+		}
+		time.Sleep(time.Hour)
+		if err := start(); exit.Code(err) != exit.Refused || !strings.Contains(err.Error(), "punctual in Asia/Tokyo") {
+			t.Errorf("the next start: exit code %d with %v", exit.Code(err), err)
+		}
+	})
+}
