@@ -15,7 +15,7 @@ import (
 func (e *env) wantPaused(err error) {
 	e.Helper()
 	if skip, ok := errors.AsType[*holdfast.NotDueError](err); !ok || skip.Pause.Since.IsZero() {
-		e.Errorf("error = %v, want a skip for a pause", err)
+		e.Fatalf("error = %v, want a skip for a pause", err)
 	}
 	e.wantText(err, "pause")
 }
