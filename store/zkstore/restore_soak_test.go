@@ -33,9 +33,17 @@ func TestRestoredLocksExpire(t *testing.T) {
 const restoredSession = 12 * time.Second
 
 func checkRestore(t *testing.T, url string, outage time.Duration, awaitQuorum func(), servers ...*zktest.Server) {
-	url += "?session_timeout=" + restoredSession.String()
-	program, rival := openClient(t, url), openClient(t, url)
-	s := program.store
+	open := func() (*holdfast.Client, *Store) {
+		s := openStore(t, url+"?session_timeout="+restoredSession.String())
+		s.client.Timeout = 3 * time.Second // A server that is starting may never answer a connection.
+		c, err := holdfast.New(s, &s.client)
+		check(t, err)
+		t.Cleanup(func() { c.Close(t.Context()) })
+		testutil.Eventually(t, "the client connects", func() bool { return c.Ping(t.Context()) == nil })
+		return c, s
+	}
+	program, s := open()
+	rival, _ := open()
 	kept := grant(t, s, request("kept"))
 	term, err := program.Election("leader", nil).Campaign(t.Context(), "program")
 	check(t, err)

@@ -105,5 +105,9 @@ func TestServerThatRequiresSASL(t *testing.T) {
 	wantError(t, openStore(t, withUser(url, "app:secret")).Ping(t.Context()), holdfast.ErrRefused, "add digest to its enforce.auth.schemes")
 	url = serverWith("sasl,digest")
 	wantError(t, openStore(t, url).Ping(t.Context()), holdfast.ErrRefused, "give a user and a password")
-	grant(t, openStore(t, withUser(url, "app:secret")), request("k"))
+	s, r := openStore(t, withUser(url, "app:secret")), request("k")
+	grant(t, s, r)
+	forget(s, r)
+	reconnect(t, s)
+	testutil.Eventually(t, "the session's nodes are listed", func() bool { return s.find(r.Name, r.Owner) != nil })
 }
