@@ -63,9 +63,8 @@ func Register(scheme string, open Opener) {
 //
 // # Placeholders
 //
-// The command warns of what looks like a pattern or a placeholder in a URL, but not of braces in a
-// Redis prefix or around a GUID. The warning goes to standard error, and the exit code does not
-// change.
+// What looks like a pattern or a placeholder in a URL is invalid, apart from braces in a Redis
+// prefix or around a GUID. The error gives the escapes that keep the same locks.
 //
 // # Secrets in errors and output
 //

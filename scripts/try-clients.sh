@@ -20,9 +20,10 @@ else
 fi
 "$python" -m venv venv
 "$bin/python" -m pip install --quiet --disable-pip-version-check --no-index --find-links vendor holdfast-locks
-"$bin/holdfast" run --store sqlite:locks busy -- "./$bin/python" app.py sqlite:locks
+store=sqlite:$("$bin/python" -c 'import os; print(os.path.abspath("locks"), end="")') # Git's bash has paths of its own.
+"$bin/holdfast" run --store "$store" busy -- "./$bin/python" app.py "$store"
 
 echo '{}' >package.json
 npm install --silent --offline --save-optional ./vendor/holdfast-[a-z]*.tgz
 npm install --silent --offline ./vendor/holdfast-[0-9]*.tgz
-node_modules/.bin/holdfast run --store sqlite:locks busy -- node app.mjs sqlite:locks
+node_modules/.bin/holdfast run --store "$store" busy -- node app.mjs "$store"

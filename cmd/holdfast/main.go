@@ -28,9 +28,11 @@ import (
 	_ "time/tzdata" // for --schedule in a container without zone files
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cli"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 )
 
 func main() {
+	connect.HidePasswords()
 	if len(os.Args) > 1 && os.Args[1] == "run" && os.Getenv("GOGC") == "" {
 		delayFirstCollection()
 	}

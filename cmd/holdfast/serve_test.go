@@ -107,9 +107,6 @@ func TestServeSeesAStoreThatIsCreatedLater(t *testing.T) {
 	e.holdfast("late-job", "--", "sleep", "1000").start()
 	s.awaitText("/api/v1/locks", "late-job")
 	s.stop(syscall.SIGTERM)
-	if got := s.err.String(); strings.Contains(got, "unencrypted") {
-		t.Errorf("stderr = %q, want no warning on loopback", got)
-	}
 }
 
 func TestServeRevokesOnlyIfAllowed(t *testing.T) {

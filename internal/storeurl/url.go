@@ -9,6 +9,7 @@
 package storeurl
 
 import (
+	"cmp"
 	"net/url"
 	"runtime"
 	"strings"
@@ -72,7 +73,7 @@ func ParseLocal(raw, scheme string) (*URL, error) {
 	if runtime.GOOS == "windows" {
 		p.path = windowsPath(p.path)
 	}
-	if err := checkLeftover("the path", p.path, leftInDirectory); err != nil {
+	if err := cmp.Or(checkLeftover("the path", p.path, leftInDirectory), checkSlashes(p)); err != nil {
 		return nil, err
 	}
 	u := &URL{Scheme: scheme}
@@ -184,10 +185,13 @@ func (u *URL) parsePathAndQuery(p parts) (err error) {
 	if u.Path, err = unescape("the path", p.path); err != nil {
 		return err
 	}
-	if u.Params, err = parseQuery(p); err == nil {
-		u.Params, _, err = cutEpoch(u.Params)
+	if u.Params, err = parseQuery(p); err != nil {
+		return err
 	}
-	return err
+	if u.Params, _, err = cutEpoch(u.Params); err != nil {
+		return err
+	}
+	return u.checkLookalikes()
 }
 
 func unescape(what, s string) (string, error) {

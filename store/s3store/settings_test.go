@@ -32,15 +32,15 @@ func place(url string, sources ...any) (string, error) {
 
 func TestURLSelectsTheBucketsAddress(t *testing.T) {
 	for url, want := range map[string]string{
-		"s3://b/p?region=eu-west-1":                  "https://b.s3.eu-west-1.amazonaws.com",
-		"s3://b.c?region=eu-west-1":                  "https://s3.eu-west-1.amazonaws.com/b.c",
-		"s3://b?region=cn-north-1&path_style=true":   "https://s3.cn-north-1.amazonaws.com.cn/b",
-		"s3://b?endpoint=http://[::1]:9000/":         "http://[::1]:9000/b",
-		"s3://b?endpoint=http://[::1]":               "http://[::1]/b",
-		"s3://2024?endpoint=https://h/s3":            "https://h/s3/2024",
-		"s3://b?endpoint=https://h&path_style=false": "https://b.h",
-		"s3://b/p?endpoint=https://h/b/p":            "https://h/b/p/b",
-		"s3://b?endpoint=https://b.s3.amazonaws.com": "https://b.s3.amazonaws.com/b",
+		"s3://b/p?region=eu-west-1":                                  "https://b.s3.eu-west-1.amazonaws.com",
+		"s3://b.c?region=eu-west-1":                                  "https://s3.eu-west-1.amazonaws.com/b.c",
+		"s3://b?region=cn-north-1&path_style=true":                   "https://s3.cn-north-1.amazonaws.com.cn/b",
+		"s3://b?endpoint=http://[::1]:9000/":                         "http://[::1]:9000/b",
+		"s3://b?endpoint=http://[::1]":                               "http://[::1]/b",
+		"s3://2024?endpoint=https://h/s3":                            "https://h/s3/2024",
+		"s3://b?endpoint=https://h&path_style=false":                 "https://b.h",
+		"s3://b/p?endpoint=https://h/%62/p":                          "https://h/b/p/b",
+		"s3://b?endpoint=https://b.s3.amazonaws.com&path_style=true": "https://b.s3.amazonaws.com/b",
 	} {
 		if got, err := place(url); got != want {
 			t.Errorf("%s: got %s, %v; want %s", url, got, err, want)

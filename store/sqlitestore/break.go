@@ -3,6 +3,7 @@ package sqlitestore
 import (
 	"context"
 	"database/sql"
+	"errors"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
@@ -12,9 +13,13 @@ import (
 
 // Break implements driver.Breaker.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	return s.withDB(ctx, func(odb *openDB) error {
+	err := s.withDB(ctx, func(odb *openDB) error {
 		return odb.breakHold(ctx, name, owner, token, now)
 	})
+	if errors.Is(err, driver.ErrGone) {
+		return s.neighbors.breakHold(ctx, s.dir, name, owner, token, now)
+	}
+	return err
 }
 
 func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {

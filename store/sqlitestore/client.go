@@ -51,7 +51,7 @@ func New(o *Options) (*holdfast.Client, error) {
 // Open returns a client for a URL. It pings the store unless o.NoPing is set.
 //
 //	sqlite:                   the user's own state directory
-//	sqlite:/path/to/dir       the given directory, absolute or relative
+//	sqlite:/path/to/dir       the given directory
 //	sqlite:?system=true       the directory shared by the machine's users
 //	sqlite:/path?system=true  the given directory, shared by its group
 //	sqlite:C:\path\to\dir     the given directory on Windows
@@ -89,9 +89,9 @@ func Describe(url string) (string, error) {
 }
 
 // OtherDefault returns the path of a second default store of this user. There are two if
-// only some processes have XDG_STATE_HOME, as is common with cron, and their locks do
-// not exclude each other. It returns "" if it knows of none, or if url does not select
-// the default directory.
+// only some processes have XDG_STATE_HOME, as is common with cron. Their locks exclude each
+// other, but each has its own latches and records of jobs and leaders. It returns "" if it
+// knows of none, or if url does not select the default directory.
 func OtherDefault(url string) string {
 	o, err := parseURL(url)
 	if err != nil {
@@ -101,7 +101,10 @@ func OtherDefault(url string) string {
 	if err != nil {
 		return ""
 	}
-	return d.OtherDefault()
+	if others := d.OtherDefaults(); len(others) > 0 {
+		return others[0].Path
+	}
+	return ""
 }
 
 func userName() string {

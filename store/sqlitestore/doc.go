@@ -72,7 +72,7 @@
 //
 // The URL "sqlite:" means %LOCALAPPDATA%\holdfast, whatever HOME and XDG_STATE_HOME say. A path can
 // be written as sqlite:C:\My Locks, sqlite:C:/My Locks or sqlite:///C:/My%20Locks. Without a drive
-// it is relative, and the command warns.
+// it is relative, and so invalid.
 //
 // A new directory is open to its creator, the administrators and the system. If all users can write
 // to your directory, add ?system=true. You need that for a FAT drive, and for most folders that you
@@ -86,4 +86,9 @@
 // # The default directory
 //
 // A service that has neither XDG_STATE_HOME nor HOME must give a path, except on Windows.
+//
+// Processes with and without XDG_STATE_HOME use two directories, and each treats a name that is
+// held in the other as held. Waiters are in no order across the two, and each has its own handles,
+// latches, and records of jobs and leaders. A process with the variable leaves a link to its
+// directory in $HOME/.local/state/holdfast.
 package sqlitestore

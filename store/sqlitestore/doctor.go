@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,13 +38,13 @@ func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error
 	if err != nil {
 		return nil, err
 	}
-	if other := s.dir.OtherDefault(); other != "" {
+	if others := s.dir.OtherDefaults(); len(others) > 0 {
 		found = append(found, driver.Finding{
 			Check: "default-folder", Severity: driver.Warning,
-			Found:    fmt.Sprintf("this user has a second default store in %q", other),
-			Risk:     "Processes with a different XDG_STATE_HOME, such as cron jobs, do not exclude this one.",
+			Found:    fmt.Sprintf("this user has a second default store in %q", others[0].Path),
+			Risk:     "Processes with a different XDG_STATE_HOME, such as cron jobs, have their own latches and records of jobs and leaders.",
 			Remedy:   "Give all of them the same directory:",
-			Settings: []driver.Setting{{Where: "--store", Line: "sqlite:" + (&url.URL{Path: s.dir.Path}).EscapedPath()}},
+			Settings: []driver.Setting{{Where: "--store", Line: dirURL(s.dir.Path)}},
 		})
 	}
 	return found, nil

@@ -1,6 +1,7 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -17,8 +18,26 @@ import (
 )
 
 // Inspect implements driver.Inspector. Dead clients appear neither as holders nor as
-// waiters. It does not wait for writers, and it does not create a missing store.
+// waiters. It does not wait for writers, and it does not create a missing store. A default
+// directory includes the holds of the user's other one.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	all, err := s.holdings(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	others, err := s.neighbors.holdings(ctx, s.dir, name)
+	if err != nil || len(others) == 0 {
+		return all, err
+	}
+	all = append(all, others...)
+	slices.SortFunc(all, func(a, b driver.Holding) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token))
+	})
+	return all, nil
+}
+
+// holdings is like Inspect, for this directory alone.
+func (s *Store) holdings(ctx context.Context, name string) ([]driver.Holding, error) {
 	var all []driver.Holding
 	err := s.inspect(ctx, func(in inspection) (err error) {
 		all, err = in.holdings(name)
@@ -44,17 +63,21 @@ func (s *Store) inspect(ctx context.Context, fn func(inspection) error) error {
 	if err != nil {
 		return err
 	}
-	err = s.view(ctx, func(q *database.Queries) error {
+	if err := s.view(ctx, s.onSnapshot(c, fn)); !errors.Is(err, errNoStore) {
+		return err
+	}
+	return nil
+}
+
+// onSnapshot returns a function that runs fn in a read transaction.
+func (s *Store) onSnapshot(c bootclock.Clock, fn func(inspection) error) func(*database.Queries) error {
+	return func(q *database.Queries) error {
 		if err := q.Exec("begin_read"); err != nil {
 			return err
 		}
 		defer func() { _ = q.Exec("rollback") }()
 		return fn(inspection{store: s, clock: c, q: q, dead: map[string]bool{"": false}}) // a tombstone has no client
-	})
-	if errors.Is(err, errNoStore) {
-		return nil
 	}
-	return err
 }
 
 // errNoStore means that the directory or its database does not exist yet.

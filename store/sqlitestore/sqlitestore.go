@@ -29,6 +29,7 @@ type Store struct {
 	currentSem chan struct{}          // semaphore that serializes changes to current
 	current    atomic.Pointer[openDB] // nil until first used
 	otherBoot  otherBootHolds
+	neighbors  neighbors
 }
 
 var (
@@ -53,6 +54,10 @@ func NewStore(o *Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newStore(d), nil
+}
+
+func newStore(d statedir.Dir) *Store {
 	s := &Store{
 		dir:        d,
 		timing:     defaultTiming,
@@ -61,7 +66,7 @@ func NewStore(o *Options) (*Store, error) {
 		currentSem: make(chan struct{}, 1),
 	}
 	s.profile = s.Profile()
-	return s, nil
+	return s
 }
 
 // Attach implements driver.Host.
@@ -102,6 +107,7 @@ func (s *Store) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), database.BusyTimeout)
 	defer cancel()
 	s.closeOnce.Do(func() { close(s.done) })
+	s.neighbors.close(ctx)
 	if err := s.lockCurrent(ctx); err != nil {
 		return err
 	}

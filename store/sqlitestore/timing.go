@@ -19,6 +19,8 @@ type timing struct {
 	claim  time.Duration // how long an offer lasts
 	yield  time.Duration // how long a ticket leaves a free lock to waiters without tickets
 
+	rival time.Duration // how long a grant waits for a later one in a neighbor to be given back
+
 	cleanup time.Duration // how long a best-effort write waits for the database
 
 	// The others set when a waiter checks the lock although no notification has arrived.
@@ -31,6 +33,7 @@ var defaultTiming = timing{
 	ticket: 6 * time.Second,
 	claim:  2 * time.Second,
 	yield:  50 * time.Millisecond,
+	rival:  100 * time.Millisecond,
 	first:  25 * time.Millisecond,
 	step:   500 * time.Millisecond,
 	later:  10 * time.Second,

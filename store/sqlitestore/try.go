@@ -17,6 +17,11 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err := storeutil.CheckKind(&s.profile, r); err != nil {
 		return driver.Grant{}, err
 	}
+	if waitsForRival(r.After) {
+		if err := s.checkRivals(ctx, r); err != nil {
+			return driver.Grant{}, err
+		}
+	}
 	var h hold
 	var ttl time.Duration
 	err := s.withDB(ctx, func(odb *openDB) (err error) {
@@ -32,14 +37,18 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	if err != nil {
 		return driver.Grant{}, err
 	}
-	return driver.Grant{
+	g := driver.Grant{
 		Hold: driver.Hold{
 			Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: h.token,
 			TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof(r),
 		},
 		First: h.token - blockSize(r) + 1, Last: h.token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl},
-	}, nil
+	}
+	if err := s.confirm(ctx, r, g.Hold); err != nil {
+		return driver.Grant{}, err
+	}
+	return g, nil
 }
 
 // proof returns the value of Hold.Proof: the capacity of a semaphore, or nil.

@@ -1,8 +1,10 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"unicode"
 
@@ -34,14 +36,30 @@ func parseURL(s string) (*Options, error) {
 		o.System, err = p.Bool()
 		return err
 	})
-	if err != nil {
+	if err := cmp.Or(err, checkAbsolute(u.Path)); err != nil {
 		return nil, err
 	}
 	return o, nil
 }
 
-// checkURLPath rejects paths that mean something else to shells and SQLite drivers. A
-// directory that really has such a name is written with a leading "./".
+// checkAbsolute rejects a path that would select other locks in each working directory. On
+// Windows, that includes one without a drive. The error does not quote the path, which may be a secret.
+func checkAbsolute(path string) error {
+	if path == "" || filepath.IsAbs(path) {
+		return nil
+	}
+	const cause = "the path is relative, so each working directory would have its own locks"
+	wd, err := os.Getwd()
+	if isRooted := filepath.VolumeName(path) != "" || strings.HasPrefix(path, "/"); isRooted || err != nil {
+		return lockerr.Invalid("%s; use the full path", cause)
+	}
+	return lockerr.Invalid("%s; to keep those of this one, start the URL with %s/", cause, strings.TrimSuffix(dirURL(wd), "/"))
+}
+
+// dirURL returns the URL of the directory at an absolute path.
+func dirURL(path string) string { return "sqlite:" + storeurl.EscapePath(filepath.ToSlash(path)) }
+
+// checkURLPath rejects paths that mean something else to shells and SQLite drivers.
 func checkURLPath(path string) error {
 	switch {
 	case strings.HasPrefix(path, "~"):

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"os/user"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,21 +17,14 @@ import (
 func TestURL(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", "/state")
 	t.Setenv("HOME", "/home/ann")
-	wd, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for url, want := range map[string]statedir.Dir{
-		"sqlite:":                       {Path: "/state/holdfast", IsDefault: true},
+		"sqlite:":                       {Path: "/state/holdfast"},
 		"sqlite:/a/b":                   {Path: "/a/b"},
 		"sqlite:///a/b":                 {Path: "/a/b"},
 		"sqlite:/a//b/../c/":            {Path: "/a/c"},
-		"sqlite:a/b":                    {Path: filepath.Join(wd, "a/b")},
-		"sqlite:.":                      {Path: wd},
 		"sqlite:/a%20b/%3F%23%25":       {Path: "/a b/?#%"},
-		"sqlite:system":                 {Path: filepath.Join(wd, "system")},
 		"sqlite:?system=true":           {Path: "/var/lib/holdfast", Shared: true},
-		"sqlite:?system=false":          {Path: "/state/holdfast", IsDefault: true},
+		"sqlite:?system=false":          {Path: "/state/holdfast"},
 		"sqlite:/srv/locks?system=true": {Path: "/srv/locks", Shared: true},
 	} {
 		o, err := parseURL(url)
@@ -40,7 +32,7 @@ func TestURL(t *testing.T) {
 			t.Errorf("%s: %v", url, err)
 			continue
 		}
-		if got, err := o.stateDir(); err != nil || got != want {
+		if got, err := o.stateDir(); err != nil || got.Path != want.Path || got.Shared != want.Shared {
 			t.Errorf("%s: stateDir = %+v, %v; want %+v", url, got, err, want)
 		}
 	}
@@ -59,6 +51,8 @@ func TestBadURL(t *testing.T) {
 		"sqlite:?system=true;a=b":       "semicolon",
 		"sqlite://host/a":               "a single /",
 		"sqlite:/a%zz":                  "write %25 for a %",
+		"sqlite:a/b":                    "is relative",
+		"sqlite:.?system=true":          "is relative",
 		"sqlite:/a%00":                  "zero byte",
 	} {
 		_, err := Open(t.Context(), url, nil)

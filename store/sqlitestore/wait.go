@@ -47,6 +47,10 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 // Watch implements driver.Watcher. For a waiter without a ticket, Watch and stop each
 // write to the database.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
+	if waitsForRival(b) {
+		t := time.AfterFunc(rivalPoll(), wake)
+		return func() { t.Stop() }
+	}
 	last, ok := b.Seen.(*seen)
 	if !ok || last.odb != s.current.Load() {
 		wake()

@@ -42,11 +42,12 @@ func TestExamplesOfThePythonGuideRun(t *testing.T) {
 	}
 }
 
-func TestWarningOfTwoDefaultStoresAdvisesAURL(t *testing.T) {
+func TestPythonExcludesACommandInTheOtherDefaultDirectory(t *testing.T) {
 	out := newSite(t, "sqlite").run(`unset HOLDFAST_STORE XDG_STATE_HOME; export HOME=$PWD
-		holdfast run k -- true
-		HOLDFAST_STORE=sqlite: XDG_STATE_HOME=$PWD/state python3 -c 'import holdfast; holdfast.lock("k").acquire().release()' 2>&1`)
-	if want := "give all of them the same URL sqlite:/DIR"; !strings.Contains(out, want) {
-		t.Errorf("want %q in:\n%s", want, out)
+		holdfast run k -- env XDG_STATE_HOME=$PWD/state python3 -c 'import holdfast
+try: holdfast.connect("sqlite:").lock("k", wait=0).acquire()
+except holdfast.Error as error: print(error.code)'`)
+	if !strings.Contains(out, "held") {
+		t.Errorf("want the code held in:\n%s", out)
 	}
 }

@@ -28,7 +28,6 @@ func TestSQLiteURLs(t *testing.T) {
 	for _, test := range []struct{ url, stateHome, folder string }{
 		{"sqlite:", "", ".local/state/holdfast"},
 		{"sqlite:", dir, "holdfast"},
-		{"sqlite:relative", "", "relative"},
 		{"sqlite:" + dir + "/a%3Fb", "", "a?b"},
 		{"sqlite://" + dir + "/slashes?system=false", "", "slashes"},
 	} {

@@ -60,7 +60,7 @@ func (w *wine) testPathForms(t *testing.T) {
 	}
 	h.finish()
 	for _, url := range []string{`sqlite:a\b`, `sqlite:C:locks`, "sqlite:" + t.TempDir() + "/no-drive"} {
-		w.on(url).expect(t, 0, "path is relative", "run", "path", "--", "echo")
+		w.on(url).expect(t, exitUsage, "path is relative", "run", "path", "--", "echo")
 	}
 }
 

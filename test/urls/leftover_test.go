@@ -110,19 +110,21 @@ func TestLeftoverTextIsNamed(t *testing.T) {
 }
 
 func TestLeftoverTextCanBeEscaped(t *testing.T) {
-	t.Chdir(t.TempDir())
-	open(t, "sqlite:a")
+	parent := t.TempDir()
+	t.Chdir(parent)
+	below := "sqlite:" + parent + "/"
+	open(t, below+"a")
 	for _, c := range ",;\\ )" {
 		escaped := fmt.Sprintf("a%%%Xb", c)
 		for _, start := range []string{"zookeeper://a/", "etcd://a/", "redis://a?prefix=", "mysql://ann@a/", "postgres://a/", "memory:"} {
 			must(t, check(holdfast.Open, start+escaped))
 		}
-		open(t, "sqlite:"+escaped)
+		open(t, below+escaped)
 		_, err := os.Stat(fmt.Sprintf("a%cb/locks.db", c))
 		must(t, err)
 	}
-	sameLocks(t, "sqlite:a%20b", "sqlite:a b") // It exists now.
+	sameLocks(t, below+"a%20b", below+"a b") // It exists now.
 	for _, dir := range []string{"Application Support/locks", "Acme, Inc/locks", "x - y", "locks (2)", "a/b c"} {
-		open(t, "sqlite:"+dir)
+		open(t, below+dir)
 	}
 }

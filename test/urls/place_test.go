@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
-func TestPlaceMayLookLikeAPlaceholder(t *testing.T) {
+func TestPlaceholderIsRefusedUnlessEscaped(t *testing.T) {
 	for _, start := range []string{
-		"memory:", "sqlite:" + t.TempDir() + "/", "redis://h?prefix=", "redlock://a,b,c?prefix=", "postgres://u@h/", "postgres://u@h?dbname=",
+		"sqlite:" + t.TempDir() + "/", "redis://h?prefix=", "redlock://a,b,c?prefix=", "postgres://u@h/", "postgres://u@h?dbname=",
 		"postgres://u@h/d?schema=", "postgres://u@h/d?search_path=", "mysql://u@h/", "zk://h/", "etcd://h/", "etcd://h?prefix=",
 		"s3://b/holdfast/", "mongodb://h/d?collection=",
 	} {
@@ -28,8 +28,11 @@ func TestPlaceMayLookLikeAPlaceholder(t *testing.T) {
 			if runtime.GOOS == "windows" && strings.HasPrefix(start, "sqlite") && strings.ContainsAny(forms[0], "*<") {
 				continue
 			}
-			want := openLater(t, start+forms[0]).Place()
-			for _, form := range forms[1:] {
+			if isHashTag := strings.HasPrefix(start, "red") && forms[0] == "{db}"; !isHashTag {
+				rejected(t, "placeholder", start+forms[0])
+			}
+			want := openLater(t, start+forms[1]).Place()
+			for _, form := range forms[2:] {
 				if got := openLater(t, start+form).Place(); got != want {
 					t.Errorf("%s is at %q, want %q", start+form, got, want)
 				}
@@ -61,9 +64,10 @@ func TestEpochIsOneSmallNumber(t *testing.T) {
 
 func TestEpochIsAnOrdinaryWordInOtherValues(t *testing.T) {
 	for _, url := range []string{
-		"memory:epoch=3", "sqlite:" + t.TempDir() + "/run,epoch=3", "redis://h?client_name=train,epoch=3", "redis://:a&epoch=3@h",
+		"memory:epoch=3", "sqlite:" + t.TempDir() + "/run,epoch%3D3", "redis://h?client_name=train,epoch%3D3", "redis://:a&epoch=3@h",
 	} {
 		must(t, check(holdfast.Open, url))
 	}
+	rejected(t, "sets no epoch", "sqlite:"+t.TempDir()+"/run,epoch=3", "redis://h?client_name=train,epoch=3")
 	rejected(t, "put ? before", "etcd://h/app&epoch=3", "memory:app&epoch=3")
 }

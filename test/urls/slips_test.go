@@ -39,13 +39,13 @@ func TestStrayCharacters(t *testing.T) {
 }
 
 func TestUnusualDirectoriesRemainReachable(t *testing.T) {
-	t.Chdir(t.TempDir())
+	parent := t.TempDir()
 	for path, dir := range map[string]string{
 		"a%0D": "a\r", "%20a%20": " a ", "%22a%22": `"a"`, "%24HOME": "$HOME", "./:memory:": ":memory:", "./~a": "~a",
 		"o'brien": "o'brien", "a b": "a b", "a@b": "a@b", "R&D": "R&D", "a$b": "a$b", "caf%C3%A9": "café", "a=b,c=d": "a=b,c=d",
 	} {
-		open(t, "sqlite:"+path)
-		_, err := os.Stat(filepath.Join(dir, "locks.db"))
+		open(t, "sqlite:"+parent+"/"+path)
+		_, err := os.Stat(filepath.Join(parent, dir, "locks.db"))
 		must(t, err)
 	}
 }

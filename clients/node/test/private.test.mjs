@@ -15,6 +15,7 @@ import * as holdfast from "../dist/index.js";
 import { until, warningsOf } from "./support.mjs";
 
 const token = (lease) => lease.token;
+const storeIn = (folder) => `sqlite:${resolve(folder)}`;
 const root = fileURLToPath(new URL("..", import.meta.url));
 const command = join(process.env.PATH.split(delimiter)[0], "holdfast");
 const agents = () => spawnSync("pgrep", ["-P", process.pid, "-f", "agent --private"]).stdout.toString().split("\n").filter(Boolean).map(Number);
@@ -27,7 +28,7 @@ function setEnv(t, name, value) {
 }
 
 test("the clients of a URL share one agent, from the first lock until the last lease", async () => {
-  const [a, b] = [holdfast.connect("sqlite:shared"), holdfast.connect("sqlite:shared")];
+  const [a, b] = [holdfast.connect(storeIn("shared")), holdfast.connect(storeIn("shared"))];
   assert.deepEqual(agents(), []);
   const [lease] = await Promise.all([a.acquire("a"), b.withLock("b", token)]);
   assert.equal(agents().length, 1);
@@ -44,10 +45,10 @@ test("no thread remains after the last close, and the next lease gets a new one"
   process.on("worker", count);
   t.after(() => process.off("worker", count));
   const warnings = warningsOf(t);
-  for (const open of [holdfast.testStore, () => holdfast.connect("sqlite:threads")]) {
+  for (const open of [holdfast.testStore, () => holdfast.connect(storeIn("threads"))]) {
     const locks = open();
     await locks.withLock("k", async () => {
-      await holdfast.connect("sqlite:beside").close();
+      await holdfast.connect(storeIn("beside")).close();
       assert.equal(running.size, 1);
     });
     await locks.close();
@@ -57,13 +58,13 @@ test("no thread remains after the last close, and the next lease gets a new one"
 });
 
 test("a name in one store is not held in another", async (t) => {
-  const [a, b] = [holdfast.connect("sqlite:one"), holdfast.connect("sqlite:two")];
+  const [a, b] = [holdfast.connect(storeIn("one")), holdfast.connect(storeIn("two"))];
   t.after(() => Promise.all([a.close(), b.close()]));
   await a.withLock("k", () => b.withLock("k", token, { waitMs: 0 }));
 });
 
-test("a killed agent is replaced, in its folder, and its lease still excludes others", async (t) => {
-  const [locks, folder] = [holdfast.connect("sqlite:killed"), process.cwd()];
+test("a killed agent is replaced, and its lease still excludes others", async (t) => {
+  const [locks, folder] = [holdfast.connect(storeIn("killed")), process.cwd()];
   t.after(() => (process.chdir(folder), locks.close()));
   const lease = await locks.acquire("k", { ttl: 600 });
   mkdirSync("other");
@@ -89,7 +90,7 @@ test("a store in memory is not replaced while it has leases", async (t) => {
 test("a failed start says why, and is tried again", async (t) => {
   assert.throws(() => holdfast.connect(undefined), /sqlite:/);
   await assert.rejects(holdfast.connect("nonsense://:secret@127.0.0.1").withLock("k", token), (error) => error.code === "invalid" && !/secret/.test(error.message));
-  const locks = holdfast.connect("sqlite:retried");
+  const locks = holdfast.connect(storeIn("retried"));
   t.after(locks.close);
   writeFileSync("old", "#!/bin/sh\nexit 64\n", { mode: 0o755 });
   setEnv(t, "HOLDFAST_COMMAND", resolve("old"));
@@ -114,7 +115,7 @@ test("close neither waits for nor kills an agent that may be recording an outcom
     setTimeout(process.exit, 60_000);`, { mode: 0o755 });
   setEnv(t, "HOLDFAST_COMMAND", resolve("recording.cjs"));
   t.mock.method(process, "emitWarning", () => {});
-  const [locks, stop] = [holdfast.connect("sqlite:recording"), new AbortController()];
+  const [locks, stop] = [holdfast.connect(storeIn("recording")), new AbortController()];
   await locks.withTick("k", "* * * * *", () => void setTimeout(() => stop.abort()), { signal: stop.signal });
   await locks.close();
   assert.equal(agents().length, 1);

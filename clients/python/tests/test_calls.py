@@ -176,5 +176,6 @@ class RelativePaths(unittest.TestCase):
         with tempfile.TemporaryDirectory() as a, tempfile.TemporaryDirectory() as b:
             for folder in (a, b):
                 os.chdir(folder)
-                with holdfast.connect("sqlite:locks") as locks, locks.lock("k"):
-                    self.assertTrue(os.path.isdir("locks"))
+                advice = f"start the URL with sqlite:/.*/{os.path.basename(folder)}/"
+                with holdfast.connect("sqlite:locks") as locks, self.assertRaisesRegex(holdfast.Error, advice):
+                    locks.lock("k").acquire()

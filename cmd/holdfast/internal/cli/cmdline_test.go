@@ -58,7 +58,7 @@ func TestNoArgumentIsEchoedWithItsPassword(t *testing.T) {
 	t.Setenv("SHELL", "none")
 	t.Setenv("XDG_STATE_HOME", dir)
 	t.Setenv("HOME", dir)
-	t.Setenv("HOLDFAST_STORE", "memory:")
+	t.Setenv("HOLDFAST_STORE", "sqlite:")
 
 	const secret, addr = "hunter2", "127.0.0.1:99999"
 	passwords := rapid.SampledFrom([]string{"", "a@", "a/", "a#", "a?", "a ", "a:", "a,", "%", `"`, "{", "\t", "\xff"})
@@ -82,7 +82,7 @@ func TestNoArgumentIsEchoedWithItsPassword(t *testing.T) {
 			for _, part := range rapid.SliceOfN(parts, 1, 3).Draw(t, "parts") {
 				args = slices.Insert(args, len(args)-rapid.IntRange(0, len(args)).Draw(t, "position"), part...)
 			}
-			os.Setenv("HOLDFAST_STORE", rapid.SampledFrom([]string{"memory:", "memory:", text}).Draw(t, "variable"))
+			os.Setenv("HOLDFAST_STORE", rapid.SampledFrom([]string{"sqlite:", "sqlite:", text}).Draw(t, "variable"))
 			if got := captureOutput(t, filepath.Join(dir, "output"), args); strings.Contains(got, secret) {
 				t.Fatalf("%q printed %s", args, got)
 			}

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
@@ -26,6 +25,7 @@ type Flags struct {
 	System         bool
 	SessionTimeout time.Duration // for a store with sessions whose URL sets none; 0 for the default
 	ForMachines    bool          // the subcommand serves several machines, so it has no default store
+	Private        bool          // the locks are for one process, so they may be in its memory
 
 	storeFromFlag bool
 }
@@ -71,12 +71,6 @@ func (f *Flags) URL() string {
 		return defaultStore
 	}
 	return f.Given
-}
-
-func (f *Flags) warnAboutPassword(out *output.Printer) {
-	if f.storeFromFlag && !out.Quiet {
-		out.WarnOnce("the password in --store is visible in the process list; set HOLDFAST_STORE instead")
-	}
 }
 
 // Address is like [Store.Address], but does not need the store to be open.

@@ -24,7 +24,7 @@ type Store struct {
 
 	displayURL string // without secrets
 	namesPlace bool   // the URL leaves nothing to defaults
-	warnings   []storeWarning
+	warnings   []string
 }
 
 // Open connects to the store. It leaves the warnings for the caller to print,
@@ -32,19 +32,15 @@ type Store struct {
 // each store ends its Ping as the URL says.
 func Open(ctx context.Context, f *Flags, out *output.Printer, o holdfast.Options) (*Store, error) {
 	url := f.URL()
-	s := &Store{displayURL: storeurl.Display(url), namesPlace: storeurl.NamesPlace(url)}
-	s.warnings = f.warnings(s.displayURL)
-	if storeurl.HasPassword(url) {
-		f.warnAboutPassword(out)
+	if storeurl.Lookup(url).InProcess && !f.Private {
+		return nil, exit.Usagef("the memory: store excludes no other process; use sqlite: for the locks of this machine")
 	}
+	s := &Store{displayURL: storeurl.Display(url), namesPlace: storeurl.NamesPlace(url), warnings: f.Warnings()}
 	if o.Observer == nil {
 		o.Observer = NewObserver(out)
 	}
 	client, err := holdfast.Open(ctx, withSessionTimeout(url, f.SessionTimeout), &o)
 	if err != nil {
-		if !out.Quiet && !errors.Is(err, holdfast.ErrInvalid) {
-			f.WarnAboutPlace(out) // It may be the cause.
-		}
 		return nil, err
 	}
 	s.Client, s.Scope = client, embeddedScope(url)
@@ -70,11 +66,11 @@ func mayConnectSlowly(url string) bool {
 	return inTurn || u.Has("connect_timeout") || u.Has("dial_timeout")
 }
 
-// PrintWarnings says why the store may exclude fewer processes than the user expects.
+// PrintWarnings prints [Flags.Warnings], unless out is quiet.
 func (s *Store) PrintWarnings(out *output.Printer) {
-	for _, warning := range s.warnings {
-		if warning.always || !out.Quiet {
-			out.WarnOnce(warning.text)
+	for _, text := range s.warnings {
+		if !out.Quiet {
+			out.WarnOnce(text)
 		}
 	}
 }

@@ -29,10 +29,11 @@ const (
 	maxHeaderBytes = 64 << 10
 )
 
-// Config holds the values of the flags --listen, --tls-cert and --tls-key.
+// Config holds the values of the flags --listen, --tls-cert, --tls-key and --allow-plaintext.
 type Config struct {
 	Addr              string
 	CertFile, KeyFile string // both empty for plain HTTP
+	AllowPlaintext    bool
 }
 
 // A Server accepts connections from the time that Listen returns it.
@@ -57,6 +58,17 @@ func Listen(c Config) (*Server, error) {
 		return nil, listenError(c.Addr, err)
 	}
 	return s, nil
+}
+
+// ListenProtected is like Listen, for a server whose requests carry a token. It refuses an address
+// from which they could cross a network unencrypted, unless c allows that.
+func ListenProtected(c Config) (*Server, error) {
+	s, err := Listen(c)
+	if err == nil && s.Exposed() && !c.AllowPlaintext {
+		s.Close()
+		return nil, exit.Usagef("other machines could connect without encryption; listen on 127.0.0.1, or add --tls-cert and --tls-key, or --allow-plaintext")
+	}
+	return s, err
 }
 
 // hostForm matches a host name, an IP address, or the empty text that means all addresses.

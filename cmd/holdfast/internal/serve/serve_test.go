@@ -158,13 +158,13 @@ func TestListenErrors(t *testing.T) {
 		{Config{Addr: "127.0.0.1:"}, exit.Usage, "invalid --listen"},
 		{Config{Addr: "127.0.0.1:65536"}, exit.Usage, "invalid --listen"},
 		{Config{Addr: "PRIVATE@127.0.0.1:0"}, exit.Usage, "invalid --listen"},
-		{Config{freePort, certs.CertFile(), ""}, exit.Usage, "must be used together"},
-		{Config{freePort, "", certs.KeyFile()}, exit.Usage, "must be used together"},
-		{Config{freePort, certs.CertFile() + ".missing", certs.KeyFile()}, exit.Usage, `.missing": no such file`},
-		{Config{freePort, certs.CertFile(), string(key)}, exit.Usage, "--tls-key: "},
-		{Config{freePort, certs.KeyFile(), certs.CertFile()}, exit.Usage, "no PEM or DER certificate"},
-		{Config{freePort, servertest.WriteFile(t, t.TempDir(), "large", strings.Repeat("x", 5<<20)), certs.KeyFile()}, exit.Usage, "larger than 4 MiB"},
-		{Config{freePort, certs.CertFile(), other.KeyFile()}, exit.Usage, "does not match"},
+		{Config{Addr: freePort, CertFile: certs.CertFile()}, exit.Usage, "must be used together"},
+		{Config{Addr: freePort, KeyFile: certs.KeyFile()}, exit.Usage, "must be used together"},
+		{Config{Addr: freePort, CertFile: certs.CertFile() + ".missing", KeyFile: certs.KeyFile()}, exit.Usage, `.missing": no such file`},
+		{Config{Addr: freePort, CertFile: certs.CertFile(), KeyFile: string(key)}, exit.Usage, "--tls-key: "},
+		{Config{Addr: freePort, CertFile: certs.KeyFile(), KeyFile: certs.CertFile()}, exit.Usage, "no PEM or DER certificate"},
+		{Config{Addr: freePort, CertFile: servertest.WriteFile(t, t.TempDir(), "large", strings.Repeat("x", 5<<20)), KeyFile: certs.KeyFile()}, exit.Usage, "larger than 4 MiB"},
+		{Config{Addr: freePort, CertFile: certs.CertFile(), KeyFile: other.KeyFile()}, exit.Usage, "does not match"},
 	} {
 		_, err := Listen(tt.config)
 		if exit.Code(err) != tt.code || !strings.Contains(err.Error(), tt.text) || strings.Contains(err.Error(), "PRIVATE") {

@@ -11,10 +11,11 @@ import (
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 )
 
-// RegisterTLS defines --tls-cert and --tls-key.
+// RegisterTLS defines --tls-cert, --tls-key and --allow-plaintext.
 func (c *Config) RegisterTLS(f *pflag.FlagSet) {
 	f.StringVar(&c.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`")
 	f.StringVar(&c.KeyFile, "tls-key", "", "the PEM `FILE` with the certificate's private key")
+	f.BoolVar(&c.AllowPlaintext, "allow-plaintext", false, "allow an address beyond loopback without TLS")
 }
 
 // CheckTLS refuses empty values, because an unset variable must not turn TLS off.

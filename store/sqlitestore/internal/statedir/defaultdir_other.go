@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // systemDir returns the default directory for locks shared between users.
@@ -15,61 +17,41 @@ func systemDir() (string, error) { return "/var/lib/holdfast", nil }
 // userDir returns the user's state directory. It ignores relative paths, as the XDG
 // base directory specification requires.
 func userDir() (string, error) {
-	if dir := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) {
-		return filepath.Join(dir, "holdfast"), nil
+	path, err := selectUserDir()
+	if name := damagedVariable(); name != "" && err == nil {
+		return "", lockerr.Invalid("$%s has quotes, white space or an invisible character around it; remove them, or use the URL sqlite:%s to keep the same locks",
+			name, storeurl.EscapePath(path))
 	}
-	if home, ok := homeDir(); ok {
-		return home.Path, nil
-	}
-	return "", lockerr.Invalid("no default state directory: neither $XDG_STATE_HOME nor $HOME is an absolute path; set one of them")
+	return path, err
 }
 
-// homeDir returns the default directory of processes that have no XDG_STATE_HOME.
-func homeDir() (d Dir, ok bool) {
-	home := os.Getenv("HOME")
-	return Dir{Path: filepath.Join(home, ".local", "state", "holdfast")}, filepath.IsAbs(home)
-}
-
-// otherDefaultFile is a file in homeDir with the path of the directory that
-// XDG_STATE_HOME selects. Processes without the variable cannot find that otherwise.
-const otherDefaultFile = "other-default"
-
-// OtherDefault returns the path of a second default store of this user. It returns "" if it
-// knows of none, or if d is not the default directory.
-func (d Dir) OtherDefault() string {
-	home, ok := homeDir()
-	if !ok || !d.IsDefault {
-		return ""
-	}
-	for _, other := range []Dir{home, home.recordedDefault()} {
-		if d.isOtherStore(other) {
-			return other.Path
+// damagedVariable returns the name of a variable that selects the directory and has a slip, or "".
+func damagedVariable() string {
+	for _, name := range []string{"XDG_STATE_HOME", "HOME"} {
+		switch dir := os.Getenv(name); {
+		case dir != usertext.Value(dir):
+			return name
+		case filepath.IsAbs(dir):
+			return ""
 		}
 	}
 	return ""
 }
 
-// isOtherStore reports whether other has a database of this user that is not d's.
-func (d Dir) isOtherStore(other Dir) bool {
-	theirs, err := os.Stat(other.DatabasePath())
-	if err != nil || !filepath.IsAbs(other.Path) || ownerOf(theirs) != os.Geteuid() {
-		return false
+func selectUserDir() (string, error) {
+	if dir := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) {
+		return filepath.Join(dir, "holdfast"), nil
 	}
-	ours, err := os.Stat(d.DatabasePath())
-	return err != nil || !os.SameFile(ours, theirs)
+	if home := homeDir(); home != "" {
+		return home, nil
+	}
+	return "", lockerr.Invalid("no default state directory: neither $XDG_STATE_HOME nor $HOME is an absolute path; set one of them")
 }
 
-// recordedDefault reads otherDefaultFile. The path is empty if there is none.
-func (d Dir) recordedDefault() Dir {
-	path, _ := os.ReadFile(filepath.Join(d.Path, otherDefaultFile))
-	return Dir{Path: string(path)}
-}
-
-// RecordDefault lets OtherDefault find d in processes without XDG_STATE_HOME, if they have a
-// store of their own. It serves only a warning, so errors are ignored.
-func (d Dir) RecordDefault() {
-	home, ok := homeDir()
-	if ok && d.IsDefault && d.isOtherStore(home) && home.recordedDefault().Path != d.Path {
-		_ = os.WriteFile(filepath.Join(home.Path, otherDefaultFile), []byte(d.Path), 0o600)
+// homeDir returns the default directory of processes that have no XDG_STATE_HOME, or "".
+func homeDir() string {
+	if home := os.Getenv("HOME"); filepath.IsAbs(home) {
+		return filepath.Join(home, ".local", "state", "holdfast")
 	}
+	return ""
 }

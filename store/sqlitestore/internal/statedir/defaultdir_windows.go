@@ -22,8 +22,10 @@ func inKnownFolder(id *windows.KNOWNFOLDERID) (string, error) {
 	return filepath.Join(folder, "holdfast"), nil
 }
 
-// OtherDefault returns "", because a user has only one default directory on Windows.
-func (Dir) OtherDefault() string { return "" }
+func homeDir() string { return "" }
+
+// OtherDefaults returns nil, because a user has only one default directory on Windows.
+func (Dir) OtherDefaults() []Dir { return nil }
 
 // RecordDefault has nothing to record on Windows.
 func (Dir) RecordDefault() {}

@@ -6,7 +6,7 @@
 //	pipe-ID                                named pipe for messages to the client's waiters
 //	wake-XX                                wake file, touched for waiters without tickets and for values
 //	writers                                on Windows, the file in whose lock writers queue
-//	other-default                          the path of a second default directory
+//	other-defaults                         links to the user's other default directories
 //
 // Most errors are those of the file system. WrapError turns them into errors of package driver.
 package statedir
@@ -24,17 +24,19 @@ import (
 
 // A Dir is a state directory, which need not exist yet. It is safe for concurrent use.
 type Dir struct {
-	Path      string // absolute
-	Shared    bool   // other users may use it
-	IsDefault bool   // the environment selected the path
-	FromURL   bool   // errors refer to URL parameters instead of Options
+	Path    string // absolute
+	Shared  bool   // other users may use it
+	FromURL bool   // errors refer to URL parameters instead of Options
+
+	home string // the result of homeDir if the environment selected the path, and otherwise ""
 }
 
 // Select returns the directory at path. An empty path selects the user's default directory, or
 // the machine's if shared is set. Select does not access the directory.
 func Select(path string, shared bool) (d Dir, err error) {
-	d = Dir{Shared: shared, IsDefault: path == "" && !shared}
-	if d.IsDefault {
+	d = Dir{Shared: shared}
+	if path == "" && !shared {
+		d.home = homeDir()
 		path, err = userDir()
 	} else if path == "" {
 		path, err = systemDir()

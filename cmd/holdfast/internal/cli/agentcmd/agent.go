@@ -37,7 +37,6 @@ const (
 type agentServer struct {
 	connect.Command
 	config         serve.Config
-	allowPlaintext bool
 	private        bool
 	token, version string
 	program        proc.Spec // without Args for --listen
@@ -85,7 +84,6 @@ func NewAgent(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&s.config.Addr, "listen", "", "listen on `HOST:PORT` instead of running a command")
 	s.config.RegisterTLS(f)
-	f.BoolVar(&s.allowPlaintext, "allow-plaintext", false, "allow an address beyond loopback without TLS")
 	f.BoolVar(&s.private, "private", false, "serve only the parent process; the Python and Node clients use this")
 	return c
 }
@@ -119,14 +117,11 @@ func (s *agentServer) validate(c *cobra.Command, args []string) (err error) {
 }
 
 func (s *agentServer) run() (err error) {
-	server, err := serve.Listen(s.config)
+	server, err := serve.ListenProtected(s.config)
 	if err != nil {
 		return err
 	}
 	defer server.Close()
-	if server.Exposed() && !s.allowPlaintext {
-		return exit.Usagef("other machines could connect without encryption; listen on 127.0.0.1, or add --tls-cert and --tls-key, or --allow-plaintext")
-	}
 	serving, stop := context.WithCancel(context.Background())
 	handler, err := s.start(serving)
 	if err != nil {

@@ -102,7 +102,7 @@ func readOrder(in io.Reader) (o order, err error) {
 }
 
 func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, err error) {
-	s.Flags, s.token = connect.Flags{Given: o.Store}, rand.Text()
+	s.Flags, s.token = connect.Flags{Given: o.Store, Private: true}, rand.Text()
 	server, err := serve.Listen(serve.Config{Addr: "127.0.0.1:0"})
 	if err != nil {
 		return "", err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -31,7 +30,7 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	if err := s.open(ctx, o); err != nil {
 		return nil, err
 	}
-	for _, text := range s.Warnings(s.Quiet) {
+	for _, text := range s.warnings() {
 		s.Out.WarnOnce(text)
 	}
 	mux := s.store.Probes(s.agent.Accepting())
@@ -46,21 +45,21 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	}), nil
 }
 
+func (s *agentServer) warnings() []string {
+	if s.Quiet {
+		return nil
+	}
+	return s.Warnings()
+}
+
 func (s *agentServer) newAgent() {
-	warnings := s.Warnings(s.Quiet)
 	c := agent.Config{
 		Locks:   func() (*holdfast.Client, error) { return s.store.Client() },
 		Warn:    func(text string) { s.Out.Printf("warning", "%s", text) },
 		Version: s.version, Private: s.private,
 	}
-	if s.private { // Its program has a URL instead of flags.
-		withURL := strings.NewReplacer("the same --store ", "the same URL ", "--store ", "the URL ")
-		for i, text := range warnings {
-			warnings[i] = withURL.Replace(text)
-		}
-	}
 	if s.program.Args == nil { // A command shares the agent's standard error, which has them already.
-		c.Warnings = warnings
+		c.Warnings = s.warnings()
 	} else {
 		c.IsDescendant = s.isDescendant
 	}

@@ -17,7 +17,7 @@ const serveExamples = `  holdfast serve --demo
 const serveNotes = `Exit codes:
     0  a signal stopped the server
     1  the link could not be written
-   64  invalid flag, value, token or TLS file
+   64  invalid flag, value, token or TLS file, or no TLS beyond loopback
    69  the address is in use or not available`
 
 // Topics are the help topics that this package explains.
@@ -32,7 +32,8 @@ characters; it is never printed. Programs send it in the header
 
 The console is read-only unless --allow-revoke is given. Each change is logged
 to standard error. By default only this machine can connect. With another
---listen address, use --tls-cert and --tls-key, or a proxy that provides TLS.
+--listen address, use --tls-cert and --tls-key, or --allow-plaintext behind a
+proxy that provides TLS.
 
 Behind a proxy, give --public-url the address that browsers use. The proxy may
 keep or strip its path, and need not pass the Host header.

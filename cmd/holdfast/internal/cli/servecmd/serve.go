@@ -95,7 +95,7 @@ func (s *consoleServer) run(c *cobra.Command) error {
 	defer stop()
 	context.AfterFunc(ctx, func() { signal.Stop(sigs) }) // A second signal does not wait for requests.
 
-	server, err := serve.Listen(s.config)
+	server, err := serve.ListenProtected(s.config)
 	if err != nil {
 		return err
 	}
@@ -122,9 +122,6 @@ func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *
 	}
 	defer handler.Close()
 
-	if server.Exposed() {
-		s.Out.WarnOnce("other machines can connect, and the token crosses the network unencrypted; use --tls-cert and --tls-key, or a proxy with TLS")
-	}
 	mode, link, login := "read-only", server.URL(), "log in with the token in "+serve.EnvToken
 	if s.allowRevoke {
 		mode = "revoking allowed"

@@ -59,7 +59,6 @@ func (d *doctor) diagnose(c *cobra.Command, args []string) error {
 	default:
 		code = exit.ForSeverity(findings[0].Severity) // The most severe finding is first.
 	}
-	d.WarnAboutPlace(d.Out) // As a finding, this guess would change the exit code.
 	if err := d.printFindings(findings); err != nil {
 		return err
 	}

@@ -109,9 +109,6 @@ func (in *initializer) printSchema() error {
 	if err != nil {
 		return err
 	}
-	if !in.Quiet {
-		in.WarnAboutPlace(in.Out)
-	}
 	if slices.ContainsFunc(in.locks, func(name string) bool { return strings.ContainsAny(name, "*,") }) {
 		in.Out.Warnf("--lock takes one exact name, and no pattern or list; repeat it for each lock")
 	}
