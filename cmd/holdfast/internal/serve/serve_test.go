@@ -168,7 +168,7 @@ func TestListenErrors(t *testing.T) {
 	} {
 		_, err := Listen(tt.config)
 		if exit.Code(err) != tt.code || !strings.Contains(err.Error(), tt.text) || strings.Contains(err.Error(), "PRIVATE") {
-			t.Errorf("Listen(%q) = %v, want exit code %d and %q", tt.config, err, tt.code, tt.text)
+			t.Errorf("Listen(%+v) = %v, want exit code %d and %q", tt.config, err, tt.code, tt.text)
 		}
 	}
 }
