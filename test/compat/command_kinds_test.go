@@ -41,6 +41,7 @@ func testKindExitCodes(t *testing.T, c cli) {
 	c.hold(t, "held")
 	c.hold(t, "permits", "--limit 1")
 	c.run(t, 0, "latch set closed 1")
+	c.run(t, 0, "latch set open 0")
 	for line, code := range map[string]int{
 		"latch wait open":                           0,
 		"latch down open":                           0,

@@ -76,7 +76,8 @@ func TestChangeStoreGuide(t *testing.T) {
 	p.wantOutput(variant(2, every, "report"), "")
 
 	// Latches and handles stay behind.
-	p.sh(`holdfast latch set --store "$OLD" shards 1 && holdfast latch wait --no-wait --store "$NEW" shards`)
+	p.sh(`holdfast latch set --store "$OLD" shards 1`)
+	p.wantExit(`holdfast latch wait --no-wait --store "$NEW" shards`, 66)
 	p.sh(`handle=$(holdfast acquire --store "$OLD" --ttl 10m deploy)`)
 	p.wantExit(`holdfast release --store "$NEW" "$handle"`, 76)
 	p.sh(`holdfast release --store "$OLD" "$handle"`)

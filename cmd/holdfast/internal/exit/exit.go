@@ -15,7 +15,7 @@ import (
 const (
 	WriteFailed   = 1   // writing to standard output failed
 	Usage         = 64  // invalid flag, value or lock name
-	NotHeld       = 66  // show, unlock: the lock is not held
+	NotHeld       = 66  // show, unlock: the lock is not held; latch down, latch wait: never set
 	Unavailable   = 69  // the store is unreachable
 	Unknown       = 70  // latch set, latch down, release: the outcome is unknown
 	Deadlock      = 71  // --break-deadlock ended the wait

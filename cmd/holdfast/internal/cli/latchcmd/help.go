@@ -14,8 +14,8 @@ const latchExamples = `  holdfast latch set shards 3
   # Wait for all three.
   holdfast latch wait --wait 1h shards && ./build-index`
 
-const setHelp = `Set closes the latch NAME with a COUNT. A latch that was never set is open, so
-set it before any other process starts. Set does not change a closed latch.
+const setHelp = `Set closes the latch NAME with a COUNT. Set it before any other process starts,
+because down and wait fail until then. Set does not change a closed latch.
 A COUNT of 0, as for an empty list of files, leaves the latch open.`
 
 const setExamples = `  holdfast latch set shards 3`
@@ -35,15 +35,16 @@ does not change an open latch.`
 const downExamples = `  ./import-shard && holdfast latch down shards`
 
 const downNotes = `Exit codes:
-    0  the count was lowered, or the latch was open
+    0  the count was lowered, or the latch had opened already
    64  invalid flag, value or name, or the store has no latches
+   66  the latch was never set, or opened over an hour ago
    69  the store is unreachable; nothing has changed
    70  the latch may have changed; check it before you try again
    77  the store refused the request, or NAME has another kind
 128+n  signal n canceled the command`
 
-const waitHelp = `Wait returns when the latch NAME is open. A latch that was never set is open,
-so wait warns unless the latch is closed or has opened in the last hour.
+const waitHelp = `Wait returns when the latch NAME is open. It fails unless the latch is closed or
+has opened in the last hour.
 A closed latch never expires, so use --wait if an event may never happen.`
 
 const waitExamples = `  holdfast latch wait --wait 1h shards && ./build-index
@@ -52,6 +53,7 @@ const waitExamples = `  holdfast latch wait --wait 1h shards && ./build-index
 const waitNotes = `Exit codes:
     0  the latch is open
    64  invalid flag, value or name, or the store has no latches
+   66  the latch was never set, or opened over an hour ago
    69  the store is unreachable; nothing has changed
    70  the store lost the closed latch during the wait
    74  the latch is closed and --wait expired
@@ -65,13 +67,14 @@ var Topics = []help.Topic{
 	{Name: "latches", Short: "When a latch is open, and what --json prints", Text: latchesTopic},
 }
 
-const latchesTopic = `A latch that was never set is open, so set it before any other process starts.
+const latchesTopic = `Set a latch before any other process starts. Down and wait exit with 66 if it
+was never set, or opened over an hour ago, because the store then forgets it.
 Set does not change a closed latch, and down does not change an open one.
 
 A closed latch never expires. Use --wait if an event may never happen, and
 holdfast unlock NAME to open the latch by hand. If the store loses a closed
 latch, as Redis can in a restart, a wait that has begun exits with 70, and a
-later one finds the latch open. A redlock:// store has no latches.
+later one with 66. A redlock:// store has no latches.
 
 With --json, the result is an object on standard output with name, kind, state
 (open or closed) and, if closed, count. Wait also prints the events waiting and

@@ -149,8 +149,11 @@ func (l *latcher) down(ctx context.Context) error {
 	if err != nil {
 		return connect.MarkUnknown(err)
 	}
-	if remaining < 0 { // The name may be mistyped, or the store another one.
-		l.Out.Warnf("latch %q is open already, or was never set, so nothing was counted", l.name)
+	if remaining < 0 {
+		if err := l.checkExists(ctx); err != nil {
+			return err
+		}
+		l.Out.Warnf("latch %q is open already, so nothing was counted", l.name)
 	}
 	return l.report(max(remaining, 0))
 }
@@ -186,7 +189,7 @@ func (l *latcher) wait(ctx context.Context) error {
 
 // awaitOpen returns the count that remains when the wait ends.
 func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
-	if exists, err := l.checkExists(ctx); !exists {
+	if err := l.checkExists(ctx); err != nil {
 		return 0, err
 	}
 	var o holdfast.LatchOptions
@@ -206,8 +209,9 @@ func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
 	return 0, wait.WithFlagLimits(err, retryLimit)
 }
 
-// checkExists warns about a latch that is open only because the store has no trace of it.
-func (l *latcher) checkExists(ctx context.Context) (bool, error) {
+// checkExists refuses a latch that is open only because the store has no trace of it. The name may
+// be mistyped, or the store another one.
+func (l *latcher) checkExists(ctx context.Context) error {
 	var o holdfast.LatchOptions
 	limit := retryLimit
 	if l.Wait > 0 {
@@ -215,10 +219,10 @@ func (l *latcher) checkExists(ctx context.Context) (bool, error) {
 	}
 	exists, err := l.Store.Client.Latch(l.name, &o).Exists(ctx)
 	if !exists && err == nil {
-		l.Out.Warnf("latch %q counts as open, but the store has no trace of it from the last hour; check the name, and that latch set runs first%s",
+		return exit.Errorf(exit.NotHeld, "latch %q was never set, or opened over an hour ago; check the name, and that latch set runs first%s",
 			l.name, l.Store.LocationSuffix())
 	}
-	return exists, wait.WithFlagLimits(err, limit)
+	return wait.WithFlagLimits(err, limit)
 }
 
 // pollCount reports each new count until ctx is done.
