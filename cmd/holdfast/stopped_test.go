@@ -16,7 +16,8 @@ func TestJobThatWasToldToStop(t *testing.T) {
 	}{
 		{"--attempts 2", "after SIGTERM, so this attempt counts as interrupted", syscall.SIGTERM, true},
 		{"--attempts 2", "after SIGINT, so", syscall.SIGINT, true},
-		{"--quiet", "counts as a success although", syscall.SIGTERM, false},
+		{"--quiet", "after SIGTERM, so this attempt counts as interrupted", syscall.SIGTERM, true},
+		{"--finishes-on-stop", "", syscall.SIGTERM, false},
 		{"--attempts 2 --finishes-on-stop", "", syscall.SIGTERM, false},
 		{"--attempts 2", "", syscall.SIGHUP, false},
 	} {

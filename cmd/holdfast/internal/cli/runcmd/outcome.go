@@ -106,16 +106,11 @@ func (r *runner) judge(j *job) (_ holdfast.Outcome, details string) {
 		return outcome, details
 	}
 	details += " after " + proc.SignalName(j.stopSignal)
-	switch {
-	case r.Flags.FinishesOnStop:
-	case r.Flags.Attempts > 1:
-		outcome = holdfast.RunInterrupted
-		r.Out.WarnOnce(fmt.Sprintf("%s ended with %s, so this attempt counts as interrupted; if it finishes its work first, add --finishes-on-stop", r.argv[0], details))
-	default:
-		r.Out.WarnOnce(fmt.Sprintf("%s ended with %s, which counts as a success although its work may be incomplete; "+
-			"add --attempts 2 to repeat such a run, or --finishes-on-stop if it finishes its work first", r.argv[0], details))
+	if r.Flags.FinishesOnStop {
+		return outcome, details
 	}
-	return outcome, details
+	r.Out.WarnOnce(fmt.Sprintf("%s ended with %s, so this attempt counts as interrupted; if it finishes its work first, add --finishes-on-stop", r.argv[0], details))
+	return holdfast.RunInterrupted, details
 }
 
 func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
