@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
@@ -35,16 +36,28 @@ func TestCronJobOutputIsLabeledAndKept(t *testing.T) {
 	}
 }
 
-func TestCronJobThatLeavesWorkBehindWarns(t *testing.T) {
+func TestDaemonOfACronJobCanStillPrint(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{"--cron-label=": "late", "--cron-keep-output": "late", "--cron-label=json": `"message":"late"}`} {
 		e := newTestEnv(t)
-		r, events := e.cronChild(`(hold up stop; printf late >&2) &`, flag)
+		r, events := e.cronChild(`setsid sh -c 'hold up stop; printf late >&2' &`, flag)
 		r.start().wantExit(0)
 		e.write("stop", "now")
-		if r.awaitStderr(want); !strings.Contains(events.String(), "left processes behind") || strings.Contains(events.String(), `"output"`) {
+		if r.awaitStderr(want); strings.Contains(events.String(), `"output"`) {
 			t.Errorf("the events with %s are %s", flag, events)
 		}
+	}
+}
+
+func TestCronJobEndsWithItsBackgroundWork(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r, events := e.cronChild(`(hold up stop; printf late) & exit 3`, "--cron-keep-output")
+	r.start()
+	testutil.Eventually(t, "the run says what it waits for", func() bool { return strings.Contains(events.String(), waitNotice) })
+	e.write("stop", "now")
+	if r.wantExit(3); !strings.Contains(events.String(), `"output":"late"`) {
+		t.Errorf("the events are %s", events)
 	}
 }
 

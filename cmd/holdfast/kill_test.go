@@ -47,19 +47,6 @@ func TestSurvivorKeepsTheLock(t *testing.T) {
 	}
 }
 
-// A background process does not keep the lock once the command itself ended.
-func TestNormalExitReleasesLock(t *testing.T) {
-	t.Parallel()
-	e := newTestEnv(t)
-	e.holdfast("job", "--", "sh", "-c", "hold left stop >/dev/null 2>&1 &").start().wantExit(0)
-	left := e.awaitPID("left")
-	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(0)
-	if !alive(left) {
-		t.Fatal("the background process was killed")
-	}
-	e.write("stop", "now")
-}
-
 // A run adopts and reaps orphans even if it is not PID 1.
 func TestOrphansAreReaped(t *testing.T) {
 	t.Parallel()

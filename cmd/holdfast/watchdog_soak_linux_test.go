@@ -80,7 +80,7 @@ func TestNestedRunOnATerminal(t *testing.T) {
 	r.sendKeys("fg; exit\n")
 	testutil.Eventually(t, "the job resumes", func() bool { return stateOf(relay) != 'T' })
 	r.sendKeys(ctrlC)
-	r.wantExit(0)
+	r.wantExit(130)
 	e.awaitDeath(inner)
 }
 

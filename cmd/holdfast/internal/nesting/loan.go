@@ -20,6 +20,11 @@ type Loan struct {
 	Lent  bool      // the outer run keeps the lock until this process exits
 }
 
+// AllLent reports whether outer runs keep all the locks until this process exits.
+func AllLent(loans []Loan) bool {
+	return !slices.ContainsFunc(loans, func(l Loan) bool { return !l.Lent })
+}
+
 // nesting describes the enclosing locks that the store confirmed.
 type nesting struct {
 	inside bool  // an outer run holds a lock

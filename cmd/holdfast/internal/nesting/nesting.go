@@ -34,6 +34,9 @@ type Lock struct {
 	Name  string `json:"name"`
 	Token int64  `json:"token"` // without the epoch
 	Owner string `json:"owner"` // a fingerprint, because the owner ID would allow a release
+
+	// Turn has an ID for each enclosing nested run of this lock, outermost first and each after a dot.
+	Turn string `json:"turn,omitempty"`
 }
 
 // One of these prefixes comes before the fingerprint if the command does not have the lock

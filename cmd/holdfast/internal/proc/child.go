@@ -32,11 +32,17 @@ type Status struct {
 	Code       int            // the exit code as a shell reports it, if Exited
 	StopSignal syscall.Signal // the signal that stopped the command, or 0
 	Expired    bool           // the deadline has passed, and the command is being killed
-	Signaled   bool           // the watchdog has received a signal for the command
+	Signal     syscall.Signal // the one that the watchdog has received for the command, or 0
 	Unguarded  bool           // the watchdog died, so the caller must kill the command; no status follows
 
 	// Term is set only with Spec.Server. The watchdog then leaves SIGTERM to the caller.
 	Term Receivers
+}
+
+// A Process is one of a command's processes. A field is zero if the system does not reveal it.
+type Process struct {
+	PID  int
+	Name string
 }
 
 // Scope selects among the command and its descendants.

@@ -28,6 +28,8 @@ type Child struct {
 	passStops   bool        // SIGTTIN, SIGTTOU and SIGCONT are forwarded, because there is no job control
 	adopts      atomic.Bool // the watchdog runs and adopts orphans
 	childless   atomic.Bool // it has reported that it has no child
+	reaped      atomic.Bool // it has reported the command's exit
+	background  int         // the last result of Background
 	told        tree.Told
 	exited      bool // set by WatchTerminal
 	watchdog    *watchdog.Watchdog
@@ -116,11 +118,11 @@ func (c *Child) readStatuses() {
 	defer close(c.statuses)
 	for {
 		ws, err := c.watchdog.Next()
-		switch {
+		switch sig, signaled := errors.AsType[watchdog.Signaled](err); {
 		case errors.Is(err, watchdog.ErrExpired):
 			c.statuses <- Status{Expired: true}
-		case errors.Is(err, watchdog.ErrSignaled):
-			c.statuses <- Status{Signaled: true}
+		case signaled:
+			c.statuses <- Status{Signal: syscall.Signal(sig)}
 		case errors.Is(err, watchdog.ErrTerm):
 			c.statuses <- Status{Term: toWatchdog}
 		case errors.Is(err, watchdog.ErrTermAlone):
@@ -135,7 +137,9 @@ func (c *Child) readStatuses() {
 			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
 			return
 		default:
-			c.statuses <- statusOf(ws)
+			status := statusOf(ws)
+			c.reaped.Store(status.Exited)
+			c.statuses <- status
 		}
 	}
 }
@@ -200,10 +204,14 @@ func (c *Child) Forward(sig os.Signal) {
 		c.tree(ExceptDaemons).Terminate(c.told, false)
 	case c.signalGroup, n == syscall.SIGTSTP: // Renewals stop, so the whole group must.
 		c.forwardToGroup(n)
-	case !c.nested, n != syscall.SIGINT && n != syscall.SIGQUIT && n != syscall.SIGWINCH:
+	case !c.nested, !isTerminalSignal(n):
 		syscall.Kill(c.pid, n)
 		c.told[c.pid] = c.told[c.pid] || n == syscall.SIGTERM
 	}
+}
+
+func isTerminalSignal(n syscall.Signal) bool {
+	return n == syscall.SIGINT || n == syscall.SIGQUIT || n == syscall.SIGWINCH
 }
 
 // forwardToGroup signals the command's group. It restarts the relay around a SIGINT,
@@ -216,7 +224,7 @@ func (c *Child) forwardToGroup(sig syscall.Signal) {
 	if sig == syscall.SIGTERM {
 		clear(c.told)
 		c.tree(All).Terminate(c.told, true)
-	} else {
+	} else if c.tree(All).OwnGroup {
 		syscall.Kill(-c.pid, sig)
 	}
 	if relaying {
@@ -246,7 +254,7 @@ func (c *Child) Kill(s Scope) {
 func (c *Child) Gone(s Scope) bool { return c.tree(s).Gone() }
 
 // AllGone is like Gone(All), and also reports whether the system proves that no descendant is hidden
-// or has escaped. It needs Spec.Server.
+// or has escaped.
 func (c *Child) AllGone() (gone, proven bool) {
 	if proven = c.childless.Load(); proven || c.adopts.Load() {
 		return proven, proven
@@ -264,10 +272,14 @@ func (c *Child) IsDescendant(pid int) bool {
 }
 
 func (c *Child) tree(s Scope) tree.Tree {
-	return tree.Tree{
+	t := tree.Tree{
 		Command: c.pid, OwnGroup: !c.nested, SkipDaemons: s == ExceptDaemons,
 		Helpers: []int{c.watchdog.PID, c.relay.pid}, Unrelated: c.preexisting,
 	}
+	if c.reaped.Load() {
+		return t.AfterExit()
+	}
+	return t
 }
 
 // Close ends the helper processes and reclaims the terminal. If restore is set, it
@@ -291,16 +303,6 @@ func (c *Child) close(restore bool, endWatchdog func()) {
 // Wait waits until the watchdog has exited after Close, which adds the command's CPU time
 // to that of this process. Call it before the next Start.
 func (c *Child) Wait() { awaitExit(c.watchdog.PID) }
-
-// LeftProcesses reports whether a descendant of the command still runs. Call it after Wait, when
-// the orphans are children of this process. That usually saves listing all processes.
-func (c *Child) LeftProcesses() bool {
-	_, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
-	if errors.Is(err, syscall.ECHILD) && errors.Is(syscall.Kill(-c.pid, 0), syscall.ESRCH) {
-		return false
-	}
-	return !c.Gone(All)
-}
 
 // Exec replaces this process with the command. It returns only on failure.
 func Exec(s Spec) error {

@@ -17,6 +17,7 @@ type Child struct {
 	pid      int
 	statuses chan Status
 	job      windows.Handle
+	detached time.Time // since when Background has found no process on this console
 }
 
 // Start starts the command. It is suspended until it belongs to the job object, so
@@ -210,9 +211,6 @@ func (c *Child) Leave(restore bool) { c.Close(restore) }
 
 // Wait does nothing, because Windows needs no watchdog.
 func (c *Child) Wait() {}
-
-// LeftProcesses returns false, because Close has killed them.
-func (c *Child) LeftProcesses() bool { return false }
 
 // Exec fails, because Windows cannot replace a process.
 func Exec(s Spec) error { return startError(s, errors.ErrUnsupported) }

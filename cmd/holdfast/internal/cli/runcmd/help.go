@@ -1,7 +1,7 @@
 package runcmd
 
 const runHelp = `Run acquires the lock NAME, runs COMMAND, and releases the lock when COMMAND
-exits. Other runs with the same NAME and store wait until then.
+and its background processes end. Other runs of that NAME and store wait.
 Durations look like 500ms, 30s, 5min, 1h30m or 1d.`
 
 const runExamples = `  # Run one backup at a time. A second run waits for the first.

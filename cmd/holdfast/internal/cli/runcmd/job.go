@@ -36,7 +36,10 @@ type job struct {
 	maxHold  <-chan time.Time // fires at --max-hold; nil without the flag
 	once     *holdfast.Run    // nil without --schedule and --every
 
+	finishesOnStop bool
+
 	child      *proc.Child
+	lender     *nesting.Lender
 	statuses   <-chan proc.Status // nil once the watchdog has died
 	nested     bool               // Ctrl-C reaches both this process and the command
 	deadline   time.Time          // the last one given to the watchdog
@@ -60,6 +63,7 @@ func (j *job) run(s proc.Spec) (err error) {
 	}
 	j.once.Begin()
 	j.statuses, j.nested = j.child.Statuses(), s.Nested
+	j.lender = nesting.NewLender(j.child)
 	j.out.Emit(output.Event{Event: "started", Name: j.leases[0].Name(), Token: j.leases[0].Token(), PID: j.child.PID()})
 	start := time.Now()
 	j.supervise()
@@ -115,14 +119,15 @@ func (j *job) supervise() {
 				return
 			}
 			if j.exited {
-				poll = time.Tick(remainderPollInterval)
+				poll = time.After(j.rest.pollDelay())
 			}
 		case <-poll:
 			if j.pollRemainder() {
 				return
 			}
+			poll = time.After(j.rest.pollDelay())
 		case request := <-j.borrows:
-			request.Reply <- j.lend(request.PID)
+			j.lender.Answer(request)
 		case <-j.child.Changes():
 			j.child.Reap()
 		case s := <-j.sigs:
@@ -148,23 +153,21 @@ func (j *job) handleStatus(s proc.Status) (over bool) {
 		l := cmp.Or(j.firstEnded(), j.firstToEnd())
 		j.handleLoss(l, cmp.Or(context.Cause(l.Context()), errStalled))
 		return true
-	case s.Signaled:
-		j.rest.signaled = true
+	case s.Signal != 0:
+		j.noteSignal(s.Signal)
 		return false
 	case s.Unguarded:
 		j.out.Printf("warning", "the watchdog process died; killing the command")
 		j.kill(proc.All)
+		j.code = cmp.Or(j.code, s.Code)
 		return true
+	case !s.Exited && j.exited: // The last descendant may have exited.
+		return j.pollRemainder()
 	case !s.Exited:
 		j.child.HandleStop(s.StopSignal)
 		return false
 	}
-	for len(j.sigs) > 0 { // A signal may have reached the command first.
-		j.handleSignal(<-j.sigs)
-	}
-	if j.child.Interrupted() {
-		j.rest.signaled, j.stopSignal = true, os.Interrupt
-	}
+	j.handlePendingSignals()
 	if proc.Signaled(s.Code) {
 		j.rest.signaled = true
 	}
@@ -173,6 +176,16 @@ func (j *job) handleStatus(s proc.Status) (over bool) {
 	}
 	j.child.WatchTerminal()
 	return false
+}
+
+// handlePendingSignals is for a job that seems to be over. A signal may have reached its processes first.
+func (j *job) handlePendingSignals() {
+	for len(j.sigs) > 0 {
+		j.handleSignal(<-j.sigs)
+	}
+	if j.child.Interrupted() {
+		j.noteSignal(os.Interrupt)
+	}
 }
 
 func (j *job) record(s proc.Status) {
@@ -187,19 +200,28 @@ func (j *job) record(s proc.Status) {
 // handleSignal handles a signal sent to this process. Terminal signals for a
 // foreground command do not arrive here.
 func (j *job) handleSignal(s os.Signal) {
-	if _, ok := proc.Terminating(s); ok {
-		j.rest.signaled = true
-	}
-	if isStopSignal(s) {
-		j.stopping, j.stopSignal = true, s
-	}
+	j.noteSignal(s)
+	j.stopping = j.stopping || isStopSignal(s)
 	switch {
 	case s == proc.SigCont:
 		j.resume()
 	case s == os.Interrupt && !j.nested && j.countInterrupt():
+	case j.rest.waiting():
+		j.emitSignal(s)
+		j.child.ForwardToBackground(s)
 	default:
 		j.emitSignal(s)
 		j.child.Forward(s)
+	}
+}
+
+// noteSignal records that the job gets a signal, by whatever route.
+func (j *job) noteSignal(s os.Signal) {
+	if n, ok := proc.Terminating(s); ok {
+		j.rest.noteSignal(n)
+	}
+	if isStopSignal(s) {
+		j.stopSignal = s
 	}
 }
 
@@ -215,13 +237,17 @@ func (j *job) emitSignal(s os.Signal) {
 // countInterrupt kills the command on the second interrupt and reports whether it
 // did.
 func (j *job) countInterrupt() bool {
-	j.rest.signaled, j.stopping, j.stopSignal = true, true, os.Interrupt
+	j.noteSignal(os.Interrupt)
+	j.stopping = true
 	j.interrupts++
 	if j.interrupts < 2 {
 		return false
 	}
 	j.out.Warnf("second interrupt; killing the command")
 	j.child.Kill(proc.All)
+	if j.rest.waiting() {
+		j.code = cmp.Or(j.code, exit.SignalBase+int(syscall.SIGKILL))
+	}
 	return true
 }
 

@@ -100,7 +100,7 @@ func (j *job) awaitGone(scope proc.Scope, timeout time.Duration) bool {
 		case status := <-j.statuses:
 			j.record(status)
 		case request := <-j.borrows: // The command's cleanup may need the lock.
-			request.Reply <- j.lend(request.PID)
+			j.lender.Answer(request)
 		case <-j.child.Changes():
 			j.child.Reap()
 		case <-poll:

@@ -13,7 +13,6 @@ package runcmd
 import (
 	"context"
 	"errors"
-	"math"
 	"os"
 	"slices"
 	"strings"
@@ -69,9 +68,6 @@ func (r *runner) run() error {
 		r.Store.Close()
 	}
 	r.awaitWatchdog()
-	if r.Flags.FromCron() && r.job != nil {
-		r.job.warnAboutLeftovers()
-	}
 	return err
 }
 
@@ -105,39 +101,6 @@ func (r *runner) lockAndRun(delay time.Duration) error {
 	return r.runCommand(g)
 }
 
-// runNested runs the command under the locks of outer runs.
-func (r *runner) runNested(borrowed []nesting.Loan) error {
-	var own []nesting.Lock
-	for _, n := range borrowed {
-		own = append(own, n.Lock)
-		r.Out.Emit(output.Event{Event: "nested", Name: n.Name, Token: epoch.Add(n.Token, r.Store.Client.Epoch())})
-	}
-	if len(r.lockFlags) > 0 {
-		r.Out.Warnf("an outer run already holds lock %q; ignoring %s", r.Name, strings.Join(r.lockFlags, ", "))
-	}
-	for i, o := range r.Outer {
-		if slices.Contains(own, o) {
-			r.Outer[i] = o.PassedBy(r.Flags.Kind())
-		}
-	}
-	spec := r.spec(r.Outer, own)
-	if !slices.ContainsFunc(borrowed, func(n nesting.Loan) bool { return !n.Lent }) {
-		return r.exec(spec)
-	}
-	spec.Nested = true
-	j := &job{out: r.Out, sigs: r.sigs, grace: math.MaxInt64}
-	for _, n := range borrowed {
-		lease, stop := nesting.Follow(r.Store.Client, n)
-		defer stop()
-		j.leases, j.grace = append(j.leases, lease), min(j.grace, lease.Margin())
-	}
-	if err := j.run(spec); err != nil {
-		return err
-	}
-	j.child.Wait()
-	return exit.Silent(j.exitCode())
-}
-
 func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 	env := nesting.CommandEnv(held, own, r.Names(), r.Store.Client.Epoch())
 	if r.Flags.FromCron() {
@@ -155,23 +118,10 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 	return spec
 }
 
-// exec replaces this process with the command, which the outer run supervises.
-func (r *runner) exec(spec proc.Spec) error {
-	r.Store.Close()
-	r.Out.Flush()
-	select {
-	case s := <-r.sigs: // A pending signal would be lost in exec.
-		if n, ok := proc.Terminating(s); ok {
-			return exit.Silent(exit.SignalBase + int(n))
-		}
-	default:
-	}
-	return proc.Exec(spec)
-}
-
 // runCommand runs the command under the leases and reports the result.
 func (r *runner) runCommand(g locker.Grant) error {
 	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn", once: r.Run}
+	j.finishesOnStop = r.Flags.FinishesOnStop
 	var own []nesting.Lock
 	var fingerprints []string
 	for _, l := range g.Leases {

@@ -100,8 +100,8 @@ fails or its machine dies, and skips if it succeeds. If --wait, the next tick or
 the end of the period comes first, it exits with 74. With --no-wait, it exits
 with 75 after three seconds.
 
-With more than one attempt, an exit with 0 after a forwarded SIGTERM or SIGINT
-counts as interrupted. Add --finishes-on-stop if COMMAND completes its work.
+An exit with 0 after a forwarded SIGTERM or SIGINT counts as interrupted. Add
+--finishes-on-stop if COMMAND completes its work first.
 
 A run that finds the attempts used up exits with 73. A COMMAND that could not be
 started uses no attempt. holdfast unlock --reset NAME makes the job due again.
@@ -133,12 +133,17 @@ Examples:
 const signalsTopic = `COMMAND is started directly, without a shell. It gets the standard streams, the
 terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
 program such as an editor, a shell or psql; these handle Ctrl-C themselves.
-Processes that COMMAND leaves behind when it exits continue without the lock.
+
+If COMMAND leaves processes in the background, run holds the lock until they
+end, and says so after a second. Their exit codes do not count. Signals, a lost
+lock and --max-hold stop them like COMMAND, and run then exits with 128+n or 76.
+Run does not wait for a daemon, which has its own session: setsid ./server &
+On Windows, a daemon is a process without run's console, and is killed.
 
 Signals go to the process group of COMMAND, or with --no-group-signals to
-COMMAND alone. If COMMAND ends after a signal, its other processes get
---kill-grace to exit and are then killed, before the lock is released. If run
-itself is killed, a watchdog process kills them at once. Daemons are spared.
+COMMAND alone. If a signal stops COMMAND, its other processes get --kill-grace
+to exit and are then killed, before the lock is released. If run itself is
+killed, a watchdog process kills them at once. Daemons are spared.
 
 If run is suspended, as by SIGSTOP, the watchdog kills COMMAND just before the
 lock expires, except on Windows and with --on-lost warn. If a process survives
@@ -147,8 +152,8 @@ SIGKILL, run reports it and leaves the lock to expire.
 Any process of COMMAND can overlap with the next holder if the machine is
 paused, or if both run and its watchdog are killed or stopped. When both are
 killed, Linux still kills the outermost command's process group. On other Unix
-systems, processes outside that group can overlap too, and so can the children
-of a killed nested run's command.
+systems, processes outside that group can overlap too, and so can those that a
+nested run's command leaves behind.
 
 For a server that reloads on SIGHUP, add --no-group-signals.`
 
@@ -182,11 +187,16 @@ const environmentTopic = `Environment of COMMAND:
 
 const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the
 same NAME uses the outer lock and ignores lock flags such as --max-hold. The
-lock lasts until all such runs end. They do not take turns.
+lock lasts until all such runs end.
+
+Parallel nested runs of one NAME take turns, in no particular order and within
+--wait or --no-wait. Those with --shared run together. Two in one pipeline can
+wait for each other forever, so put one run around the pipeline.
 
 The outer run cannot wait on Windows, or for a run outside its job, as in a
 container that was given HOLDFAST_HELD. Such an inner run checks the store four
-times a second, and treats the end of the outer lock as a loss.
+times a second, and treats the end of the outer lock as a loss. On another
+machine, or in a container with its own network, it takes no turn.
 
 Inside a run with --shared, they must use --shared too. With --limit, each
 nested run acquires its own permits. With --also, outer runs must hold all of

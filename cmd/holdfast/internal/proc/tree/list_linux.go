@@ -31,37 +31,54 @@ var canList = sync.OnceValue(func() bool {
 	return self == strconv.Itoa(os.Getpid())
 })
 
-func list() map[int]process {
+func list() (pids []int) {
 	dir, err := os.Open("/proc")
 	if err != nil {
 		return nil
 	}
 	defer dir.Close()
 	names, _ := dir.Readdirnames(-1)
-	all := map[int]process{}
 	for _, name := range names {
-		if pid, err := strconv.Atoi(name); err == nil {
-			if p, ok := lookUp(pid); ok {
-				all[pid] = p
-			}
+		if name[0] >= '1' && name[0] <= '9' {
+			pids = append(pids, number([]byte(name)))
 		}
 	}
-	return all
+	return pids
+}
+
+func sessionOf(pid int) (session int, ok bool) {
+	id, _, errno := syscall.RawSyscall(syscall.SYS_GETSID, uintptr(pid), 0, 0)
+	return int(id), errno == 0
 }
 
 // lookUp parses "pid (name) state ppid …". The name may contain any character.
 func lookUp(pid int) (process, bool) {
 	const state, parent, group, session, threads = 0, 1, 2, 3, 17
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	f := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-	if len(f) <= threads {
+	nameStart, nameEnd := bytes.IndexByte(stat, '(')+1, bytes.LastIndexByte(stat, ')')
+	f := bytes.Fields(stat[nameEnd+1:])
+	if len(f) <= threads || nameEnd < nameStart {
 		return process{}, false
 	}
 	return process{
 		pid: pid, parent: number(f[parent]), group: number(f[group]), session: number(f[session]),
-		exited:   f[state][0] == 'Z' && number(f[threads]) <= 1, // The state is only the main thread's.
-		watchdog: bytes.Contains(stat, []byte(" ("+WatchdogName+") ")),
+		exited:  f[state][0] == 'Z' && number(f[threads]) <= 1, // The state is only the main thread's.
+		envSize: envSize(f),
+		name:    string(stat[nameStart:nameEnd]),
 	}, true
+}
+
+func envSize(statFields [][]byte) int {
+	const envStart, envEnd = 47, 48
+	if len(statFields) <= envEnd {
+		return -1
+	}
+	start, _ := strconv.ParseUint(string(statFields[envStart]), 10, 64)
+	end, _ := strconv.ParseUint(string(statFields[envEnd]), 10, 64)
+	if end == 0 {
+		return -1
+	}
+	return int(end - start)
 }
 
 func number(field []byte) int {

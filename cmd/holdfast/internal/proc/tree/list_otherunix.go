@@ -10,6 +10,8 @@ func Children() []int { return nil }
 
 func canList() bool { return false }
 
-func list() map[int]process { return nil }
+func list() []int { return nil }
+
+func sessionOf(int) (session int, ok bool) { return 0, false }
 
 func lookUp(int) (process, bool) { return process{}, false }

@@ -61,7 +61,7 @@ func nestedJobs(members []process) map[int]bool {
 		}
 	}
 	for _, p := range members {
-		if !p.watchdog {
+		if p.name != WatchdogName {
 			continue
 		}
 		if args, _ := os.ReadFile("/proc/" + strconv.Itoa(p.pid) + "/cmdline"); bytes.HasSuffix(args, []byte("\x00"+WholeJobArg+"\x00")) {

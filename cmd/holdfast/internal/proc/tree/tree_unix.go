@@ -3,6 +3,7 @@
 package tree
 
 import (
+	"cmp"
 	"slices"
 	"syscall"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 // Tree selects the processes of a command that descends from this process.
 type Tree struct {
+	Root        int   // the ancestor of the processes; 0 for this process
 	Command     int   // 0 if unknown
 	OwnGroup    bool  // the command leads a process group
 	SkipDaemons bool  // omit processes in other sessions
@@ -19,12 +21,23 @@ type Tree struct {
 
 type process struct {
 	pid, parent, group, session int
-	exited, watchdog            bool
+	name                        string
+	exited                      bool
+	envSize                     int // in bytes; -1 if it is unknown, as during an exec
 }
 
 // CanList reports whether processes can be listed. If not, a Tree is just the command
 // and its own group, with any helpers in it.
 func CanList() bool { return canList() }
+
+// AfterExit returns the tree of a command that has been reaped. Once its group is empty, the
+// system can give its ID to a stranger.
+func (t Tree) AfterExit() Tree {
+	if syscall.Kill(t.Command, 0) != syscall.ESRCH {
+		t.Command, t.OwnGroup = 0, false
+	}
+	return t
+}
 
 // Signal sends sig to each process once.
 func (t Tree) Signal(sig syscall.Signal) {
@@ -52,19 +65,36 @@ func (t Tree) Kill() {
 
 // Gone reports whether all processes have exited.
 func (t Tree) Gone() bool {
+	_, found := t.Any()
+	return !found
+}
+
+// Any finds one of the processes. Its ID is 0 if the system hides it.
+func (t Tree) Any() (pid int, found bool) {
 	if t.OwnGroup {
 		// The list of processes may hide those of other users.
 		if err := syscall.Kill(-t.Command, 0); err == syscall.EPERM || err == nil && !canList() {
-			return false
+			return 0, true
 		}
 	}
-	// One scan can miss the child of a process that forks and exits meanwhile.
+	return t.find(func(process) bool { return true })
+}
+
+func (t Tree) find(match func(process) bool) (pid int, found bool) {
+	// One scan can miss a process whose parent exits meanwhile.
 	for range 2 {
-		if len(t.members()) > 0 {
-			return false
+		members := t.members()
+		if i := slices.IndexFunc(members, match); i >= 0 {
+			return members[i].pid, true
 		}
 	}
-	return true
+	return 0, false
+}
+
+// Name returns the name of a process's program, or "" if it is unknown.
+func Name(pid int) string {
+	p, _ := lookUp(pid)
+	return p.name
 }
 
 // Contains reports whether pid is one of the processes and has not exited.
@@ -89,17 +119,53 @@ func (t Tree) members() (found []process) {
 		}
 		return nil
 	}
-	all := list()
-	find := func(pid int) (process, bool) {
-		p, ok := all[pid]
-		return p, ok
-	}
-	for _, p := range all {
-		if t.selects(p, find) {
-			found = append(found, p)
+	find, seen := cachedLookUp(), map[int]bool{}
+	// A process can fork and exit between the listing and its look-up, so list until none is new.
+	for range maxListings {
+		known := len(seen)
+		for _, pid := range list() {
+			if seen[pid] {
+				continue
+			}
+			seen[pid] = true
+			if t.skipsSessionOf(pid) {
+				continue
+			}
+			if p, ok := find(pid); ok && t.selects(p, find) {
+				found = append(found, p)
+			}
+		}
+		if len(seen) == known {
+			break
 		}
 	}
 	return found
+}
+
+// maxListings ends a scan on a machine that starts processes all the time.
+const maxListings = 8
+
+// skipsSessionOf saves the look-up of most processes, which costs far more.
+func (t Tree) skipsSessionOf(pid int) bool {
+	if !t.SkipDaemons {
+		return false
+	}
+	session, ok := sessionOf(pid)
+	own, _ := sessionOf(0)
+	return ok && session != own && session != t.Command
+}
+
+func cachedLookUp() func(pid int) (process, bool) {
+	cache := map[int]process{}
+	return func(pid int) (p process, ok bool) {
+		if p, ok = cache[pid]; ok {
+			return p, true
+		}
+		if p, ok = lookUp(pid); ok {
+			cache[pid] = p
+		}
+		return p, ok
+	}
 }
 
 // maxDepth ends a search for ancestors if reused process IDs form a cycle.
@@ -117,8 +183,9 @@ func (t Tree) selects(p process, find func(pid int) (process, bool)) bool {
 	case t.SkipDaemons && p.session != self.session && p.session != t.Command:
 		return false
 	}
+	root := cmp.Or(t.Root, self.pid)
 	for depth, ok := 0, true; ok && depth < maxDepth && !slices.Contains(t.Unrelated, p.pid); depth++ {
-		if p.parent == self.pid {
+		if p.parent == root {
 			return true
 		}
 		p, ok = find(p.parent)

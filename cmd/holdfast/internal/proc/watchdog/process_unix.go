@@ -86,22 +86,35 @@ func catchSignals() <-chan os.Signal {
 
 // forward serves scripts that signal the command's parent or the caller's children.
 func (p *process) forward(sigs <-chan os.Signal) {
-	target := p.job.Command
-	if p.options.SignalGroup {
-		target = -target
-	}
 	for s := range sigs {
 		switch server := p.options.Server; {
 		case server && s == syscall.SIGTERM && p.witness.running():
 			send(p.reports, msgTerm, 0)
 		case server && s == syscall.SIGTERM:
 			send(p.reports, msgTerm, 1)
-		case server && p.exited.Load(): // Another process may have the command's ID by now.
+		case server && p.exited.Load():
 		default:
-			send(p.reports, msgSignaled, 0) // Must precede the exit status that the signal causes.
-			syscall.Kill(target, s.(syscall.Signal))
+			n := s.(syscall.Signal)
+			send(p.reports, msgSignaled, int64(n)) // Must precede the exit status that the signal causes.
+			p.signal(n)
 		}
 	}
+}
+
+func (p *process) signal(sig syscall.Signal) {
+	switch {
+	case p.options.SignalGroup && p.tree().OwnGroup:
+		syscall.Kill(-p.job.Command, sig)
+	case !p.exited.Load(): // Otherwise another process may have the command's ID by now.
+		syscall.Kill(p.job.Command, sig)
+	}
+}
+
+func (p *process) tree() tree.Tree {
+	if p.exited.Load() {
+		return p.job.AfterExit()
+	}
+	return p.job
 }
 
 func start(c Command) (pid int, err error) {
@@ -118,26 +131,60 @@ func start(c Command) (pid int, err error) {
 
 // reap collects all children, including adopted ones, and reports on the command.
 func (p *process) reap() {
+	status, err := p.awaitExit()
+	if err != nil {
+		return
+	}
+	// The caller need not search for processes if it learns first that there are none.
+	childless := p.reapOthers(syscall.WNOHANG)
+	send(p.reports, msgStatus, int64(status))
+	if !childless {
+		p.reapOthers(0)
+	}
+}
+
+// awaitExit reports the command's stops, and returns its exit status.
+func (p *process) awaitExit() (status syscall.WaitStatus, _ error) {
 	for {
-		var status syscall.WaitStatus
 		pid, err := syscall.Wait4(-1, &status, syscall.WUNTRACED, nil)
 		switch {
 		case err == syscall.EINTR:
-		case err == syscall.ECHILD && p.options.Server && p.childless != nil:
+		case err != nil:
+			return 0, err
+		case pid != p.job.Command:
+			p.checkWitness(pid, status)
+		case status.Exited() || status.Signaled():
+			p.exited.Store(true)
+			p.witness.stop()
+			return status, nil
+		default:
+			send(p.reports, msgStatus, int64(status))
+		}
+	}
+}
+
+// reapOthers collects children after the command's exit, and reports when no descendant can be left.
+func (p *process) reapOthers(options int) (childless bool) {
+	for {
+		var status syscall.WaitStatus
+		pid, err := syscall.Wait4(-1, &status, options, nil)
+		switch {
+		case err == syscall.EINTR:
+		case err == syscall.ECHILD && p.childless != nil:
 			close(p.childless)
 			send(p.reports, msgChildless, 0)
-			return
-		case err != nil:
-			return
-		case pid == p.job.Command && !p.exited.Load():
-			if status.Exited() || status.Signaled() {
-				p.exited.Store(true)
-				p.witness.stop()
-			}
-			send(p.reports, msgStatus, int64(status))
-		case p.witness.sawTerm(pid, status):
-			send(p.reports, msgWitnessTerm, 0)
+			return true
+		case err != nil || pid == 0:
+			return false
+		default:
+			p.checkWitness(pid, status)
 		}
+	}
+}
+
+func (p *process) checkWitness(pid int, status syscall.WaitStatus) {
+	if p.witness.sawTerm(pid, status) {
+		send(p.reports, msgWitnessTerm, 0)
 	}
 }
 
@@ -150,7 +197,7 @@ func (p *process) watch(deadline time.Time) (dismissed bool) {
 		stop()
 		switch {
 		case err != nil:
-			job := p.job
+			job := p.tree()
 			job.SkipDaemons = true
 			job.Kill() // The inherited files stay open meanwhile.
 			return false
@@ -180,6 +227,6 @@ func (p *process) expireAt(deadline time.Time) (stop func() bool) {
 	}
 	return time.AfterFunc(time.Until(deadline), func() {
 		send(p.reports, msgExpired, 0)
-		p.job.Kill()
+		p.tree().Kill()
 	}).Stop
 }

@@ -34,9 +34,9 @@ const (
 	msgFailed  // an errno
 	msgStatus  // a wait status
 	msgExpired
-	msgSignaled
+	msgSignaled // the signal
 
-	// Only for a server:
+	// Only for a server, except the last:
 	msgLeave       // to the watchdog
 	msgTerm        // the watchdog has received SIGTERM; 1 if it has no witness
 	msgWitnessTerm // SIGTERM has ended the witness

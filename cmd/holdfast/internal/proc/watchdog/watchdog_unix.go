@@ -14,17 +14,23 @@ import (
 
 // Errors of Start and Next.
 var (
-	ErrExpired  = errors.New("the watchdog's deadline passed")
-	ErrSignaled = errors.New("the watchdog forwards a signal")
-	ErrDied     = errors.New("the watchdog process died")
+	ErrExpired = errors.New("the watchdog's deadline passed")
+	ErrDied    = errors.New("the watchdog process died")
 )
+
+// ErrChildless is an event of Next. If the command leaves no process, it precedes the exit status.
+var ErrChildless = errors.New("the command and all its descendants have exited")
+
+// Signaled is an event of Next. It has the signal that the watchdog forwards.
+type Signaled syscall.Signal
+
+func (Signaled) Error() string { return "the watchdog forwards a signal" }
 
 // Events that Next returns only with Options.Server.
 var (
 	ErrTerm        = errors.New("the watchdog received SIGTERM")
 	ErrTermAlone   = errors.New("the watchdog received SIGTERM and has no witness")
 	ErrWitnessTerm = errors.New("the witness received SIGTERM")
-	ErrChildless   = errors.New("the command and all its descendants have exited")
 )
 
 // Command describes a command to start.
@@ -118,8 +124,8 @@ func inheritable(f *os.File) (int, error) {
 }
 
 // Next waits until the command stops or exits. It returns ErrExpired when the watchdog
-// starts to kill the command; the exit status follows. It returns ErrSignaled when the
-// watchdog forwards a signal. Next may run concurrently with the other methods.
+// starts to kill the command; the exit status follows.
+// Next may run concurrently with the other methods.
 func (w *Watchdog) Next() (syscall.WaitStatus, error) {
 	status, err := w.next()
 	return syscall.WaitStatus(status), err
@@ -133,7 +139,7 @@ func (w *Watchdog) next() (int64, error) {
 	case m.Kind == msgExpired:
 		return 0, ErrExpired
 	case m.Kind == msgSignaled:
-		return 0, ErrSignaled
+		return 0, Signaled(m.Value)
 	case m.Kind == msgTerm && m.Value == 0:
 		return 0, ErrTerm
 	case m.Kind == msgTerm:

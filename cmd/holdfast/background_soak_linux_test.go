@@ -1,0 +1,44 @@
+//go:build soak
+
+package main
+
+import (
+	"testing"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+func TestMaxHoldEndsBackgroundWork(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.holdfast("--max-hold", "5s", "job", "--", "sh", "-c", "beat beats & echo $! >worker").start()
+	worker := e.awaitWorker()
+	r.wantExit(exit.Lost)
+	e.wantHandOver(worker)
+}
+
+// A shell makes its background processes ignore SIGINT, and timeout leaves the terminal's group.
+func TestCtrlCEndsBackgroundWork(t *testing.T) {
+	t.Parallel()
+	for _, prefix := range []string{"env", "timeout 1h"} {
+		t.Run(prefix, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			r := e.holdfast("job", "--", "sh", "-c", prefix+" hold up never &")
+			r.startOnTerminal()
+			worker := e.awaitPID("up")
+			e.awaitOutput(r, waitNotice)
+			r.sendKeys(ctrlC)
+			if r.wantExit(130); alive(worker) {
+				t.Error("the worker has outlived the run")
+			}
+		})
+	}
+}
+
+func TestNestedRunsInOnePipelineSayWhyTheyWait(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.holdfast("job", "--", "sh", "-c", "{ hold ready up; holdfast run job -- true; } | holdfast run job -- sh -c 'touch up; cat'").start()
+	r.awaitStderr("if the two share a pipeline")
+}

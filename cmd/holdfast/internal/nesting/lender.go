@@ -1,0 +1,101 @@
+package nesting
+
+import (
+	"slices"
+	"strings"
+)
+
+// A Job has the processes of an outer run's command.
+type Job interface {
+	// Contains reports whether pid is one of them and has not exited.
+	Contains(pid int) bool
+	// Descends reports whether pid is a descendant of ancestor.
+	Descends(pid, ancestor int) bool
+	// FindByEnv finds one that is not a daemon and was started with text in its environment.
+	// It tries the process likely first.
+	FindByEnv(text string, likely int) (pid int, found bool)
+}
+
+// A Lender is the outer run's record of its nested runs. It admits one line of descendants
+// at a time, except that readers share. It is not safe for concurrent use.
+type Lender struct {
+	job       Job
+	borrowers []int
+	turns     []*turn
+}
+
+// A turn within the job lasts until the command that replaces its nested run has exited, with its
+// background processes. Any other lasts while its run is connected. Nobody has to end a turn,
+// so a killed run cannot keep one.
+type turn struct {
+	Request
+	inJob    bool
+	exited   bool // the command has exited
+	leftover int  // then, the last process that was found to have the turn
+}
+
+// NewLender returns a Lender for the nested runs of job.
+func NewLender(job Job) *Lender { return &Lender{job: job} }
+
+// Answer replies to a request. It does not wait for the nested run.
+func (l *Lender) Answer(r Request) {
+	if r.turn == "" {
+		r.reply <- []any{l.lend(r.pid)}
+		return
+	}
+	l.turns = slices.DeleteFunc(l.turns, func(t *turn) bool { return t.turn == r.turn || l.isOver(t) })
+	switch i := slices.IndexFunc(l.turns, func(t *turn) bool { return l.blocks(t, r) }); {
+	case i < 0:
+		l.turns = append(l.turns, &turn{Request: r, inJob: l.job.Contains(r.pid)})
+		r.reply <- []any{true, 0, false}
+	case l.turns[i].exited:
+		r.reply <- []any{false, l.turns[i].leftover, true}
+	default:
+		r.reply <- []any{false, l.turns[i].pid, false}
+	}
+}
+
+// lend reports whether the job will last until the process exits.
+func (l *Lender) lend(pid int) bool {
+	if !l.job.Contains(pid) {
+		return false
+	}
+	l.borrowers = append(l.Borrowers(), pid)
+	return true
+}
+
+// Borrowers returns the process IDs of the nested runs for which the outer run must keep its locks.
+func (l *Lender) Borrowers() []int {
+	l.borrowers = slices.DeleteFunc(l.borrowers, func(pid int) bool { return !l.job.Contains(pid) })
+	return l.borrowers
+}
+
+func (l *Lender) isOver(t *turn) bool {
+	if !t.inJob {
+		select {
+		case <-t.hungUp:
+			return true
+		default:
+			return false
+		}
+	}
+	if t.exited = t.exited || !l.job.Contains(t.pid); !t.exited {
+		return false
+	}
+	var found bool
+	t.leftover, found = l.job.FindByEnv(t.turn, t.leftover)
+	return !found
+}
+
+// blocks reports whether r must wait for t.
+func (l *Lender) blocks(t *turn, r Request) bool {
+	switch {
+	case t.fingerprint != r.fingerprint, t.shared && r.shared:
+		return false
+	case strings.HasPrefix(r.turn, t.turn+"."):
+		return false
+	case t.inJob && !t.exited: // A program in between may have passed on an older HOLDFAST_HELD.
+		return r.pid != t.pid && !l.job.Descends(r.pid, t.pid)
+	}
+	return true
+}

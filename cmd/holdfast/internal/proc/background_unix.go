@@ -1,0 +1,56 @@
+//go:build unix
+
+package proc
+
+import (
+	"os"
+	"syscall"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
+)
+
+// Background finds a process that has outlived the command and is not a daemon. It lists the
+// machine's processes only if the watchdog has children and its last result is gone.
+func (c *Child) Background() (_ Process, found bool) {
+	if c.childless.Load() {
+		return Process{}, false
+	}
+	if t := c.ownProcesses(); !t.Contains(c.background) {
+		if c.background, found = t.Any(); !found {
+			return Process{}, false
+		}
+	}
+	return Process{PID: c.background, Name: tree.Name(c.background)}, true
+}
+
+// ownProcesses omits daemons, and the orphans of a program that ran holdfast with exec. One
+// of those may be reading this process's output, so a wait for it would never end.
+func (c *Child) ownProcesses() tree.Tree {
+	t := c.tree(ExceptDaemons)
+	if c.adopts.Load() {
+		t.Root = c.watchdog.PID
+	}
+	return t
+}
+
+// ForwardToBackground is like Forward, for the processes that have outlived the command.
+func (c *Child) ForwardToBackground(sig os.Signal) {
+	switch n, _ := sig.(syscall.Signal); {
+	case n == syscall.SIGTERM:
+		clear(c.told) // The sender has chosen to repeat it.
+		c.ownProcesses().Terminate(c.told, false)
+	case !c.nested:
+		c.forwardToGroup(n)
+	case !isTerminalSignal(n):
+		c.ownProcesses().Signal(n)
+	}
+}
+
+// FindByEnv finds a process that is not a daemon and was started with text in its environment.
+// It tries the process likely first. It is implemented only on Linux.
+func (c *Child) FindByEnv(text string, likely int) (pid int, found bool) {
+	return c.ownProcesses().FindByEnv(text, likely)
+}
+
+// Descends reports whether pid is a descendant of ancestor. It is implemented only on Linux.
+func (c *Child) Descends(pid, ancestor int) bool { return tree.Tree{Root: ancestor}.Contains(pid) }

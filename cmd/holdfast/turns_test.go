@@ -1,0 +1,104 @@
+//go:build linux
+
+package main
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+)
+
+// inner prepares a nested run of the outer run that wrote the file env, from outside its job.
+func (e *testEnv) inner(args ...string) *process {
+	e.awaitFile("env")
+	r := e.holdfast(args...)
+	r.Env = append(r.Env, "HOLDFAST_HELD="+e.read("env"))
+	return r
+}
+
+func TestParallelNestedRunsTakeTurns(t *testing.T) {
+	t.Parallel()
+	for name, line := range map[string]string{
+		"plain":         "holdfast run job -- sh add",
+		"in background": "holdfast run job -- sh -c 'sh add &'",
+		"deeper":        "holdfast run job -- holdfast run other -- sh -c 'holdfast run job -- sh add & holdfast run job -- true'",
+		"several names": "holdfast run job --also more -- sh add & holdfast run more --also job -- true",
+		"as daemons":    "setsid -w holdfast run job -- sh add",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			e.write("count", "0\n")
+			e.write("add", "n=$(cat count); sleep 0.1; echo $((n + 1)) >count")
+			e.holdfast("job", "--also", "more", "--", "sh", "-c", strings.Repeat(line+" & ", 3)+"wait").start().wantExit(0)
+			if got := e.read("count"); got != "3\n" {
+				t.Errorf("three runs added %s", got)
+			}
+		})
+	}
+}
+
+func TestNestedRunAgainstAnother(t *testing.T) {
+	t.Parallel()
+	const second = "; hold ready up; holdfast run "
+	for name, c := range map[string]struct {
+		script string
+		code   int
+	}{
+		"writers":             {"holdfast run job -- hold up stop & :" + second + "-n job -- true", exit.Held},
+		"held-exit":           {"holdfast run job -- hold up stop & :" + second + "-n -E 3 job -- true", 3},
+		"wait":                {"holdfast run job -- hold up stop & :" + second + "--wait 3s job -- true", exit.Timeout},
+		"readers":             {"holdfast run -s job -- hold up stop & :" + second + "-sn job -- true", 0},
+		"writer after read":   {"holdfast run -s job -- hold up stop & :" + second + "-n job -- true", exit.Held},
+		"reader after write":  {"holdfast run job -- hold up stop & :" + second + "-sn job -- true", exit.Held},
+		"cousins":             {"holdfast run job -- sh -c 'holdfast run job -- hold up stop & :" + second + "-n job -- true'", exit.Held},
+		"leftover":            {"holdfast run job -- sh -c 'hold up stop &'" + second + "-n job -- true", exit.Held},
+		"killed":              {"holdfast run job -- sh -c 'echo >up; kill -9 $$'" + second + "-n job -- true", 0},
+		"killed with a child": {"holdfast run job -- sh -c 'hold up stop & kill -9 $$'" + second + "-n job -- true", exit.Held},
+		"daemon":              {"holdfast run job -- sh -c 'setsid hold up stop &'" + second + "job -- true", 0},
+		"older variable":      {`old=$HOLDFAST_HELD holdfast run job -- sh -c 'HOLDFAST_HELD=$old holdfast run -n job -- true; exit $?'`, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			r := e.holdfast("job", "--", "sh", "-c", c.script+"; code=$?; touch stop; exit $code").start()
+			if r.wantExit(c.code); c.code != 0 && !strings.Contains(r.err.String(), "another nested run (pid ") {
+				t.Errorf("stderr = %q", r.err.String())
+			}
+		})
+	}
+}
+
+func TestDistantNestedRunsTakeTurns(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	outer := e.holdfast("job", "--", "sh", "-c", "printenv HOLDFAST_HELD >env; hold outer stop").start()
+	e.inner("job", "--", "sh", "-c", "holdfast run -n job -- true && setsid hold daemon never &").start().wantExit(0)
+
+	first := e.inner("job", "--", "sh", "-c", workerScript).start()
+	e.awaitWorker()
+	e.inner("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	waiter := func(args ...string) *process {
+		r := e.inner(append([]string{"--json", "job", "--"}, args...)...).start()
+		r.awaitStderr(`"event":"waiting"`)
+		return r
+	}
+	canceled := waiter("stamp", "never-ran")
+	canceled.signal(syscall.SIGTERM)
+	canceled.wantExit(143)
+
+	second := waiter("sh", "-c", "stamp next; hold up never")
+	first.signal(syscall.SIGKILL)
+	e.awaitFile("up")
+	e.wantStoppedBefore("next", "beats")
+
+	last := waiter("stamp", "never-ran")
+	e.write("stop", "now")
+	outer.wantExit(0)
+	second.wantExit(exit.Lost)
+	if last.wantExit(exit.Lost); e.exists("never-ran") {
+		t.Error("a command ran without its turn")
+	}
+}
