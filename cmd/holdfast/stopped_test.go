@@ -27,7 +27,7 @@ func TestJobThatWasToldToStop(t *testing.T) {
 		e.awaitFile("up")
 		r.signal(c.signal)
 		r.wantExit(0)
-		e.holdfast("--schedule", spec, "--attempts", "2", "job", "--", "stamp", "again").start().wantExit(0)
+		e.holdfast("--schedule", spec, "--attempts", "2", "job", "--", "sh", "-c", "exec 2>/dev/null; stamp again").start().wantExit(0)
 		if got := r.err.String(); e.exists("again") != c.repeated || !strings.Contains(got, c.warning) || c.warning == "" && got != "" {
 			t.Errorf("%+v: repeated is %v, and stderr has %q", c, e.exists("again"), got)
 		}

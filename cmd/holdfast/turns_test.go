@@ -23,7 +23,7 @@ func TestParallelNestedRunsTakeTurns(t *testing.T) {
 	for name, line := range map[string]string{
 		"plain":         "holdfast run job -- sh add",
 		"in background": "holdfast run job -- sh -c 'sh add &'",
-		"deeper":        "holdfast run job -- holdfast run other -- sh -c 'holdfast run job -- sh add & holdfast run job -- true'",
+		"deeper":        "holdfast run job -- holdfast run --shared other -- sh -c 'holdfast run job -- sh add & holdfast run job -- true'",
 		"several names": "holdfast run job --also more -- sh add & holdfast run more --also job -- true",
 		"as daemons":    "setsid -w holdfast run job -- sh add",
 	} {
