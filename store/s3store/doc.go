@@ -11,8 +11,8 @@
 // The parameters acl, storage_class, tagging and request_payer work as in "aws s3api put-object".
 // Write %26 between tags.
 //
-// A URL such as s3://b/app?endpoint=https://b.s3.example.com can lock but not list, and the command
-// warns of it. To reach the same locks with only the server as the endpoint, use s3://b/b/app.
+// A URL such as s3://b/app?endpoint=https://b.s3.example.com can lock but not list, and is
+// refused if it is recognized. To reach the same locks with only the server as the endpoint, use s3://b/b/app.
 //
 // If a source of credentials is failing, "holdfast cron" keeps retrying, and other commands retry
 // for as long as --wait allows.

@@ -206,3 +206,31 @@ func TestUnreadableOtherDefaultDirectoryLeavesNoGrant(t *testing.T) {
 		t.Errorf("%d holds are left", n)
 	}
 }
+
+func TestStateHomeLeavesNothingInAMissingOrForeignHome(t *testing.T) {
+	parent := t.TempDir()
+	homes := []string{parent + "/missing"}
+	if os.Geteuid() == 0 && os.Chown(parent, 65534, 65534) == nil { // as under sudo
+		homes = append(homes, parent)
+	}
+	for _, home := range homes {
+		t.Setenv("HOME", home)
+		mustTry(t, defaultStore(t, t.TempDir()), "k", time.Hour)
+	}
+	if left, _ := os.ReadDir(parent); len(left) > 0 {
+		t.Errorf("%v was created", left)
+	}
+}
+
+func TestLinksToMissingDirectoriesDoNotAccumulate(t *testing.T) {
+	shell, cron := twoDefaults(t)
+	mustTry(t, shell, "k", time.Hour)
+	const missing = 40
+	for range missing {
+		defaultStore(t, t.TempDir()).dir.RecordDefault()
+	}
+	if links, _ := os.ReadDir(cron.dir.File("other-defaults")); len(links) > missing/2 {
+		t.Errorf("%d links are left", len(links))
+	}
+	mustBeBusy(t, cron, "k")
+}

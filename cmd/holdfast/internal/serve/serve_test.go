@@ -172,3 +172,14 @@ func TestListenErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestPlaintextBeyondLoopbackMustBeAllowed(t *testing.T) {
+	if _, err := ListenProtected(Config{Addr: ":0"}); exit.Code(err) != exit.Usage {
+		t.Errorf("ListenProtected = %v, want a usage error", err)
+	}
+	s, err := ListenProtected(Config{Addr: ":0", AllowPlaintext: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+}
