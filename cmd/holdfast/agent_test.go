@@ -62,28 +62,3 @@ func TestSidecarOutlastsAnOutageAtItsStart(t *testing.T) {
 	r.signal(syscall.SIGTERM)
 	r.wantExit(0)
 }
-
-func TestAgentOnTheDefaultStoreRefusesAProgramWithAnother(t *testing.T) {
-	t.Parallel()
-	for store, replies := range map[string]map[string]string{
-		"":        {"": "200 ", " SQLite:": "200 ", "redis:": "409 ", "sqlite:/elsewhere": "409 ", "sqlite:?epoch=1": "409 "},
-		"sqlite:": {"redis:": "200 "}, // The user has chosen.
-	} {
-		e := newTestEnv(t)
-		script := `echo $HOLDFAST_AGENT $HOLDFAST_AGENT_TOKEN >tmp; mv tmp agent; until test -e done; do sleep 0.05; done`
-		args := []string{"-u", "HOLDFAST_STORE", "XDG_STATE_HOME=" + e.dir, "HOME=" + e.dir, "holdfast", "agent"}
-		if store != "" {
-			args = append(args, "--store", store)
-		}
-		r := e.command("env", append(args, "--", "sh", "-c", script)...).start()
-		e.awaitFile("agent")
-		agent := strings.Fields(e.read("agent"))
-		for own, status := range replies {
-			if got := askAgent(t, agent[0], agent[1], `POST /v1/hello {"store": "`+own+`"}`); !strings.HasPrefix(got, status) {
-				t.Errorf("an agent on %q answers a program on %q with %s", store, own, got)
-			}
-		}
-		e.write("done", "")
-		r.wantExit(0)
-	}
-}

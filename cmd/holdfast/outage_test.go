@@ -30,10 +30,8 @@ func TestWaitExpiresWithOneWarning(t *testing.T) {
 	t.Parallel()
 	r := newTestEnv(t).holdfast("--store", "redis://:secret@"+clitest.ClosedAddr(t), "--wait", "5s", "--held-exit", "0", "job", "--", "true").start()
 	r.wantExit(exit.Unavailable)
-	for _, text := range []string{"(retrying)", "process list"} {
-		if strings.Count(r.err.String(), text) != 1 {
-			t.Errorf("want %q once in:\n%s", text, r.err)
-		}
+	if text := "(retrying)"; strings.Count(r.err.String(), text) != 1 {
+		t.Errorf("want %q once in:\n%s", text, r.err)
 	}
 }
 

@@ -57,9 +57,10 @@ func runOnStore(t *testing.T, s stores.Store, params testscript.Params) {
 	}
 	setUp := params.Setup
 	params.Setup = func(e *testscript.Env) error {
+		err := setUp(e)
 		e.Setenv("STORE", s.Name)
 		e.Setenv("HOLDFAST_STORE", newURL(e.T().(testing.TB)))
-		return setUp(e)
+		return err
 	}
 	params.Condition = func(cond string) (bool, error) { return cond == s.Name, nil }
 	t.Run(s.Name, func(t *testing.T) { testscript.Run(t, params) })
