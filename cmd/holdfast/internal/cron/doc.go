@@ -19,9 +19,8 @@
 // # Outcomes
 //
 // With --on-lost warn, an exit with 0 succeeds unless another run has taken over. Another replica
-// may meanwhile report the run as interrupted. With one attempt, an exit with 0 after a forwarded
-// signal succeeds with a warning. The failure of an @reboot line reaches the log and --on-failure,
-// but not "holdfast jobs".
+// may meanwhile report the run as interrupted. The failure of an @reboot line reaches the log and
+// --on-failure, but not "holdfast jobs".
 //
 // A job whose ticks are at most five minutes apart is reported only as missed, never as overdue.
 // A replica that starts in an outage cannot read what has run, so it may report a finished tick
@@ -37,6 +36,13 @@
 // reports them, unless the job has since been paused, got another schedule or run on another
 // replica. During a pause, the run logs the ticks that were missed before the pause. Once the job
 // is resumed, only its history has them.
+//
+// # Edited lines
+//
+// Another replica counts as live if its process runs on this machine, or if it gives a sign of life
+// within 45 s in which the store is reachable. A job is in doubt only if no live replica has it yet.
+// While the store is down, a reload waits only if it replaces one of this replica's own jobs. If the
+// other replica stops during the wait, the ticks that it has run by the old line are skipped.
 //
 // # Removed jobs
 //
