@@ -297,7 +297,7 @@ func testPythonAndNodeURLs(t *testing.T, c cli) {
 	}
 	values := map[string]string{"HOST": redistest.Start(t, redistest.Spec{}).Addr()}
 	c.sameLocks(t, values, "redis://$HOST?timeout=1m", tuned)
-	c.sameLocks(t, values, "redis://$HOST?timeout=1m&prefix=%5Bprod%5D", "redis://$HOST?timeout=1m&prefix=[prod]")
+	c.sameLocks(t, values, "redis://$HOST?timeout=1m&prefix=%5Bprod%5D", "redis://$HOST?timeout=1m&prefix=%5Bprod]")
 	c.acceptURLs(t, offlineValues(t),
 		"rediss://$HOST?ssl_ca_certs=$CA&ssl_certfile=$CERT&ssl_keyfile=$KEY&ssl_cert_reqs=required&ssl_check_hostname=true",
 		"rediss://$HOST?ssl_cert_reqs=CERT_NONE",

@@ -15,6 +15,7 @@ import (
 func TestStrayCharacters(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	t.Setenv("HOME", t.TempDir())
 	sameLocks(t, "sqlite:"+dir, "sqlite:"+dir+"\r", "sqlite:"+dir+" ", "\ufeffSQLite:"+dir+"\u00a0\n")
 	sameLocks(t, "sqlite:", "sqlite:\r")
 	sameLocks(t, "memory:a", " MEMORY:a ")
