@@ -3,8 +3,6 @@ package holdfast
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -24,6 +22,7 @@ type Run struct {
 
 	previous record.Record // the one that record replaced
 	read     time.Time     // when previous had its Age
+	state    *JobState     // nil if there is none, or it was not read
 
 	mu       sync.Mutex // guards reported
 	reported bool
@@ -97,6 +96,7 @@ func (r *Run) Tick() time.Time {
 }
 
 // Previous returns the run before this one, or the zero RunInfo if there is none on record.
+// If a pause has skipped its next tick, its Due is that of the [JobState].
 func (r *Run) Previous() RunInfo {
 	if r == nil || r.previous.Token == 0 {
 		return RunInfo{}
@@ -105,7 +105,11 @@ func (r *Run) Previous() RunInfo {
 	if last.Age += time.Since(r.read); last.Outcome == "" {
 		last.Outcome = record.Interrupted
 	}
-	return newRunInfo(last)
+	info := newRunInfo(last)
+	if !last.Next.IsZero() && r.state.Skips(last.Next) {
+		info.Due = r.state.Due
+	}
+	return info
 }
 
 // beginDelay saves a write if the outcome follows at once.
@@ -158,24 +162,13 @@ func (r *Run) Do(ctx context.Context, fn func(ctx context.Context, lease *Lease)
 		case ended != nil && !unlockedEarly: // fn may have stopped early without an error
 			details = storedText(ended.Error())
 		case err != nil:
-			details = storedText(describeError(err))
+			details = storedText(record.DescribeError(err))
 		default:
 			outcome, details = RunSucceeded, ""
 		}
 		return err
 	})
 	return ran, err
-}
-
-// describeError names only a type, because an error's text can hold secrets that no mask knows.
-func describeError(err error) string {
-	for ; err != nil; err = errors.Unwrap(err) {
-		name := fmt.Sprintf("%T", err)
-		if !strings.HasPrefix(name, "*fmt.") && !strings.HasPrefix(name, "*errors.") {
-			return "the job returned an error of type " + name
-		}
-	}
-	return "the job returned an error"
 }
 
 // Report records the run's outcome: [RunSucceeded], [RunFailed] or, for work that was told to stop,

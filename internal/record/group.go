@@ -68,8 +68,9 @@ type Crontab struct {
 	Lost    time.Time `json:"lost,omitzero"` // only for the replicas that are no longer listed
 }
 
-// IsLive reports whether the replica still starts jobs.
-func (r Replica) IsLive(now time.Time) bool { return !r.Stopped && now.Sub(r.Seen) <= MaxSilence }
+// IsLive reports whether the replica still starts jobs. A sign of life from the future does not count,
+// or a dead replica whose clock was ahead would stay live until that time.
+func (r Replica) IsLive(now time.Time) bool { return !r.Stopped && now.Sub(r.Seen).Abs() <= MaxSilence }
 
 func (r Replica) hasSharedJob() bool { return r.Jobs > r.Each }
 

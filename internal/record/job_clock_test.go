@@ -78,3 +78,15 @@ func TestRegistrationByAWrongClockExcusesNoTick(t *testing.T) {
 		e.wantJob(c, "overdue")
 	})
 }
+
+func TestReplicaWithAWrongClockDoesNotStayLive(t *testing.T) {
+	g, now := new(record.GroupState), time.Now()
+	g.Beat(record.Replica{ID: "ahead"}, now.AddDate(0, 0, 1))
+	if g.HasLiveReplica(now.Add(time.Hour)) {
+		t.Error("the replica is live an hour after its last sign of life")
+	}
+	g.Beat(record.Replica{ID: "behind"}, now.AddDate(0, 0, -1))
+	if len(g.Replicas) != 2 {
+		t.Errorf("a replica whose clock is behind has left %+v", g.Replicas)
+	}
+}

@@ -1,6 +1,8 @@
 package record
 
 import (
+	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -33,4 +35,16 @@ func MaskSecrets(text string) string {
 		}
 	}
 	return strings.Join(parts, ":")
+}
+
+// DescribeError returns what is stored of a job's error. That is only a type,
+// because an error's text can hold secrets that no mask knows.
+func DescribeError(err error) string {
+	for ; err != nil; err = errors.Unwrap(err) {
+		name := fmt.Sprintf("%T", err)
+		if !strings.HasPrefix(name, "*fmt.") && !strings.HasPrefix(name, "*errors.") {
+			return "the job returned an error of type " + name
+		}
+	}
+	return "the job returned an error"
 }

@@ -158,7 +158,7 @@ const lastRunFields = "outcome=failed details:string started:time took:float64 p
 
 func testEveryJSON(t *testing.T, c cli) {
 	c.run(t, 1, "run --every 1d job -- sh -c", "sleep 0.01; exit 1")
-	checkFields(t, c.run(t, 0, "run --json --every 1d job -- false").event(t, "skipped"), "name=job due:time")
+	checkFields(t, c.run(t, 0, "run --json --every 1d job -- sleep 1").event(t, "skipped"), "name=job due:time")
 	listed := c.run(t, 0, "ls --all --json").withField(t, "last_run")
 	checkFields(t, listed, "name=job kind=once state=failed")
 	checkFields(t, listed["last_run"], lastRunFields)

@@ -10,7 +10,10 @@ import (
 // MissedBefore returns a warning if the ticks just before that of run had no run, and otherwise "".
 func MissedBefore(run *holdfast.Run, tick holdfast.Tick) string {
 	previous := run.Previous()
-	if previous.Tick.IsZero() || previous.Schedule != tick.Schedule || previous.Due.After(tick.Previous) {
+	if previous.Tick.IsZero() || previous.Due.IsZero() {
+		return ""
+	}
+	if previous.Schedule != tick.Schedule || previous.Due.After(tick.Previous) {
 		return ""
 	}
 	first, last := previous.Due.In(tick.Time.Location()).Format(time.RFC3339), tick.Previous.Format(time.RFC3339)

@@ -65,13 +65,14 @@ type Run struct {
 	details string
 }
 
-// Do calls the job's function, and notes its outcome for Release. The text of an error is not
-// stored, because it can hold secrets.
+// Do calls the job's function, and notes its outcome for Release.
 func (r *Run) Do(fn func() error) error {
 	r.outcome, r.details = holdfast.RunFailed, "the job panicked"
 	err := fn()
-	if r.details = "the job returned an error"; err == nil {
+	if err == nil {
 		r.outcome, r.details = holdfast.RunSucceeded, ""
+	} else {
+		r.details = record.DescribeError(err)
 	}
 	return err
 }

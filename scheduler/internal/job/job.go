@@ -82,16 +82,10 @@ func (j *Job) Start(ctx context.Context) (*holdfast.Run, error) {
 		return nil, j.reportNoRun(ctx, tick, err)
 	}
 	j.compareSchedules(ctx, run.Previous())
-	if text := timeline.MissedBefore(run, tick); text != "" && !j.wasPaused(ctx, run.Previous().Due) {
+	if text := timeline.MissedBefore(run, tick); text != "" {
 		j.Log(ctx, slog.LevelWarn, "ticks were missed", errors.New(text))
 	}
 	return run, nil
-}
-
-// wasPaused reports whether a pause is known to excuse the tick.
-func (j *Job) wasPaused(ctx context.Context, tick time.Time) bool {
-	state, err := j.Locks.Job(j.Name).State(ctx)
-	return err == nil && state.Skips(tick)
 }
 
 func (j *Job) startInTurn(ctx context.Context, tick holdfast.Tick) (*holdfast.Run, error) {

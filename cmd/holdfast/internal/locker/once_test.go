@@ -1,6 +1,7 @@
 package locker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -259,4 +260,26 @@ func TestStartThatAnotherZoneMakesADuplicateIsRefused(t *testing.T) {
 			t.Errorf("the next start: exit code %d with %v", exit.Code(err), err)
 		}
 	})
+}
+
+func TestOnlyTicksAfterAPauseCountAsMissed(t *testing.T) {
+	for gap, want := range map[time.Duration]string{time.Minute: "", 2 * time.Minute: "no run for tick 2000-01-01T00:06:00Z"} {
+		synctest.Test(t, func(t *testing.T) {
+			server := memstore.NewServer()
+			endRun(t, startRun(t, server.Store(), everyMinute), holdfast.RunSucceeded)
+			job := clitest.OpenWith(t, server.Store(), nil).Client.Job("k")
+			paused := job.Pause(t.Context())
+			time.Sleep(5 * time.Minute)
+			next := holdfast.Tick{Time: time.Now().Add(time.Minute), Next: time.Now().Add(2 * time.Minute)}
+			resumed := job.Resume(t.Context(), next)
+			time.Sleep(gap)
+			l, stderr := newParsedLocker(t, server.Store(), everyMinute)
+			g, err := l.Acquire(t.Context())
+			defer UnlockAll(g.Leases)
+			got := stderr.String()
+			if err := cmp.Or(paused, resumed, err); err != nil || !strings.Contains(got, want) || (want == "") != (got == "") {
+				t.Errorf("after %v: got %q and %v, want %q", gap, got, err, want)
+			}
+		})
+	}
 }
