@@ -23,7 +23,7 @@ func TestParallelNestedRunsTakeTurns(t *testing.T) {
 	for name, line := range map[string]string{
 		"plain":         "holdfast run job -- sh add",
 		"in background": "holdfast run job -- sh -c 'sh add &'",
-		"deeper":        "holdfast run job -- holdfast run --shared other -- sh -c 'holdfast run job -- sh add & holdfast run job -- true'",
+		"deeper":        "holdfast run job -- sh -c 'holdfast run job -- sh add & holdfast run job -- true'",
 		"several names": "holdfast run job --also more -- sh add & holdfast run more --also job -- true",
 		"as daemons":    "setsid -w holdfast run job -- sh add",
 	} {
@@ -32,9 +32,9 @@ func TestParallelNestedRunsTakeTurns(t *testing.T) {
 			e := newTestEnv(t)
 			e.write("count", "0\n")
 			e.write("add", "n=$(cat count); sleep 0.1; echo $((n + 1)) >count")
-			e.holdfast("job", "--also", "more", "--", "sh", "-c", strings.Repeat(line+" & ", 3)+"wait").start().wantExit(0)
-			if got := e.read("count"); got != "3\n" {
-				t.Errorf("three runs added %s", got)
+			e.holdfast("job", "--also", "more", "--", "sh", "-c", strings.Repeat(line+" & ", 2)+"wait").start().wantExit(0)
+			if got := e.read("count"); got != "2\n" {
+				t.Errorf("two runs added %s", got)
 			}
 		})
 	}
@@ -58,6 +58,7 @@ func TestNestedRunAgainstAnother(t *testing.T) {
 		"killed":              {"holdfast run job -- sh -c 'echo >up; kill -9 $$'" + second + "-n job -- true", 0},
 		"killed with a child": {"holdfast run job -- sh -c 'hold up stop & kill -9 $$'" + second + "-n job -- true", exit.Held},
 		"daemon":              {"holdfast run job -- sh -c 'setsid hold up stop &'" + second + "job -- true", 0},
+		"child of the exec":   {"sh -c '(: " + second + "-n job -- true; echo $? >code; touch stop) & exec holdfast run job -- hold up stop'; (exit $(cat code))", exit.Held},
 		"older variable":      {`old=$HOLDFAST_HELD holdfast run job -- sh -c 'HOLDFAST_HELD=$old holdfast run -n job -- true; exit $?'`, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 type Job interface {
 	// Contains reports whether pid is one of them and has not exited.
 	Contains(pid int) bool
-	// Descends reports whether pid is a descendant of ancestor.
-	Descends(pid, ancestor int) bool
+	// Offspring returns a test for the processes that parent starts from now on, and their descendants.
+	Offspring(parent int) func(pid int) bool
 	// FindByEnv finds one that is not a daemon and was started with text in its environment.
 	// It tries the process likely first.
 	FindByEnv(text string, likely int) (pid int, found bool)
@@ -30,8 +30,9 @@ type Lender struct {
 type turn struct {
 	Request
 	inJob    bool
-	exited   bool // the command has exited
-	leftover int  // then, the last process that was found to have the turn
+	started  func(pid int) bool // whether the command has started that process
+	exited   bool               // the command has exited
+	leftover int                // then, the last process that was found to have the turn
 }
 
 // NewLender returns a Lender for the nested runs of job.
@@ -44,9 +45,9 @@ func (l *Lender) Answer(r Request) {
 		return
 	}
 	l.turns = slices.DeleteFunc(l.turns, func(t *turn) bool { return t.turn == r.turn || l.isOver(t) })
-	switch i := slices.IndexFunc(l.turns, func(t *turn) bool { return l.blocks(t, r) }); {
+	switch i := slices.IndexFunc(l.turns, func(t *turn) bool { return t.blocks(r) }); {
 	case i < 0:
-		l.turns = append(l.turns, &turn{Request: r, inJob: l.job.Contains(r.pid)})
+		l.turns = append(l.turns, &turn{Request: r, inJob: l.job.Contains(r.pid), started: l.job.Offspring(r.pid)})
 		r.reply <- []any{true, 0, false}
 	case l.turns[i].exited:
 		r.reply <- []any{false, l.turns[i].leftover, true}
@@ -88,14 +89,14 @@ func (l *Lender) isOver(t *turn) bool {
 }
 
 // blocks reports whether r must wait for t.
-func (l *Lender) blocks(t *turn, r Request) bool {
+func (t *turn) blocks(r Request) bool {
 	switch {
 	case t.fingerprint != r.fingerprint, t.shared && r.shared:
 		return false
 	case strings.HasPrefix(r.turn, t.turn+"."):
 		return false
 	case t.inJob && !t.exited: // A program in between may have passed on an older HOLDFAST_HELD.
-		return r.pid != t.pid && !l.job.Descends(r.pid, t.pid)
+		return r.pid != t.pid && !t.started(r.pid)
 	}
 	return true
 }

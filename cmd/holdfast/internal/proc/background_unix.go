@@ -52,5 +52,10 @@ func (c *Child) FindByEnv(text string, likely int) (pid int, found bool) {
 	return c.ownProcesses().FindByEnv(text, likely)
 }
 
-// Descends reports whether pid is a descendant of ancestor. It is implemented only on Linux.
-func (c *Child) Descends(pid, ancestor int) bool { return tree.Tree{Root: ancestor}.Contains(pid) }
+// Offspring returns a test for the processes that parent starts from now on, and their descendants.
+// It may have children already, because a shell replaces itself with its last command. The test
+// accepts nothing if the system does not list those.
+func (c *Child) Offspring(parent int) func(pid int) bool {
+	earlier, known := tree.ChildrenOf(parent)
+	return func(pid int) bool { return known && tree.Tree{Root: parent, Unrelated: earlier}.Contains(pid) }
+}

@@ -49,4 +49,4 @@ func (c *Child) ForwardToBackground(sig os.Signal) { c.Forward(sig) }
 
 func (c *Child) FindByEnv(string, int) (pid int, found bool) { return 0, false }
 
-func (c *Child) Descends(_, _ int) bool { return false }
+func (c *Child) Offspring(int) func(pid int) bool { return func(int) bool { return false } }

@@ -47,10 +47,11 @@ type Child struct {
 // Its errors carry exit codes.
 func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 	adopts := tree.AdoptOrphans() // The watchdog may die.
+	preexisting, _ := tree.ChildrenOf(os.Getpid())
 	c := &Child{
 		nested: s.Nested, signalGroup: !s.Nested && !s.NoGroupSignals, sigs: sigs,
 		signalTree: s.Nested && !s.NoGroupSignals, told: tree.Told{},
-		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: tree.Children(),
+		statuses: make(chan Status), changes: make(chan os.Signal, 1), preexisting: preexisting,
 	}
 	c.adopts.Store(adopts)
 	signal.Notify(c.changes, syscall.SIGCHLD)

@@ -16,13 +16,17 @@ func AdoptOrphans() bool {
 	return errno == 0
 }
 
-// Children returns the children of this process's main thread.
-func Children() (pids []int) {
-	text, _ := os.ReadFile("/proc/self/task/" + strconv.Itoa(os.Getpid()) + "/children") // Some kernels lack this file.
+// ChildrenOf returns the children of a process's main thread. Some kernels do not list them.
+func ChildrenOf(pid int) (pids []int, known bool) {
+	if !canList() {
+		return nil, false
+	}
+	id := strconv.Itoa(pid)
+	text, err := os.ReadFile("/proc/" + id + "/task/" + id + "/children")
 	for _, field := range bytes.Fields(text) {
 		pids = append(pids, number(field))
 	}
-	return pids
+	return pids, err == nil
 }
 
 // canList reports whether /proc is mounted and belongs to this PID namespace.

@@ -5,8 +5,8 @@ package tree
 // AdoptOrphans is implemented only on Linux.
 func AdoptOrphans() bool { return false }
 
-// Children is implemented only on Linux.
-func Children() []int { return nil }
+// ChildrenOf is implemented only on Linux.
+func ChildrenOf(int) (pids []int, known bool) { return nil, false }
 
 func canList() bool { return false }
 
