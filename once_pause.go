@@ -8,21 +8,20 @@ import (
 )
 
 // checkPause returns a *NotDueError if a pause covers the caller's tick or period. The last run is that of r.
-func (s *starter) checkPause(ctx context.Context, r record.Record, patience time.Duration) error {
-	if s.byDaemon {
+func (o *Once) checkPause(ctx context.Context, r record.Record, patience time.Duration) error {
+	if o.byDaemon {
 		return nil
 	}
-	stored, err := s.lock.client.Job(s.Name()).lookUp(ctx, patience)
+	stored, err := o.lock.client.Job(o.Name()).lookUp(ctx, patience)
 	if stored == nil {
 		return err
 	}
-	state := new(newJobState(stored, time.Now()))
-	s.state = state
-	skip := &NotDueError{Name: s.Name(), Due: time.Now()}
+	state := newJobState(stored, time.Now())
+	skip := &NotDueError{Name: o.Name(), Due: time.Now()}
 	skips := state.Paused()
-	if s.tick != nil {
-		skips = state.Skips(s.tick.Time)
-		skip.Tick, skip.Due = s.tick.Time, s.tick.Next
+	if o.tick != nil {
+		skips = state.Skips(o.tick.Time)
+		skip.Tick, skip.Due = o.tick.Time, o.tick.Next
 	}
 	if !skips {
 		return nil

@@ -31,7 +31,6 @@ type starter struct {
 	records *record.Store
 	begin   time.Time
 	waited  atomic.Bool // the call has found the lock held
-	state   *JobState   // as checkPause has read it; may be nil
 
 	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
 	endWait context.CancelCauseFunc
@@ -202,7 +201,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	}
 	last, err := s.records.Get(ctx, s.Name(), patience())
 	for err == nil {
-		run := &Run{Lease: l, previous: last, read: time.Now(), state: s.state}
+		run := &Run{Lease: l, previous: last, read: time.Now()}
 		// A run with a smaller token no longer has the lock. Any other has taken it, or is from
 		// before a loss of data, which only the store can tell.
 		ended := last.Token < l.handle.Token()

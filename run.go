@@ -22,7 +22,6 @@ type Run struct {
 
 	previous record.Record // the one that record replaced
 	read     time.Time     // when previous had its Age
-	state    *JobState     // nil if there is none, or it was not read
 
 	mu       sync.Mutex // guards reported
 	reported bool
@@ -96,7 +95,6 @@ func (r *Run) Tick() time.Time {
 }
 
 // Previous returns the run before this one, or the zero RunInfo if there is none on record.
-// If a pause has skipped its next tick, its Due is that of the [JobState].
 func (r *Run) Previous() RunInfo {
 	if r == nil || r.previous.Token == 0 {
 		return RunInfo{}
@@ -105,11 +103,7 @@ func (r *Run) Previous() RunInfo {
 	if last.Age += time.Since(r.read); last.Outcome == "" {
 		last.Outcome = record.Interrupted
 	}
-	info := newRunInfo(last)
-	if !last.Next.IsZero() && r.state.Skips(last.Next) {
-		info.Due = r.state.Due
-	}
-	return info
+	return newRunInfo(last)
 }
 
 // beginDelay saves a write if the outcome follows at once.

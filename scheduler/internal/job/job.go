@@ -82,7 +82,7 @@ func (j *Job) Start(ctx context.Context) (*holdfast.Run, error) {
 		return nil, j.reportNoRun(ctx, tick, err)
 	}
 	j.compareSchedules(ctx, run.Previous())
-	if text := timeline.MissedBefore(run, tick); text != "" {
+	if text := timeline.MissedBefore(ctx, j.Locks, run, tick); text != "" {
 		j.Log(ctx, slog.LevelWarn, "ticks were missed", errors.New(text))
 	}
 	return run, nil

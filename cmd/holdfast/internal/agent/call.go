@@ -101,7 +101,7 @@ func (c *call) decide(ctx context.Context) {
 		granted = granted.Add(-min(time.Since(c.started), s.TTL.duration()/10))
 	}
 	if !errors.Is(err, holdfast.ErrInvalid) {
-		c.warnings, err = c.judge(err)
+		c.warnings, err = c.judge(ctx, locks, err)
 	}
 	if err != nil {
 		c.refusal = problemOf(err)

@@ -1,11 +1,13 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/internal/cronstep"
@@ -18,7 +20,7 @@ var withoutFlags = strings.NewReplacer(
 )
 
 // judge returns the warnings and the error of "holdfast run" for a call whose wait has ended with err.
-func (c *call) judge(err error) ([]string, error) {
+func (c *call) judge(ctx context.Context, locks *holdfast.Client, err error) ([]string, error) {
 	s := c.spec
 	var list []string
 	if text := cmdline.NameWarning(s.Name); text != "" {
@@ -30,7 +32,7 @@ func (c *call) judge(err error) ([]string, error) {
 	if s.Schedule != "" {
 		list = append(list, cronstep.Oversized(s.Schedule)...)
 		var doubts []string
-		doubts, err = locker.JudgeTick(s.Schedule, c.started, c.run, err)
+		doubts, err = locker.JudgeTick(ctx, locks, s.Schedule, c.started, c.run, err)
 		list = append(list, doubts...)
 	}
 	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {

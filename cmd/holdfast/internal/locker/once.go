@@ -40,7 +40,7 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 		if l.Run, err = l.startOrResume(ctx, start); err != nil {
 			return nil, l.explainStart(err)
 		}
-		for _, text := range l.Flags.runWarnings(l.Run) {
+		for _, text := range l.Flags.runWarnings(ctx, l.Store.Client, l.Run) {
 			l.Out.WarnOnce(text)
 		}
 		return l.Run.Lease, nil

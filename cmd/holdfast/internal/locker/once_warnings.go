@@ -2,6 +2,7 @@ package locker
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -16,14 +17,14 @@ import (
 
 // JudgeTick returns the warnings and the error of "holdfast run --schedule spec" for a start at the
 // given time, which has led to run or to err.
-func JudgeTick(spec string, start time.Time, run *holdfast.Run, err error) (warnings []string, _ error) {
+func JudgeTick(ctx context.Context, locks *holdfast.Client, spec string, start time.Time, run *holdfast.Run, err error) (warnings []string, _ error) {
 	ticks, invalid := schedule.Parse(spec)
 	if invalid != nil {
 		return nil, err
 	}
 	f := &Flags{Schedule: ticks, Tick: ticks.Tick(start), spec: spec, start: start}
 	if err == nil {
-		return f.runWarnings(run), nil
+		return f.runWarnings(ctx, locks, run), nil
 	}
 	err = f.checkSkip(err)
 	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
@@ -40,7 +41,7 @@ func nonEmpty(texts ...string) []string {
 }
 
 // runWarnings says why the job may skip or repeat ticks, although this run has started.
-func (f *Flags) runWarnings(run *holdfast.Run) []string {
+func (f *Flags) runWarnings(ctx context.Context, locks *holdfast.Client, run *holdfast.Run) []string {
 	var disagreement, lateness string
 	if f.Schedule != nil {
 		disagreement = f.Schedule.Disagreement(run.Previous())
@@ -48,7 +49,7 @@ func (f *Flags) runWarnings(run *holdfast.Run) []string {
 	if run.Attempt() == 1 {
 		lateness = f.explainLateness(false, cronZones()...)
 	}
-	return nonEmpty(disagreement, lateness, timeline.MissedBefore(run, f.Tick))
+	return nonEmpty(disagreement, lateness, timeline.MissedBefore(ctx, locks, run, f.Tick))
 }
 
 func isPaused(skip *holdfast.NotDueError) bool { return !skip.Pause.Since.IsZero() }
