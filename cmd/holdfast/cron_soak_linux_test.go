@@ -102,29 +102,3 @@ func documentedCrontab(t *testing.T, replacements map[string]string) string {
 	}
 	return crontab
 }
-
-func TestCronCheckSuggestsNamesOnATerminal(t *testing.T) {
-	t.Parallel()
-	const alike = "@daily echo a\n@daily echo b\n@daily true\n"
-	for _, c := range []struct {
-		flags, crontab, code string
-		suggests             bool
-	}{
-		{"", alike, "0", true},
-		{"--json", alike, "0", false},
-		{"--quiet", alike, "0", false},
-		{"--each", alike, "0", false},
-		{"", "@daily echo a\n@daily true\n", "0", false},
-		{"", alike + "# holdfast: --name c\n@daily echo c\n", "0", false},
-		{"", alike + "@daily\n", "64", false},
-	} {
-		e := newTestEnv(t)
-		e.write("crontab", c.crontab)
-		r := e.command("sh", "-c", "holdfast cron --check "+c.flags+` shop crontab; echo "code $?"`)
-		r.startOnTerminal()
-		e.awaitOutput(r, "code "+c.code)
-		if got := r.out.String(); strings.Contains(got, "the names of 2 jobs differ only by a hash") != c.suggests {
-			t.Errorf("with %+v, the terminal shows %q", c, got)
-		}
-	}
-}

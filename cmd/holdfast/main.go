@@ -17,8 +17,8 @@
 //     COMMAND; -c is not available.
 //   - The arguments of a .bat or .cmd file are quoted for cmd.exe. A line break or a second % is
 //     an error, because quotes do not protect them.
-//   - A job gets Ctrl-Break in place of SIGTERM. Processes that it leaves in the background are
-//     killed when it exits.
+//   - A job gets Ctrl-Break in place of SIGTERM. The run waits for the processes that the job leaves
+//     on its console, and then kills any others.
 package main
 
 import (

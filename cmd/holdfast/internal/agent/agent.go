@@ -34,11 +34,8 @@ type Config struct {
 	// Private means that the agent serves one program, whose exit it watches.
 	Private bool
 
-	// Warnings are about the store, for every caller. MachineWarnings are for ticks and elections.
-	Warnings, MachineWarnings []string
-
-	// Overlooks reports whether a caller whose HOLDFAST_STORE has this value must be refused. It may be nil.
-	Overlooks func(store string) bool
+	// Warnings are about the store, for every caller.
+	Warnings []string
 
 	// IsDescendant reports whether the caller with this pid, which is connected from one local port
 	// to another, descends from the agent's command. It may be nil.

@@ -287,13 +287,12 @@ func TestGrantOfATickOnASlowStoreIsFinalBeforeMaxHold(t *testing.T) {
 
 func TestCallersGetTheWarningsOfRun(t *testing.T) {
 	inBubble(t, func(r *rig) {
-		r.agent.config.MachineWarnings = []string{"each machine"}
 		const late = `{"name": "late", "kind": "once", "schedule": "CRON_TZ=UTC 0 17 * * *"}`
 		for id, c := range []struct{ body, status, warning string }{
 			{mutex, "200", ""},
 			{`{"name": "k "}`, "200", "invisible character"},
 			{`{"name": "password=hunter2"}`, "200", "contain a password"},
-			{`{"name": "e", "kind": "election"}`, "200", "each machine"},
+			{`{"name": "e", "kind": "election"}`, "200", ""},
 			{`{"name": "s", "kind": "once", "schedule": "*/90 * * * *"}`, "200", "once every hour"},
 			{late, "200", "7h after tick"},
 			{late, "409 not_due", "7h after tick"},

@@ -5,6 +5,7 @@ import (
 )
 
 // A helloRequest has the program's own HOLDFAST_STORE, or only its scheme if it may have secrets.
+// Only an older agent, which can start without a store, has a use for it.
 type helloRequest struct {
 	Store string `json:"store"`
 }
@@ -26,16 +27,10 @@ func (a *Agent) features() []string {
 	return list
 }
 
-var errOtherStore = newProblem(http.StatusConflict, "other_store", "this program's HOLDFAST_STORE names a store that its agent "+
-	"does not use, because the agent started without that variable; set it before holdfast agent starts, or run the program without the agent")
-
 func (a *Agent) hello(r *http.Request) (int, any, *problem) {
 	var body helloRequest
 	if p := readBody(r, &body); p != nil {
 		return 0, nil, p
-	}
-	if body.Store != "" && a.config.Overlooks != nil && a.config.Overlooks(body.Store) {
-		return 0, nil, errOtherStore
 	}
 	return http.StatusOK, helloReply{a.config.Version, append([]string{}, a.config.Warnings...), a.features()}, nil
 }

@@ -26,9 +26,6 @@ func (c *call) judge(ctx context.Context, locks *holdfast.Client, err error) ([]
 	if text := cmdline.NameWarning(s.Name); text != "" {
 		list = append(list, text)
 	}
-	if s.Kind == kindOnce || s.Kind == kindElection {
-		list = append(list, c.agent.config.MachineWarnings...)
-	}
 	if s.Schedule != "" {
 		list = append(list, cronstep.Oversized(s.Schedule)...)
 		var doubts []string

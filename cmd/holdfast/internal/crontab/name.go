@@ -62,20 +62,3 @@ func SplitDefaultName(name string) (program, hash string, ok bool) {
 	}
 	return m[1], m[2], true
 }
-
-// Lookalikes counts the jobs whose default name differs from another only by its hash. It leaves out
-// those with --each, which are not listed.
-func (f *File) Lookalikes() (n int) {
-	byProgram := map[string]int{}
-	for _, job := range f.Jobs {
-		if !job.Named && !job.Each {
-			byProgram[job.Name[:strings.LastIndexByte(job.Name, '-')]]++
-		}
-	}
-	for _, jobs := range byProgram {
-		if jobs > 1 {
-			n += jobs
-		}
-	}
-	return n
-}

@@ -162,20 +162,5 @@ func (cmd *command) printJobs() error {
 		}
 		plans = append(plans, plan)
 	}
-	if err := cmp.Or(output.WritePlans(plans, cmd.out.JSON), err); err != nil {
-		return err
-	}
-	cmd.suggestNames(file)
-	return nil
-}
-
-// suggestNames tells a person of --name, unless the file uses it. Default names are no mistake, so a
-// script that checks each deployment gets no advice.
-func (cmd *command) suggestNames(file *crontab.File) {
-	onTerminal := !cmd.out.JSON && cmd.out.ShowsProgress()
-	usesNames := slices.ContainsFunc(file.Jobs, func(job *crontab.Job) bool { return job.Named })
-	if n := file.Lookalikes(); n > 0 && onTerminal && !usesNames {
-		cmd.out.Infof("hint", `the names of %d jobs differ only by a hash; before their first deployment, put "# holdfast: --name NAME" above each line`, n)
-		cmd.out.Infof("hint", "a new name is a new job, so to name a deployed one, follow docs/guides/rename.md")
-	}
+	return cmp.Or(output.WritePlans(plans, cmd.out.JSON), err)
 }

@@ -7,14 +7,16 @@ import (
 	"os"
 	"syscall"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 )
 
 // runAsInit starts the daemon as a child, forwards sigs to it and reaps orphans. A reaper inside the
 // daemon would steal the results of its own children, such as a store's credential plugins.
 func runAsInit(sigs <-chan os.Signal) error {
-	daemon := self(os.Args[1:])
-	daemon.Stdin = os.Stdin
+	args, env := connect.MoveStoreToEnv(os.Args[1:]) // Its password must not reach the process list.
+	daemon := self(args)
+	daemon.Stdin, daemon.Env = os.Stdin, env
 	if err := daemon.Start(); err != nil {
 		return exit.Errorf(exit.NotExecutable, "cannot start the daemon: %w", err)
 	}

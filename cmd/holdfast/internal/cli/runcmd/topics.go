@@ -183,6 +183,9 @@ const environmentTopic = `Environment of COMMAND:
                    separated by spaces. In a script: set -- $HOLDFAST_TOKENS
   HOLDFAST_TICK    With --schedule, the tick, in RFC 3339 and in the schedule's
                    zone, such as 2027-03-01T02:30:00+01:00.
+  HOLDFAST_OUTER_STORE
+                   Keeps a nested command without a store from using the default
+                   one, unless this run uses it too.
   HOLDFAST_HELD    All enclosing locks; see holdfast help nesting.`
 
 const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the

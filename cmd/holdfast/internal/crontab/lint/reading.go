@@ -30,7 +30,7 @@ func (r *reading) find(file *syntax.File) string {
 	if end := int(r.background.Semicolon.Offset()); end > 0 && end+1 < len(r.command) && r.command[end-1] != ' ' && !strings.ContainsRune(" \t)", rune(r.command[end+1])) {
 		return "an & within a word ends the command there; put the word in quotes"
 	}
-	return "& puts work in the background, where the job's lock and outcome do not cover it; remove the &, or end the command with wait"
+	return "& puts work in the background, where its failure does not count; remove the &"
 }
 
 // walk visits a node, which is enclosed if it is within quotes or a substitution.
