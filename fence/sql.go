@@ -87,8 +87,8 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 }
 
 // Schema returns the statement that creates a guard's table, for use in a migration.
-// An empty name selects the default table. On PostgreSQL, the new table is closed to PUBLIC
-// and the roles anon and authenticated, which Supabase and PostgREST give to anybody.
+// An empty name selects the default table. On Supabase, the migration must also revoke the
+// rights of the roles anon and authenticated, as a guard does for a table that it creates.
 func Schema(d Dialect, name string) (string, error) {
 	t, err := table.New(string(d), name)
 	if err != nil {

@@ -28,11 +28,4 @@ func TestNewTableIsClosedToTheRolesThatAnybodyCanUse(t *testing.T) {
 	defer pool.Close()
 	must(pgxfence.New(t.Context(), pool, &pgxfence.Options{Table: "of_pgx"}))
 	equal(t, "the users of pgx's table", users("of_pgx"), "colleague")
-
-	migration := must(fence.Schema(fence.Postgres, "migrated"))
-	must(must(d.Prepare(migration)).Exec()) // Some libraries accept only one statement.
-	equal(t, "the users of the migration's table", users("migrated"), "colleague")
-	must(d.Exec("GRANT SELECT ON migrated TO authenticated"))
-	must(d.Exec(migration))
-	equal(t, "the users after a grant and another migration", users("migrated"), "authenticated colleague")
 }

@@ -43,6 +43,9 @@ type Table struct {
 	Session, Counters, Enlist Statement
 
 	name, probe string
+	// createClosed is like Create, but closes the table to the roles that anybody can use. It may be
+	// empty. Create stays one plain statement, which every migration tool can run and commit.
+	createClosed string
 	// These queries return the text of a problem. They are empty where they do not apply.
 	namesake, defect string
 }
@@ -82,6 +85,7 @@ func New(dialect, name string) (*Table, error) {
 		probe:    load("probe.sql"),
 		defect:   load(dialect + "/defect.sql"),
 	}
+	t.createClosed = load(dialect + "/create_closed.sql")
 	if !qualified {
 		t.namesake = load(dialect + "/namesake.sql")
 	}
@@ -131,7 +135,7 @@ func (t *Table) create(exec func(statement string) error) error {
 		return nil
 	}
 	// In PostgreSQL all but one of several concurrent creations fail, so the probe decides.
-	createErr := exec(t.Create)
+	createErr := exec(cmp.Or(t.createClosed, t.Create))
 	switch err := exec(t.probe); {
 	case err == nil:
 		return nil

@@ -103,6 +103,5 @@ class OldSQLAlchemy(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    with engine.begin() as migration:
-        migration.execute(holdfast.fence_schema(DIALECT))
+    engine.execute(holdfast.fence_schema(DIALECT))
     unittest.main()
