@@ -73,10 +73,12 @@ a tenth of the gap and a minute.
 
 If the tick has succeeded or is running, run skips COMMAND and exits with 0, or
 with --skip-exit. It says so only on a terminal or with --json. If the tick has
-failed, run exits with 73; see holdfast help attempts. It warns, even with
---quiet, if a tick was missed or overtaken, if the start is far from its tick,
-or if the last run had another schedule or program. A tick that shows a clock to
-be wrong makes it exit with 77.
+failed, run exits with 73; see holdfast help attempts. A paused job is skipped
+too, with a message. run warns, even with --quiet, if a tick was missed or
+overtaken, or if the start is far from its tick.
+
+run exits with 77 if the tick has run with another program or schedule, if a
+machine in another zone has just run the job, or if a clock is wrong.
 
 holdfast jobs NAME prints the last runs. --schedule does not work with --every,
 --shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
@@ -120,6 +122,8 @@ less a tenth (at most 1m). One late start thus delays the next, so use
 
 A skipped run exits with 0, or with --skip-exit, and says so only on a terminal
 or with --json. Without --attempts, it does so even if the last run failed.
+A paused job is skipped too. If the last run was of another program, run exits
+with 77.
 holdfast show NAME prints the last runs. --every does not work with --schedule,
 --shared, --write, --limit, --also, --at-least or --fair, or on redlock://.
 
