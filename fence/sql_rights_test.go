@@ -5,7 +5,6 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/pgxfence"
 	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
 )

@@ -237,7 +237,7 @@ var runScenarios = []scenario{
 	{name: "a tick that fails is recorded and uses up its attempts", steps: `
 		a1 tick $k schedule=@yearly attempts=2  => granted _ 1
 		a1 fail                                 => WorkError
-		sh holdfast show --json $k || true      => "outcome":"failed" "details":"WorkError"
+		sh holdfast show --json $k || true      => "outcome":"failed" WorkError"
 		b1 tick $k schedule=@yearly attempts=2  => granted _ 2
 		b1 fail                                 => WorkError
 		a2 tick $k schedule=@yearly attempts=2  => exhausted`},
@@ -278,7 +278,7 @@ var runScenarios = []scenario{
 		a1 once $k every=3600               => granted _ 1
 		a1 fail                             => WorkError
 		b1 once $k every=3600               => not_due
-		sh holdfast show --json $k || true  => "outcome":"failed" "details":"WorkError"`},
+		sh holdfast show --json $k || true  => "outcome":"failed" WorkError"`},
 	{name: "a period with attempts is tried until they are used up", steps: `
 		a1 once $k every=3600 attempts=2  => granted _ 1
 		b1 once $k every=3600 attempts=2

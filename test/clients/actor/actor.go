@@ -38,8 +38,13 @@ import (
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
+// A WorkError ends a block. The record of a run has the name of its type.
+type WorkError struct{}
+
+func (WorkError) Error() string { return "a message that may have secrets" }
+
 var (
-	errWork        = errors.New("WorkError")
+	errWork        = WorkError{}
 	errInterrupted = errors.New("interrupted")
 )
 
