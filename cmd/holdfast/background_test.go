@@ -26,7 +26,6 @@ func TestBackgroundWorkKeepsTheLock(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ words, work string }{
 		"run":             {"run job", "hold up stop &"},
-		"elect":           {"elect job", "hold up stop &"},
 		"nested":          {"run outer -- holdfast run job", "hold up stop &"},
 		"another group":   {"run job", "timeout 1h hold up stop &"},
 		"chain of forks":  {"run job", "(((hold up stop &) &) &) &"},
@@ -45,6 +44,21 @@ func TestBackgroundWorkKeepsTheLock(t *testing.T) {
 			}
 			e.command("holdfast", "show", "job").start().wantExit(exit.NotHeld)
 		})
+	}
+}
+
+func TestLeaderKeepsItsBackgroundWorkOnlyIfItHasSucceeded(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	r := e.command("holdfast", "elect", "job", "--", "sh", "-c", "echo $$ >shell; hold up stop &").start()
+	e.awaitOrphan()
+	r.awaitStderr(waitNotice)
+	e.write("stop", "now")
+	r.wantExit(0)
+
+	e.command("holdfast", "elect", "job", "--", "sh", "-c", "hold child never & hold crash child; exit 4").start().wantExit(4)
+	if alive(e.awaitPID("child")) {
+		t.Error("the child has outlived the leader")
 	}
 }
 

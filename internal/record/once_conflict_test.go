@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -73,6 +74,17 @@ func TestSecondProgramWithOneNameIsRefused(t *testing.T) {
 		time.Sleep(time.Hour)
 		e.wantRun(job(c, holdfast.OnceOptions{Program: "mail"}), true)
 	})
+}
+
+func TestVersionOrGeneratedNumberMakesNoOtherProgram(t *testing.T) {
+	for _, c := range []struct {
+		a, b   string
+		differ bool
+	}{{"python3.11", "python3", false}, {"build1234567.sh", "build7654321.sh", false}, {"job1", "job2", true}, {"php8", "python3", true}} {
+		if got := record.ProgramsDiffer(c.a, c.b); got != c.differ {
+			t.Errorf("ProgramsDiffer(%q, %q) = %v", c.a, c.b, got)
+		}
+	}
 }
 
 func TestSecondProgramIsRefusedWithoutWaitingForTheFirst(t *testing.T) {

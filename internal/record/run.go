@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // MaxRuns is the number of runs that a record has, with the last one.
@@ -73,8 +74,12 @@ func Rank(t, now time.Time) time.Time {
 // mark a job as done.
 func ProgramsDiffer(a, b string) bool {
 	known := func(program string) bool { return program != "" && program != "true" }
-	return known(a) && known(b) && a != b
+	stem := func(program string) string { return varying().ReplaceAllString(program, "$1") }
+	return known(a) && known(b) && a != b && stem(a) != stem(b)
 }
+
+// varying matches an interpreter's version, and the number of a script that a build server has generated.
+var varying = lazyregexp.New(`^(python|node|ruby|perl|php)[\d.]+$|\d{6,}`)
 
 // SinceStart returns the time since the last run started, on the store's clock.
 func (r Record) SinceStart() time.Duration { return r.Age + r.Took }

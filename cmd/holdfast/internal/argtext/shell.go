@@ -17,3 +17,12 @@ func CommandWords(script string) []string {
 	words := plainWords().FindString(shellPreamble().ReplaceAllString(script, ""))
 	return strings.Fields(strings.TrimSuffix(words, ";"))
 }
+
+// IsWrapper reports whether the named program only runs a command among its arguments.
+func IsWrapper(program string) bool {
+	switch program {
+	case "chronic", "env", "flock", "ionice", "nice", "nohup", "setsid", "stdbuf", "sudo", "time", "timeout":
+		return true
+	}
+	return false
+}

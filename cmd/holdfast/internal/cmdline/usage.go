@@ -162,7 +162,7 @@ func unsupportedFlockFlag(flag string) string {
 	case "-u", "--unlock":
 		return "; use holdfast unlock NAME to revoke a lock"
 	case "-o", "--close":
-		return ": the lock is always released when the command exits; remove it"
+		return ": the run waits for its background processes; remove it, and start a daemon with setsid"
 	case "-F", "--no-fork":
 		return ": holdfast must keep running to renew the lock; remove it"
 	case "--verbose":

@@ -264,3 +264,17 @@ func TestManualRunIsRefusedOnlyForTheEditedLine(t *testing.T) {
 		f.must(f.newReplica().CheckManual(f.Context(), file, file[0]))
 	})
 }
+
+func TestAddingOrRemovingAWrapperIsAnEdit(t *testing.T) {
+	const wrapped = "* * * * * timeout 1s ./ok\n"
+	for before, after := range map[string]string{original: wrapped, wrapped: original} {
+		inStep(t, func(f *fleet) {
+			f.mustDeploy(before)
+			f.remedies(f.tryReload(f.mustDeploy(before), after))
+		})
+	}
+	inStep(t, func(f *fleet) {
+		f.mustDeploy(original)
+		f.must(f.tryReload(f.mustDeploy(original), "@daily timeout 1s ./other\n"))
+	})
+}

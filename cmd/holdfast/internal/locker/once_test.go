@@ -236,27 +236,28 @@ func TestRunAfterMissedTicksWarns(t *testing.T) {
 	})
 }
 
-// Cron starts the job at 01:00 and 02:00 in Tokyo, which both follow the second tick in UTC.
+// Cron starts the job at 01:00 and 02:00 in its zone, which both follow the second tick in the machine's.
 func TestStartThatAnotherZoneMakesADuplicateIsRefused(t *testing.T) {
-	t.Setenv("CRON_TZ", "Asia/Tokyo")
+	zone, firstStart := "Asia/Tokyo", 16*time.Hour
+	if _, offset := time.Now().Zone(); offset > 5*3600 { // The two zones must be hours apart.
+		zone, firstStart = "UTC", time.Hour
+	}
+	t.Setenv("CRON_TZ", zone)
 	synctest.Test(t, func(t *testing.T) {
 		const flag = "--schedule=0 1,2 * * *"
-		local := time.Local
-		time.Local = time.UTC
-		defer func() { time.Local = local }()
 		server := memstore.NewServer()
 		start := func() error {
 			l, _ := newParsedLocker(t, server.Store(), flag)
 			_, err := l.Acquire(t.Context())
 			return err
 		}
-		time.Sleep(16 * time.Hour)
+		time.Sleep(firstStart)
 		endRun(t, startRun(t, server.Store(), flag), holdfast.RunSucceeded)
 		if err := start(); exit.Code(err) != 0 {
 			t.Errorf("another machine's start at the same time: %v", err)
 		}
 		time.Sleep(time.Hour)
-		if err := start(); exit.Code(err) != exit.Refused || !strings.Contains(err.Error(), "punctual in Asia/Tokyo") {
+		if err := start(); exit.Code(err) != exit.Refused || !strings.Contains(err.Error(), "punctual in "+zone) {
 			t.Errorf("the next start: exit code %d with %v", exit.Code(err), err)
 		}
 	})

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
@@ -14,10 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-var (
-	interpreter = lazyregexp.New(`^((ba|da|a|k|z)?sh|python|node|ruby|perl|php)[\d.]*$`)
-	wrappers    = strings.Fields("chronic env flock ionice nice nohup setsid stdbuf sudo time timeout")
-)
+var interpreter = lazyregexp.New(`^((ba|da|a|k|z)?sh|python|node|ruby|perl|php)[\d.]*$`)
 
 // ProgramName returns the name of the program or script that argv runs. It uses only the names of
 // files, because even a hash of the arguments would let a reader of the store guess a secret.
@@ -38,7 +34,7 @@ func innerCommand(name string, args []string) []string {
 		switch {
 		case name == "holdfast" && arg == "--":
 			return args[i+1:]
-		case slices.Contains(wrappers, name) && isProgram(arg):
+		case argtext.IsWrapper(name) && isProgram(arg):
 			return args[i:]
 		case !interpreter().MatchString(name) || strings.HasPrefix(arg, "-"):
 		case isShell(name) && i > 0 && strings.HasSuffix(args[i-1], "c"):

@@ -11,12 +11,15 @@ import (
 
 // Background finds a process that has outlived the command and is not a daemon. It lists the
 // machine's processes only if the watchdog has children and its last result is gone.
-func (c *Child) Background() (_ Process, found bool) {
+// It ignores the processes of the program except, which may be "".
+func (c *Child) Background(except string) (_ Process, found bool) {
 	if c.childless.Load() {
 		return Process{}, false
 	}
-	if t := c.ownProcesses(); !t.Contains(c.background) {
-		if c.background, found = t.Any(); !found {
+	t := c.ownProcesses()
+	ignored := except != "" && tree.Name(c.background) == except
+	if ignored || !t.Contains(c.background) {
+		if c.background, found = t.AnyBut(except); !found {
 			return Process{}, false
 		}
 	}

@@ -12,8 +12,9 @@ import (
 const attachTime = time.Second / 2
 
 // Background finds a process that has outlived the command and is not a daemon. The console
-// takes the place of the session, so a daemon is a process that does not share it.
-func (c *Child) Background() (_ Process, found bool) {
+// takes the place of the session, so a daemon is a process that does not share it. Programs
+// have no names here, so none is ignored.
+func (c *Child) Background(string) (_ Process, found bool) {
 	if c.Gone(All) {
 		return Process{}, false
 	}

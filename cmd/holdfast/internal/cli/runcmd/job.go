@@ -37,6 +37,7 @@ type job struct {
 	once     *holdfast.Run    // nil without --schedule and --every
 
 	finishesOnStop bool
+	leads          bool // the lock is that of an election
 
 	child      *proc.Child
 	lender     *nesting.Lender

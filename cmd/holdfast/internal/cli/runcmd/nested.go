@@ -104,13 +104,25 @@ func (r *runner) pollTurns(ctx context.Context, turns *nesting.Turns) error {
 		if busy.PID != holder || holderSince.IsZero() {
 			holder, holderSince = busy.PID, time.Now()
 		}
-		if time.Since(holderSince) >= stuckAfter && !warned && inPipeline() {
-			warned = true
-			r.Out.Warnf("still waiting, because %v; if the two share a pipeline, put one run around it", busy)
+		if time.Since(holderSince) >= stuckAfter && !warned {
+			warned = r.warnIfStuck(busy)
 		}
 		backoff.Sleep(ctx, pollDelayAfter(waited))
 	}
 	return ctx.Err()
+}
+
+// warnIfStuck reports whether it has found a reason why the turn may never come.
+func (r *runner) warnIfStuck(busy *nesting.BusyError) bool {
+	switch {
+	case busy.Leftover:
+		r.Out.Warnf("still waiting, because %v; start a helper outside the nested run", busy)
+	case inPipeline():
+		r.Out.Warnf("still waiting, because %v; if the two share a pipeline, put one run around it", busy)
+	default:
+		return false
+	}
+	return true
 }
 
 // inPipeline reports whether another run could be waiting for this one to read or to write.

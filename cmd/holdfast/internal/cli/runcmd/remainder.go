@@ -16,6 +16,10 @@ const (
 	maxPollDelay  = 250 * time.Millisecond
 	announceAfter = time.Second
 	maxTermDelay  = 2 * time.Second
+
+	// maxSleepWait limits the wait for processes that only sleep. A script that kills its own timer or
+	// heartbeat leaves one behind, which may last for hours and can start no work.
+	maxSleepWait = 10 * time.Second
 )
 
 // remainder is what keeps a job running after its command has exited: its other processes
@@ -71,11 +75,12 @@ func (j *job) pollRemainder() (over bool) {
 	return true
 }
 
-// isEnding reports whether a signal has ended the job. If the command has succeeded, the signal
-// may have been a reload, and its work in the background must go on.
+// isEnding reports whether a signal or a leader's failure has ended the job. If the command
+// has succeeded, the signal may have been a reload, and its work in the background must go on.
 func (j *job) isEnding() bool {
 	toldToStop := j.stopSignal != nil && !j.finishesOnStop
-	return toldToStop || j.rest.signaled && j.code != 0
+	mustNotLinger := j.rest.signaled || j.leads // A crashed leader's children would prevent the failover.
+	return toldToStop || mustNotLinger && j.code != 0
 }
 
 // wasCutShort reports whether a signal has ended the remainder, whose exit codes are unknown.
@@ -91,7 +96,11 @@ func (j *job) wasCutShort() bool {
 
 // awaitRemainder is pollRemainder for a job that may take its time.
 func (j *job) awaitRemainder() (over bool) {
-	p, found := j.child.Background()
+	var idle string
+	if time.Since(j.rest.since) >= maxSleepWait {
+		idle = "sleep"
+	}
+	p, found := j.child.Background(idle)
 	if !found {
 		borrowers := j.lender.Borrowers()
 		if len(borrowers) == 0 {
@@ -120,7 +129,7 @@ func describeWait(name string, p proc.Process, couldBeDaemon bool) string {
 	return text
 }
 
-// endRemainder is pollRemainder after a signal.
+// endRemainder is pollRemainder for a job that is ending.
 //
 // A shell often dies of a signal before its children do. They get the grace period to
 // exit. SIGTERM is delayed, so that it does not cut short the handling of that signal.

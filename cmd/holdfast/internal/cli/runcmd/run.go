@@ -121,7 +121,7 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 // runCommand runs the command under the leases and reports the result.
 func (r *runner) runCommand(g locker.Grant) error {
 	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn", once: r.Run}
-	j.finishesOnStop = r.Flags.FinishesOnStop
+	j.finishesOnStop, j.leads = r.Flags.FinishesOnStop, r.Flags.Elect
 	var own []nesting.Lock
 	var fingerprints []string
 	for _, l := range g.Leases {

@@ -141,7 +141,8 @@ program such as an editor, a shell or psql; these handle Ctrl-C themselves.
 If COMMAND leaves processes in the background, run holds the lock until they
 end, and says so after a second. Their exit codes do not count. Signals, a lost
 lock and --max-hold stop them like COMMAND, and run then exits with 128+n or 76.
-Run does not wait for a daemon, which has its own session: setsid ./server &
+Run waits at most ten seconds for a lone sleep, as a killed timer leaves it.
+It does not wait for a daemon, which has its own session: setsid ./server &
 On Windows, a daemon is a process without run's console, and is killed.
 
 Signals go to the process group of COMMAND, or with --no-group-signals to
@@ -198,7 +199,8 @@ lock lasts until all such runs end.
 
 Parallel nested runs of one NAME take turns, in no particular order and within
 --wait or --no-wait. Those with --shared run together. Two in one pipeline can
-wait for each other forever, so put one run around the pipeline.
+wait for each other forever, so put one run around the pipeline. A turn lasts
+until the command's background processes have ended too.
 
 The outer run cannot wait on Windows, or for a run outside its job, as in a
 container that was given HOLDFAST_HELD. Such an inner run checks the store four
@@ -237,9 +239,11 @@ SIGKILL, as in holdfast run. A second later elect campaigns again, and it starts
 COMMAND anew when it is elected. holdfast unlock NAME has the same effect, so it
 passes the lead to a waiting candidate.
 
-When COMMAND exits by itself, elect resigns and exits with its code. Signals go
-to COMMAND; one that arrives during a campaign ends elect. After SIGTERM, SIGINT
-or SIGQUIT, elect does not campaign again.
+When COMMAND exits by itself, elect resigns and exits with its code. It first
+waits for any background processes, or stops them if COMMAND has failed.
+
+Signals go to COMMAND; one that arrives during a campaign ends elect. After
+SIGTERM, SIGINT or SIGQUIT, elect does not campaign again.
 
 Without --wait, the store must be reachable at the start, and elect then
 outlasts any outage. With --wait, elect also waits for a store that is still

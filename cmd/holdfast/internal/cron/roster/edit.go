@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -79,30 +80,60 @@ func (s *survey) program(name string) string {
 	return ""
 }
 
-// dropped returns the jobs with a default name that r has and the file lacks, by their program.
-func (s *survey) dropped(r record.Replica, file []*crontab.Job) map[string][]string {
+// dropped returns the jobs with a default name that r has and the file lacks.
+func (s *survey) dropped(r record.Replica, file []*crontab.Job) []string {
 	lacking := maps.Clone(s.states)
 	for _, job := range file {
 		delete(lacking, job.Name)
 	}
-	byProgram := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(lacking)) {
-		if program := s.program(name); program != "" && s.has(r, name) {
-			byProgram[program] = append(byProgram[program], name)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(lacking)), func(name string) bool {
+		return s.program(name) == "" || !s.has(r, name)
+	})
+}
+
+// An index finds the dropped jobs that a line may be an edit of.
+type index struct {
+	byProgram  map[string][]string
+	bySchedule map[string][]string
+	wrapped    map[string][]string // like bySchedule, but only those whose name hides their program
+}
+
+func (s *survey) newIndex(dropped []string) index {
+	x := index{map[string][]string{}, map[string][]string{}, map[string][]string{}}
+	for _, name := range dropped {
+		program, schedule := s.program(name), s.states[name].Schedule
+		x.byProgram[program] = append(x.byProgram[program], name)
+		x.bySchedule[schedule] = append(x.bySchedule[schedule], name)
+		if hidesProgram(program) {
+			x.wrapped[schedule] = append(x.wrapped[schedule], name)
 		}
 	}
-	return byProgram
+	return x
 }
+
+// candidates returns the jobs of the same program. If a wrapper such as timeout was added or
+// removed, only the schedule shows the old job.
+func (x index) candidates(program, schedule string) []string {
+	switch {
+	case program == "":
+		return nil
+	case hidesProgram(program):
+		return slices.Concat(x.byProgram[program], x.bySchedule[schedule])
+	}
+	return slices.Concat(x.byProgram[program], x.wrapped[schedule])
+}
+
+func hidesProgram(program string) bool { return argtext.IsWrapper(program) || program == "holdfast" }
 
 // edits pairs each added job that r lacks with the dropped job of r that resembles it most.
 func (s *survey) edits(r record.Replica, file, added []*crontab.Job) (all []Edit) {
-	dropped := s.dropped(r, file)
+	dropped := s.newIndex(s.dropped(r, file))
 	for _, job := range added {
-		candidates := dropped[s.program(job.Name)]
+		schedule := job.Schedule.String()
+		candidates := dropped.candidates(s.program(job.Name), schedule)
 		if len(candidates) == 0 || s.has(r, job.Name) {
 			continue
 		}
-		schedule := job.Schedule.String()
 		distanceTo := func(name string) int { return distance(job.Line, schedule, s.states[name]) }
 		old := slices.MinFunc(candidates, func(a, b string) int { return cmp.Compare(distanceTo(a), distanceTo(b)) })
 		all = append(all, Edit{Job: job, Old: old, group: s.group, host: r.Host, schedule: s.states[old].Schedule, distance: distanceTo(old)})

@@ -80,6 +80,15 @@ func (t Tree) Any() (pid int, found bool) {
 	return t.find(func(process) bool { return true })
 }
 
+// AnyBut finds one of the processes that runs another program than the named one, if any.
+func (t Tree) AnyBut(name string) (pid int, found bool) {
+	pid, found = t.Any()
+	if name == "" || Name(pid) != name {
+		return pid, found
+	}
+	return t.find(func(p process) bool { return p.name != name })
+}
+
 func (t Tree) find(match func(process) bool) (pid int, found bool) {
 	// One scan can miss a process whose parent exits meanwhile.
 	for range 2 {
