@@ -128,9 +128,11 @@ func resumeGroups(t *testing.T, c *holdfast.Client, f fixture) {
 		if name == stoppedGroup {
 			continue
 		}
+		// A sign of life that is further ahead would not count.
+		ahead := time.Since(f.Replicas[name][0].Seen) + record.MaxSilence*3/4
 		must(t, s.UpdateGroup(t.Context(), name, func(g *record.GroupState, _ time.Time) bool {
 			for i, r := range g.Replicas {
-				g.Replicas[i].Seen = r.Seen.Add(shift)
+				g.Replicas[i].Seen = r.Seen.Add(ahead)
 			}
 			return true
 		}))

@@ -85,7 +85,7 @@ func New(dialect, name string) (*Table, error) {
 		probe:    load("probe.sql"),
 		defect:   load(dialect + "/defect.sql"),
 	}
-	t.createClosed = load(dialect + "/create_closed.sql")
+	t.createClosed = load(dialect + "_closed.sql")
 	if !qualified {
 		t.namesake = load(dialect + "/namesake.sql")
 	}
