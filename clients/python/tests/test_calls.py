@@ -177,5 +177,6 @@ class RelativePaths(unittest.TestCase):
             for folder in (a, b):
                 os.chdir(folder)
                 advice = f"start the URL with sqlite:/.*/{os.path.basename(folder)}/"
-                with holdfast.connect("sqlite:locks") as locks, self.assertRaisesRegex(holdfast.Error, advice):
+                refused = self.assertRaisesRegex(holdfast.Error, advice)
+                with holdfast.connect("sqlite:locks") as locks, refused:
                     locks.lock("k").acquire()
