@@ -107,6 +107,7 @@ func TestRunWaitsForBusyStore(t *testing.T) {
 	start := func(line string) *process {
 		return e.command("env", append([]string{"HOLDFAST_STORE=sqlite:" + dir}, strings.Fields(line)...)...).start()
 	}
+	start("holdfast latch set j 0").wantExit(0)
 	releasing := start("holdfast run --no-wait releasing -- hold up stop")
 	e.awaitFile("up")
 	stop := testutil.ImitateSQLiteWriters(t, dir)
