@@ -102,7 +102,9 @@ func TestServerThatRequiresSASL(t *testing.T) {
 		}}).URL(t)
 	}
 	url := serverWith("sasl")
-	wantError(t, openStore(t, withUser(url, "app:secret")).Ping(t.Context()), holdfast.ErrRefused, "add digest to its enforce.auth.schemes")
+	for range 30 { // The first requests of a connection race for the refusal.
+		wantError(t, openStore(t, withUser(url, "app:secret")).Ping(t.Context()), holdfast.ErrRefused, "add digest to its enforce.auth.schemes")
+	}
 	url = serverWith("sasl,digest")
 	wantError(t, openStore(t, url).Ping(t.Context()), holdfast.ErrRefused, "give a user and a password")
 	s, r := openStore(t, withUser(url, "app:secret")), request("k")

@@ -144,19 +144,14 @@ func (d *Dialer) connectError(n int, server hosts.Server, err error, neverConnec
 func (d *Dialer) join(server hosts.Server, resume session, limit time.Duration) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(d.Tasks.Context(), limit)
 	defer cancel()
-	c, err := d.dial(ctx, server, resume)
-	if err == nil {
-		defer context.AfterFunc(ctx, func() { c.Fail(ctx.Err()) })()
-		if err = d.login(c); err == nil {
-			return c, nil
-		}
-		defer c.Fail(err)
-		if refusal := c.Classify(err); errors.Is(refusal, driver.ErrRefused) {
-			if resume.id == 0 && c.Alive() {
-				c.Close()
-			}
-			return nil, refusal
-		}
+	c, err := d.enter(ctx, server, resume, func(c *Conn) error { return c.probe(c.Barrier) })
+	if hungUp := err == zk.ErrConnectionClosed || err == zk.ErrNoServer; hungUp && resume.id == 0 {
+		// A server that refuses the client tells only the first request, and hangs up. The probe's
+		// other requests can then cost that reply.
+		c, err = d.enter(ctx, server, resume, (*Conn).Barrier)
+	}
+	if err == nil || errors.Is(err, driver.ErrRefused) {
+		return c, err
 	}
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("%w within %v", errNoReply, limit.Round(time.Millisecond))
@@ -170,16 +165,36 @@ func (d *Dialer) join(server hosts.Server, resume session, limit time.Duration) 
 	return nil, err
 }
 
+// enter dials and logs in.
+func (d *Dialer) enter(ctx context.Context, server hosts.Server, resume session, barrier func(*Conn) error) (*Conn, error) {
+	c, err := d.dial(ctx, server, resume)
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { c.Fail(ctx.Err()) })()
+	if err = d.login(c, barrier); err == nil {
+		return c, nil
+	}
+	defer c.Fail(err)
+	if refusal := c.Classify(err); errors.Is(refusal, driver.ErrRefused) {
+		if resume.id == 0 && c.Alive() {
+			c.Close()
+		}
+		return nil, refusal
+	}
+	return nil, err
+}
+
 // login authenticates and commits a barrier. That proves that the handshake reached the
 // current leader, and makes the writes of earlier connections visible. ZooKeeper accepts
 // any password, so only the barrier's ACL check can detect a wrong one.
-func (d *Dialer) login(c *Conn) (err error) {
+func (d *Dialer) login(c *Conn, barrier func(*Conn) error) (err error) {
 	if d.Password == nil {
-		return c.probe(c.Barrier)
+		return barrier(c)
 	}
 	for _, password := range d.Password.Candidates() {
 		if err = c.AddAuth("digest", []byte(d.User+":"+password)); err == nil {
-			err = c.probe(c.Barrier)
+			err = barrier(c)
 		}
 		if err == nil {
 			d.Password.Accepted(password)
