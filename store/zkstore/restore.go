@@ -78,7 +78,8 @@ func (c *conn) deleteFormerNodes(e *entry, nodes []string) error {
 		return nil
 	}
 	current := func(node string) bool {
-		return node == e.ticket.node || node == e.ticket.twin || e.ticket.isPermit() && unnumbered(node) == unnumbered(e.ticket.node)
+		samePermits := e.ticket.isPermit() && unnumbered(node) == unnumbered(e.ticket.node)
+		return node == e.ticket.node || node == e.ticket.twin || samePermits
 	}
 	for _, node := range slices.DeleteFunc(nodes, current) {
 		if _, err := c.Write(e.dir, &zk.DeleteRequest{Path: e.dir + "/" + node, Version: -1}); ignore(err, zk.ErrNoNode) != nil {

@@ -80,7 +80,8 @@ func (l *Lender) isOver(t *turn) bool {
 			return false
 		}
 	}
-	if t.exited = t.exited || !l.job.Contains(t.pid); !t.exited {
+	t.exited = t.exited || !l.job.Contains(t.pid)
+	if !t.exited {
 		return false
 	}
 	var found bool

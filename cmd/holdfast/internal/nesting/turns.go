@@ -70,7 +70,8 @@ func (t *Turns) Take(ctx context.Context, client *holdfast.Client) error {
 		if err := c.ask(ctx, t.shared); err != nil {
 			return err
 		}
-		if t.pending = t.pending[1:]; c.conn != nil {
+		t.pending = t.pending[1:]
+		if c.conn != nil {
 			t.taken = append(t.taken, c)
 		}
 	}

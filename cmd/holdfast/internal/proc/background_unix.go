@@ -19,7 +19,8 @@ func (c *Child) Background(except string) (_ Process, found bool) {
 	t := c.ownProcesses()
 	ignored := except != "" && tree.Name(c.background) == except
 	if ignored || !t.Contains(c.background) {
-		if c.background, found = t.AnyBut(except); !found {
+		c.background, found = t.AnyBut(except)
+		if !found {
 			return Process{}, false
 		}
 	}

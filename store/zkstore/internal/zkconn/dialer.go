@@ -145,7 +145,8 @@ func (d *Dialer) join(server hosts.Server, resume session, limit time.Duration) 
 	ctx, cancel := context.WithTimeout(d.Tasks.Context(), limit)
 	defer cancel()
 	c, err := d.enter(ctx, server, resume, func(c *Conn) error { return c.probe(c.Barrier) })
-	if hungUp := err == zk.ErrConnectionClosed || err == zk.ErrNoServer; hungUp && resume.id == 0 {
+	hungUp := err == zk.ErrConnectionClosed || err == zk.ErrNoServer
+	if hungUp && resume.id == 0 {
 		// A server that refuses the client tells only the first request, and hangs up. The probe's
 		// other requests can then cost that reply.
 		c, err = d.enter(ctx, server, resume, (*Conn).Barrier)

@@ -67,7 +67,8 @@ func (r *reloader) reload(ctx context.Context, v version) {
 
 func (r *reloader) finish(ctx context.Context, verdict error) {
 	r.cancel()
-	if r.verdict = nil; verdict != nil {
+	r.verdict = nil
+	if verdict != nil {
 		r.refuse(r.printEdits(verdict))
 		return
 	}

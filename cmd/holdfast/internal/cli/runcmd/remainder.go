@@ -80,7 +80,7 @@ func (j *job) pollRemainder() (over bool) {
 func (j *job) isEnding() bool {
 	toldToStop := j.stopSignal != nil && !j.finishesOnStop
 	mustNotLinger := j.rest.signaled || j.leads // A crashed leader's children would prevent the failover.
-	return toldToStop || mustNotLinger && j.code != 0
+	return toldToStop || (mustNotLinger && j.code != 0)
 }
 
 // wasCutShort reports whether a signal has ended the remainder, whose exit codes are unknown.

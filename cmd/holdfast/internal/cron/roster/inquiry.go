@@ -67,7 +67,8 @@ func (m *Member) newInquiry() *inquiry {
 // added returns the shared jobs without a name that this replica does not have yet.
 func (q *inquiry) added(file []*crontab.Job) []*crontab.Job {
 	return slices.DeleteFunc(slices.Clone(file), func(job *crontab.Job) bool {
-		return job.Named || job.Each || q.inUse != nil && q.inUse.byName[job.Name] != nil
+		loaded := q.inUse != nil && q.inUse.byName[job.Name] != nil
+		return job.Named || job.Each || loaded
 	})
 }
 
@@ -128,7 +129,8 @@ func (q *inquiry) survey(ctx context.Context, digest string) (_ *survey, replica
 		if q.sightings[keyOf(r)] == nil {
 			q.sightings[keyOf(r)] = &sighting{at: time.Now(), seen: r.Seen}
 		}
-		if s.others = append(s.others, r); !r.Loading {
+		s.others = append(s.others, r)
+		if !r.Loading {
 			registered = append(registered, r.Crontab)
 		}
 		mustList = mustList || !slices.Contains(q.listedFor, r.Crontab)
