@@ -82,6 +82,13 @@ func (c *Client) newCallerFinder() *callerFinder {
 	return &callerFinder{c, time.Now().Add(c.opts.Timeout), map[string][]deadlock.Call{}}
 }
 
+// addOwnCalls spares a request, and also knows the calls that have no room in the client's record.
+func (f *callerFinder) addOwnCalls() {
+	if c := f.client; c.opts.Agent.hasCalls() {
+		f.calls[c.id[:8]] = c.agentCalls()
+	}
+}
+
 // callsOf returns the calls of a client, oldest first, if it serves several processes.
 func (f *callerFinder) callsOf(ctx context.Context, owner, program string) []deadlock.Call {
 	if !strings.HasSuffix(program, agentSuffix) {

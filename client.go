@@ -25,6 +25,8 @@ type Client struct {
 	profile driver.Profile
 	id      string
 	opts    Options // with defaults applied
+
+	loggedDeadlocks deadlock.Repeats
 }
 
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid

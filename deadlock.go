@@ -3,6 +3,8 @@ package holdfast
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +18,8 @@ type DeadlockPolicy uint8
 
 // The values of Options.Deadlocks.
 const (
-	// ReportDeadlocks sends a Deadlocked event. The calls continue to wait.
+	// ReportDeadlocks sends a Deadlocked event for each call, and the calls continue to wait. A
+	// client without an Observer or Monitors logs the cycle as a warning of [slog.Default].
 	ReportDeadlocks DeadlockPolicy = iota
 
 	// BreakDeadlocks also lets the client's calls fail with [ErrDeadlock]. Exactly one member
@@ -59,7 +62,7 @@ func (d Deadlock) String() string {
 	for _, m := range d.Members {
 		parts = append(parts, fmt.Sprintf("pid %d on %q holds %q and waits for %q", m.PID, m.Host, m.Holds, m.WaitsFor))
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(slices.Compact(parts), ", ") // One process may hold several permits.
 }
 
 // Deadlocks returns the cycles of waiting calls among all clients of the store. Options.Timeout
@@ -84,8 +87,9 @@ func (d Deadlock) String() string {
 //   - A cycle through a latch, another store, another library, or a client with [IgnoreDeadlocks].
 //   - A holder that keeps retrying with TryLock, or with a timeout shorter than the time to a report.
 //   - A call for permits that waits only because an earlier call needs more.
-//   - A cycle through a call that is not among its client's 100 oldest nested waits, or that does
-//     not fit into their record of 32 KB.
+//   - Some cycles through a client with over 50 different nested waits, because its record has
+//     room for 100 waits and 32 KB. Calls that want the same, and hold permits of the same
+//     semaphores, count as one.
 //
 // Nothing is sent for a call that holds no other lock. While a client has a recorded wait, it
 // sends a few requests every five seconds. If the store refuses the record, locking is unaffected
@@ -129,9 +133,20 @@ func (c *Client) setUpDeadlocks(info driver.ClientInfo) {
 }
 
 // reportDeadlock implements deadlock.Config.Report.
-func (c *Client) reportDeadlock(ctx context.Context, key engine.Key, waited time.Duration, cycle deadlock.Cycle) error {
-	err := deadlockError{new(c.newCallerFinder().withDeadlockedCallers(context.WithoutCancel(ctx), newDeadlock(cycle)))}
-	c.emit(ctx, Event{Kind: Deadlocked, Name: key.Name, LockKind: key.Kind.String(), Waited: waited, Deadlock: err.cycle, Err: err})
+func (c *Client) reportDeadlock(cycle deadlock.Cycle, calls []engine.LongWait) error {
+	values := calls[0].Values
+	callers := c.newCallerFinder()
+	callers.addOwnCalls()
+	err := deadlockError{new(callers.withDeadlockedCallers(context.WithoutCancel(values), newDeadlock(cycle)))}
+	for _, w := range calls {
+		c.emit(w.Values, Event{
+			Kind: Deadlocked, Name: w.Key.Name, LockKind: w.Key.Kind.String(), Waited: time.Since(w.Since), Deadlock: err.cycle, Err: err,
+		})
+	}
+	unheard := !c.observed() && c.opts.Deadlocks == ReportDeadlocks
+	if unheard && c.loggedDeadlocks.IsNew(err.Error()) {
+		slog.WarnContext(values, "holdfast: "+err.Error()+"; acquire the locks or permits in one call, or set BreakDeadlocks")
+	}
 	return err
 }
 

@@ -63,7 +63,7 @@ const (
 	StoodBack                             // this client delays its requests so that others get a turn
 	SubscriptionUp                        // notifications from the store work again
 	SubscriptionDown                      // notifications from the store failed; waiters poll
-	Deadlocked                            // a waiting call is a member of a deadlock
+	Deadlocked                            // a waiting call is in a deadlock
 	Requested                             // for monitors only: a call began; one Acquired or Waited follows
 	StandingBy                            // a call of a Once has begun to wait for another client's attempt
 	StayingOut                            // the store lost a lock that this client waited for; Err is a HeldError with Erased

@@ -23,7 +23,11 @@ paths:
             schema: { $ref: "#/components/schemas/Spec" }
       responses:
         "200": { $ref: "#/components/responses/Grant" }
-        "202": { description: Repeat the request within 3 s. The call keeps its place. }
+        "202":
+          description: Repeat the request within 3 s. The call keeps its place. The reply has a body only if the call is in a deadlock.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Warnings" }
         default: { $ref: "#/components/responses/Problem" }
     delete:
       operationId: release
@@ -245,6 +249,11 @@ components:
         name: { type: string, description: The name of an adopted lock }
         detachable: { type: boolean, description: "It is a mutex, and the store can detach locks. Renewals leave this out." }
         warnings: { type: array, items: { type: string }, description: Likely mistakes. Show each text once. }
+    Warnings:
+      type: object
+      required: [warnings]
+      properties:
+        warnings: { type: array, items: { type: string }, description: Show each text once. }
     Report:
       type: object
       description: How the lease has ended. Only ticks and periods record an outcome.
@@ -326,7 +335,7 @@ components:
       properties:
         id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
-        body: { type: object, description: "A Grant, a Detached or a Problem. A release has warnings here if its outcome was not recorded." }
+        body: { type: object, description: "A Grant, a Detached or a Problem. It is a Warnings for an acquisition that waits in a deadlock, and for a release whose outcome was not recorded." }
     Stream:
       type: object
       additionalProperties: false

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/engine"
 )
 
 // The time between the checks of a call doubles from the first limit to the second.
@@ -16,6 +17,9 @@ const (
 // minPause limits the writes of a client whose waits keep beginning and ending.
 const minPause = 200 * time.Millisecond
 
+// pausePerCall lengthens that pause, because each round looks at the holds of all calls.
+const pausePerCall = 50 * time.Microsecond
+
 // closeTimeout is how long Close waits for the removal of the client's waits.
 const closeTimeout = time.Second
 
@@ -25,9 +29,10 @@ func (d *Detector) run(ctx context.Context) {
 	p := &publisher{detector: d, written: map[string]written{}}
 	var lastCall time.Time
 	for ctx.Err() == nil {
-		calls := d.oldestCalls()
-		due := takeDue(calls)
-		waits, err := p.publish(ctx, calls)
+		calls := d.waitingCalls()
+		entries := d.selectCalls(calls)
+		due := takeDue(entries)
+		waits, err := p.publish(ctx, entries)
 		if err == nil && d.check(ctx, due, waits) {
 			continue // other members wait for what the check has found
 		}
@@ -36,31 +41,31 @@ func (d *Detector) run(ctx context.Context) {
 		} else if (err == nil || time.Since(lastCall) > staleAfter) && d.stopIfIdle() {
 			return
 		}
-		d.pause(ctx, calls)
+		backoff.Sleep(ctx, minPause+time.Duration(len(calls))*pausePerCall)
+		d.awaitWork(ctx, entries)
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
 	p.publish(ctx, nil)
 }
 
-// takeDue returns the calls that are due for a check, and schedules their next one.
-func takeDue(calls []*call) (due []*call) {
+// takeDue returns the entries that are due for a check, and schedules their next one.
+func takeDue(entries []*entry) (due []*entry) {
 	now := time.Now()
-	for _, c := range calls {
-		if !c.due.After(now) {
-			c.interval = min(max(2*c.interval, minInterval), maxInterval)
-			c.due, due = now.Add(c.interval), append(due, c)
+	for _, e := range entries {
+		if !e.due.After(now) {
+			e.interval = min(max(2*e.interval, minInterval), maxInterval)
+			e.due, due = now.Add(e.interval), append(due, e)
 		}
 	}
 	return due
 }
 
-// pause waits until a call is due, begins or ends.
-func (d *Detector) pause(ctx context.Context, calls []*call) {
-	backoff.Sleep(ctx, minPause)
+// awaitWork returns when an entry is due, or a call begins or ends.
+func (d *Detector) awaitWork(ctx context.Context, entries []*entry) {
 	next := maxInterval
-	for _, c := range calls {
-		next = min(next, time.Until(c.due))
+	for _, e := range entries {
+		next = min(next, time.Until(e.due))
 	}
 	if next <= 0 {
 		return
@@ -74,47 +79,61 @@ func (d *Detector) pause(ctx context.Context, calls []*call) {
 	}
 }
 
-// check looks for cycles through the calls, whose stored forms are in waits. It reports whether
+// check looks for cycles through the entries, whose stored forms are in waits. It reports whether
 // any of them must be written again.
-func (d *Detector) check(ctx context.Context, calls []*call, waits map[*call]*Wait) (changed bool) {
+func (d *Detector) check(ctx context.Context, entries []*entry, waits map[*entry]*Wait) (changed bool) {
 	g := d.store.newGraph()
-	for _, c := range calls {
-		if w := waits[c]; w != nil {
+	for _, e := range entries {
+		if w := waits[e]; w != nil {
 			g.add(w)
 		}
 	}
-	cycles, err := g.cycles(ctx)
+	groups, err := g.groups(ctx)
 	if err != nil {
 		return false
 	}
 	cycleOf := make(map[string]Cycle)
-	for _, cycle := range cycles {
-		for _, m := range cycle {
-			cycleOf[m.ID] = cycle
+	for _, found := range groups {
+		for _, n := range found.waits {
+			cycleOf[n.ID] = found.cycle
 		}
 	}
-	for _, c := range calls {
-		cycle, id := cycleOf[c.id], ""
-		if cycle != nil {
-			id = cycle.id()
+	for _, e := range entries {
+		cycle, seen := cycleOf[e.id], ""
+		if cycle.has(e.id) {
+			seen = cycle.id()
 		}
 		switch {
-		case id != c.seen:
-			c.seen, c.interval, c.due, changed = id, minInterval, time.Now().Add(minInterval), true
-		case id != "" && id != c.reported && cycle.confirmed():
-			c.reported = id
-			d.report(c, cycle)
+		case seen != e.seen:
+			e.seen, e.interval, e.due, changed = seen, minInterval, time.Now().Add(minInterval), true
+		case cycle != nil && cycle.confirmed():
+			d.report(e, cycle)
 		}
 	}
 	return changed
 }
 
-// report also makes c fail if it is the one to break the cycle.
-func (d *Detector) report(c *call, cycle Cycle) {
-	err := d.cfg.Report(c.Values, c.Key, time.Since(c.Since), cycle)
-	if d.cfg.Breakable && cycle[0].ID == c.id {
+// report tells a member of each new cycle, and the other calls only of their first. It also makes
+// e's call fail if that is the one to break the cycle.
+func (d *Detector) report(e *entry, cycle Cycle) {
+	id := cycle.id()
+	isNewMember := e.seen == id && e.reported != id
+	var untold []engine.LongWait
+	if isNewMember || e.reported == "" {
+		e.reported, untold = id, append(untold, e.LongWait)
+	}
+	for _, c := range e.others {
+		if c.reported == "" {
+			c.reported, untold = id, append(untold, c.LongWait)
+		}
+	}
+	if untold == nil {
+		return
+	}
+	err := d.cfg.Report(cycle, untold)
+	if d.cfg.Breakable && cycle[0].ID == e.id {
 		select {
-		case c.abort <- err:
+		case e.abort <- err:
 		default:
 		}
 	}

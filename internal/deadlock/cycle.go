@@ -31,6 +31,10 @@ func (c Cycle) id() string {
 	return hex.EncodeToString(sum.Sum(nil)[:8])
 }
 
+func (c Cycle) has(id string) bool {
+	return slices.ContainsFunc(c, func(m Member) bool { return m.ID == id })
+}
+
 // confirmed reports whether every member has found the cycle.
 func (c Cycle) confirmed() bool {
 	id := c.id()
@@ -45,7 +49,7 @@ type node struct {
 
 // A blocker is a hold on the lock that a node waits for.
 type blocker struct {
-	fingerprint string
+	fingerprint string // empty for the holds in Wait.More
 	holder      driver.ClientInfo
 	permits     int
 	waits       []*node // the calls that wait while they have this hold
@@ -53,9 +57,15 @@ type blocker struct {
 
 type nodeSet map[*node]bool
 
-// findCycles returns one cycle for each group of waits that block each other. The result for a
-// group depends only on the nodes that it reaches, so all of its members find the same cycle.
-func findCycles(nodes []*node) (cycles []Cycle) {
+// A group is a set of waits that block each other, and one of its cycles.
+type group struct {
+	waits []*node
+	cycle Cycle
+}
+
+// findGroups returns all groups. The result for a group depends only on the nodes that it
+// reaches, so all of its waits find the same cycle.
+func findGroups(nodes []*node) (groups []group) {
 	stuck := stuckNodes(nodes)
 	for _, first := range slices.SortedFunc(maps.Keys(stuck), compareNodes) {
 		if !stuck[first] {
@@ -63,11 +73,10 @@ func findCycles(nodes []*node) (cycles []Cycle) {
 		}
 		cycle, reached := shortestCycle(first, stuck)
 		if cycle != nil {
-			cycles = append(cycles, cycle)
-			removeGroup(first, reached, stuck)
+			groups = append(groups, group{removeGroup(first, reached, stuck), cycle})
 		}
 	}
-	return cycles
+	return groups
 }
 
 // compareNodes puts the wait that should fail first. The latest has lost the least time.
@@ -119,6 +128,9 @@ func shortestCycle(first *node, among nodeSet) (cycle Cycle, reached []*node) {
 	for i := 0; i < len(reached); i++ {
 		from := reached[i]
 		for _, b := range from.blockers {
+			if b.fingerprint == "" {
+				continue // Its wait also lists a hold of that lock.
+			}
 			for _, to := range b.waits {
 				s := &step{Member{to.Wait, b.fingerprint, b.holder}, paths[from]}
 				switch _, known := paths[to]; {
@@ -148,7 +160,7 @@ type step struct {
 }
 
 // removeGroup removes first from stuck, and those of the reached nodes that lead back to it.
-func removeGroup(first *node, reached []*node, stuck nodeSet) {
+func removeGroup(first *node, reached []*node, stuck nodeSet) (removed []*node) {
 	blocked := make(map[*node][]*node)
 	for _, from := range reached {
 		for _, b := range from.blockers {
@@ -160,7 +172,8 @@ func removeGroup(first *node, reached []*node, stuck nodeSet) {
 	for queue := []*node{first}; len(queue) > 0; queue = queue[1:] {
 		if n := queue[0]; stuck[n] {
 			delete(stuck, n)
-			queue = append(queue, blocked[n]...)
+			removed, queue = append(removed, n), append(queue, blocked[n]...)
 		}
 	}
+	return removed
 }

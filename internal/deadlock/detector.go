@@ -2,7 +2,6 @@ package deadlock
 
 import (
 	"container/list"
-	"context"
 	"strconv"
 	"sync"
 	"time"
@@ -12,17 +11,14 @@ import (
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
-// maxCalls is how many of a client's waiting calls are recorded and checked. They are the oldest.
-const maxCalls = 100
-
 // Config configures a Detector.
 type Config struct {
 	Client    driver.ClientInfo
 	Breakable bool
 
-	// Report is called once for each call of the client that is in a confirmed cycle. It
-	// returns the error with which the call fails if it is the one to break the cycle.
-	Report func(values context.Context, key engine.Key, waited time.Duration, c Cycle) error
+	// Report is called with a confirmed cycle, and with at least one call of the client that is
+	// stuck in it and has not been told. It returns the error for the call that breaks the cycle.
+	Report func(c Cycle, calls []engine.LongWait) error
 }
 
 // A Detector records one client's long waits and looks for cycles through them. It has a
@@ -99,16 +95,20 @@ func (d *Detector) holdsOf(c *call) []Hold {
 
 // Add adds the hold of h, if it belongs to the collector's client and has not ended.
 func (c *Collector) Add(clientID string, h *engine.Handle) {
-	if r := h.Record(); clientID == c.ClientID && h.Err() == nil {
-		c.Holds = append(c.Holds, Hold{Name: r.Name, Fingerprint: ownerid.Fingerprint(r.Owner), Owner: ownerid.Short(r.Owner)})
+	if clientID != c.ClientID || h.Err() != nil {
+		return
 	}
+	r := h.Record()
+	c.Holds = append(c.Holds, Hold{
+		Name: r.Name, Fingerprint: ownerid.Fingerprint(r.Owner), Owner: ownerid.Short(r.Owner), Permits: h.Config().Permits,
+	})
 }
 
-// oldestCalls returns the calls to record.
-func (d *Detector) oldestCalls() (calls []*call) {
+// waitingCalls returns all calls, oldest first.
+func (d *Detector) waitingCalls() (calls []*call) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for e := d.calls.Front(); e != nil && len(calls) < maxCalls; e = e.Next() {
+	for e := d.calls.Front(); e != nil; e = e.Next() {
 		calls = append(calls, e.Value.(*call))
 	}
 	return calls

@@ -3,6 +3,7 @@ package deadlock
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -33,15 +34,15 @@ func (g *graph) add(w *Wait) *node {
 	return n
 }
 
-// cycles reads everything that the added waits reach, and returns the cycles in it.
-func (g *graph) cycles(ctx context.Context) (_ []Cycle, err error) {
+// groups reads everything that the added waits reach, and returns the deadlocks in it.
+func (g *graph) groups(ctx context.Context) (_ []group, err error) {
 	for i := 0; i < len(g.nodes); i++ {
 		n := g.nodes[i]
 		if n.blockers, err = g.blockersOf(ctx, n.Name); err != nil {
 			return nil, err
 		}
 	}
-	return findCycles(g.nodes), nil
+	return findGroups(g.nodes), nil
 }
 
 // blockersOf returns the holds of the named lock that have waits, in the same order for all clients.
@@ -54,6 +55,7 @@ func (g *graph) blockersOf(ctx context.Context, name string) ([]blocker, error) 
 	if err != nil {
 		return nil, err
 	}
+	unlisted := make(map[string]int) // the permits that no wait lists, by their clients
 	for _, h := range holds {
 		if h.Foreign || h.Resting || h.Revoked || h.Detached || h.Unsure {
 			continue
@@ -71,11 +73,28 @@ func (g *graph) blockersOf(ctx context.Context, name string) ([]blocker, error) 
 		if b.waits != nil {
 			slices.SortFunc(b.waits, compareNodes)
 			blockers = append(blockers, b)
+		} else {
+			unlisted[ownerid.Short(h.Owner)] += h.Permits
 		}
 	}
 	slices.SortFunc(blockers, func(a, b blocker) int { return cmp.Compare(a.fingerprint, b.fingerprint) })
+	for _, owner := range slices.Sorted(maps.Keys(unlisted)) {
+		blockers = append(blockers, g.countedBlockers(owner, name, unlisted[owner])...)
+	}
 	g.blockers[name] = blockers
 	return blockers, nil
+}
+
+// countedBlockers returns the permits that a client's waits only count. The record may be stale, so
+// they are at most those that the client still has.
+func (g *graph) countedBlockers(owner, name string, held int) (blockers []blocker) {
+	for _, w := range g.records[owner] {
+		if n := min(w.More[name], held); n > 0 {
+			blockers = append(blockers, blocker{permits: n, waits: []*node{g.add(w)}})
+			held -= n
+		}
+	}
+	return blockers
 }
 
 func (g *graph) waitsOf(ctx context.Context, owner string) (waits []*Wait, err error) {

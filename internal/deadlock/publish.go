@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,21 +29,24 @@ type written struct {
 	at    time.Time // zero if the write failed
 }
 
-// publish writes the records that have changed, and returns the stored form of each call that
+// publish writes the records that have changed, and returns the stored form of each entry that
 // holds something.
-func (p *publisher) publish(ctx context.Context, calls []*call) (map[*call]*Wait, error) {
-	stored, byOwner := make(map[*call]*Wait), make(map[string][]Wait)
+func (p *publisher) publish(ctx context.Context, entries []*entry) (map[*entry]*Wait, error) {
+	stored, byOwner := make(map[*entry]*Wait), make(map[string][]Wait)
 	for owner := range p.written {
 		byOwner[owner] = nil
 	}
-	for _, c := range calls {
-		holds, err := p.fingerprintsByOwner(ctx, c)
+	for _, e := range entries {
+		holds, err := p.fingerprintsByOwner(ctx, e)
 		if err != nil {
 			return nil, err
 		}
 		for owner, fingerprints := range holds {
-			w := p.describe(c, fingerprints)
-			stored[c], byOwner[owner] = &w, append(byOwner[owner], w)
+			w := p.detector.describe(e.call, fingerprints)
+			if owner == w.Client {
+				w.More = e.more
+			}
+			stored[e], byOwner[owner] = &w, append(byOwner[owner], w)
 		}
 	}
 	var firstErr error
@@ -74,20 +76,17 @@ func (p *publisher) write(ctx context.Context, owner string, waits []Wait) error
 	return nil
 }
 
-// fingerprintsByOwner groups the holds of c by their clients.
-func (p *publisher) fingerprintsByOwner(ctx context.Context, c *call) (map[string][]string, error) {
+// fingerprintsByOwner groups the holds of e by their clients.
+func (p *publisher) fingerprintsByOwner(ctx context.Context, e *entry) (map[string][]string, error) {
 	byOwner := make(map[string][]string)
-	for _, h := range p.detector.holdsOf(c) {
-		owner, err := p.ownerOf(ctx, c, h)
+	for _, h := range e.holds {
+		owner, err := p.ownerOf(ctx, e.call, h)
 		if err != nil {
 			return nil, err
 		}
 		if owner != "" {
 			byOwner[owner] = append(byOwner[owner], h.Fingerprint)
 		}
-	}
-	for owner, fingerprints := range byOwner {
-		byOwner[owner] = slices.Compact(slices.Sorted(slices.Values(fingerprints)))
 	}
 	return byOwner, nil
 }
@@ -111,8 +110,8 @@ func (p *publisher) ownerOf(ctx context.Context, c *call, h Hold) (string, error
 	return owner, nil
 }
 
-func (p *publisher) describe(c *call, holds []string) Wait {
-	cfg := p.detector.cfg
+func (d *Detector) describe(c *call, holds []string) Wait {
+	cfg := d.cfg
 	label := cfg.Client.Label
 	return Wait{
 		ID: c.id, Client: cfg.Client.ID[:8], Host: cfg.Client.Host, PID: cfg.Client.PID, Program: cfg.Client.Program,

@@ -50,8 +50,14 @@ func (s *Store) List(ctx context.Context) ([]Cycle, error) {
 			}
 		}
 	}
-	cycles, err := g.cycles(ctx)
-	return slices.DeleteFunc(cycles, func(c Cycle) bool { return !c.confirmed() }), err
+	groups, err := g.groups(ctx)
+	var cycles []Cycle
+	for _, found := range groups {
+		if found.cycle.confirmed() {
+			cycles = append(cycles, found.cycle)
+		}
+	}
+	return cycles, err
 }
 
 func (s *Store) holdsOf(ctx context.Context, name string) ([]driver.Holding, error) {

@@ -4,6 +4,9 @@
 // in the store. Each client that owns such a hold has one record, so the way from a lock to its
 // holder's waits takes two requests, however large the store is.
 //
+// A record has room for about a hundred waits. Calls that are alike therefore share one, and the
+// permits of further holders are only counted.
+//
 // Records can be stale, and are not read in one step. A cycle therefore counts only after each
 // member has found it and has written that into its own record. All members were then waiting
 // at the same moment: when the last of them was first recorded.
@@ -35,6 +38,10 @@ type Wait struct {
 	Holds     []string `json:"holds"`               // fingerprints of the holds of the record's client
 	Breakable bool     `json:"breakable,omitempty"` // the call may be made to fail
 	Seen      string   `json:"seen,omitempty"`      // the ID of the cycle that the call last found itself in
+
+	// More has the permits, by semaphore, whose holders want the same as this call but have no
+	// room in the record.
+	More map[string]int `json:"more,omitempty"`
 }
 
 // staleAfter is how long a Wait counts without being written again.
@@ -45,6 +52,7 @@ type Hold struct {
 	Name        string
 	Fingerprint string
 	Owner       string // the short ID of the holding client; empty if it must be looked up
+	Permits     int    // zero unless it is this client's hold of a semaphore
 }
 
 // A Collector is a context key. Each context that stands for a hold adds it to Holds, and

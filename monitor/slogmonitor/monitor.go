@@ -10,7 +10,7 @@
 //	Info   subscription up
 //	Warn   acquire failed, release failed, renewal failed, renewed late, subscription down,
 //	       staying out, leaked
-//	Error  deadlocked
+//	Error  deadlocked, once for all calls that wait for one lock
 //
 // The levels of "not acquired" and "lost" depend on the outcome and the cause, as listed in
 // docs/guides/monitoring.md.
@@ -18,24 +18,30 @@ package slogmonitor
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/monitor/internal/classify"
 )
 
 // A Monitor is a [holdfast.Monitor] that logs. Any number of clients may share one.
 type Monitor struct {
-	logger *slog.Logger
+	logger    *slog.Logger
+	deadlocks deadlock.Repeats
 }
 
 // New returns a monitor that writes to logger, or to the current default logger if it is nil.
 // The handler receives the context of the call that caused an event. It runs synchronously,
 // so a handler that blocks delays renewals.
-func New(logger *slog.Logger) *Monitor { return &Monitor{logger} }
+func New(logger *slog.Logger) *Monitor { return &Monitor{logger: logger} }
 
 // Observe implements [holdfast.Monitor].
 func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
+	if e.Kind == holdfast.Deadlocked && !m.deadlocks.IsNew(fmt.Sprint(e.Name, e.Err)) {
+		return
+	}
 	logger := m.logger
 	if logger == nil {
 		logger = slog.Default()

@@ -9,6 +9,7 @@ import type { Connections } from "./connections";
 import { program } from "./program";
 import { errorOf, type Feature, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
 import { Stream } from "./stream";
+import { warnOnce } from "./warnings";
 
 // A request that lingers takes one exchange if the lock is free, but occupies its connection.
 const maxOpen = { lingering: 8, immediate: 4 };
@@ -174,6 +175,7 @@ export class Batcher {
     if (!this.#isPending(entry)) return;
     entry.failingSince = undefined;
     if (reply.status !== 202 || entry.once) return entry.resolve(reply);
+    reply.body?.warnings?.forEach(warnOnce); // It waits in a deadlock.
     if (entry.overdue) return entry.reject(unconfirmedError());
     if (entry.operation.op === "release" && !entry.patient) {
       entry.limit ??= after(releaseLimit, () => {

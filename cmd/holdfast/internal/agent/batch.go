@@ -202,5 +202,5 @@ func (a *Agent) postpone(caller string, c *call, done <-chan struct{}) (int, any
 	if isClosed(done) { // The call has not seen the poller.
 		c.notify()
 	}
-	return http.StatusAccepted, nil, nil
+	return http.StatusAccepted, c.waitReply(), nil
 }

@@ -57,6 +57,8 @@ type call struct {
 	collectBy time.Time // for an adoption, when the first TTL of its lease ends
 	timer     *time.Timer
 	ending    *problem
+
+	waitWarning string // for the replies with the status 202
 }
 
 // A grant is the reply that promises a lease.
@@ -155,6 +157,30 @@ func (c *call) notify() {
 		c.poller.add(c.id)
 		c.poller = nil
 	}
+}
+
+// warnWhileWaiting tells a caller that polls to repeat its request, whose reply then has the
+// warning. Unlike after notify, the polls go on keeping the call alive. Only the first warning counts.
+func (c *call) warnWhileWaiting(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.waitWarning != "" {
+		return
+	}
+	c.waitWarning = text
+	if c.poller != nil {
+		c.poller.add(c.id)
+	}
+}
+
+// waitReply returns the body for a request that must be repeated, or nil.
+func (c *call) waitReply() any {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.waitWarning == "" || isClosed(c.decided) {
+		return nil
+	}
+	return warningsReply{[]string{c.waitWarning}}
 }
 
 // poll serves a PUT. It returns neither a grant nor a problem if the request must be repeated.

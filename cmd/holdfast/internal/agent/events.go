@@ -14,8 +14,9 @@ type callKey struct{}
 
 var errSilent = fmt.Errorf("%w: its holder has stopped renewing it", holdfast.ErrLost)
 
-// Monitor returns a monitor for the agent's client. It warns of each loss, and passes the
-// events on as the callers have seen them: the release for a silent caller is a loss too.
+// Monitor returns a monitor for the agent's client. It warns the operator of each loss, and a
+// waiting caller of its deadlock. It passes the events on as the callers have seen them: the
+// release for a silent caller is a loss too.
 func (a *Agent) Monitor(next holdfast.Monitor) holdfast.Monitor { return monitor{a, next} }
 
 type monitor struct {
@@ -24,7 +25,11 @@ type monitor struct {
 }
 
 func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
-	if c, ok := ctx.Value(callKey{}).(*call); ok && e.Ends {
+	c, ok := ctx.Value(callKey{}).(*call)
+	if ok && e.Kind == holdfast.Deadlocked {
+		c.warnWhileWaiting(deadlockWarning(*e.Deadlock))
+	}
+	if ok && e.Ends {
 		if e.Kind == holdfast.Released && c.silent.Load() {
 			e.Kind, e.Err = holdfast.Lost, errSilent
 		}

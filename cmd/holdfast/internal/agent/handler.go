@@ -84,7 +84,7 @@ func (a *Agent) awaitGrant(ctx context.Context, id string, s spec) (int, any, *p
 	}
 	g, p := c.poll(ctx, pollLimit)
 	if g == nil {
-		return http.StatusAccepted, nil, p
+		return http.StatusAccepted, c.waitReply(), p
 	}
 	return http.StatusOK, g, nil
 }
@@ -125,13 +125,13 @@ func released(p *problem) (int, any, *problem) {
 	case p.Code != codeReleased:
 		return 0, nil, p
 	case len(p.Warnings) > 0:
-		return http.StatusNoContent, releaseReply{p.Warnings}, nil
+		return http.StatusNoContent, warningsReply{p.Warnings}, nil // Only a batch can carry this body.
 	}
 	return http.StatusNoContent, nil, nil
 }
 
-// A releaseReply can be sent only in a batch, because its status allows no body.
-type releaseReply struct {
+// A warningsReply is the body of a reply that has nothing else to say.
+type warningsReply struct {
 	Warnings []string `json:"warnings"`
 }
 

@@ -59,6 +59,7 @@ func TestOpenAPIFileMatchesHandler(t *testing.T) {
 		"Hello": helloRequest{}, "HelloReply": helloReply{}, "Batch": batch{}, "Operation": operation{}, "BatchReply": batchReply{}, "Result": result{},
 		"Poll": pollRequest{}, "PollReply": pollReply{}, "Holders": holdersReply{}, "Holder": holder{},
 		"Adoption": adoption{}, "Detached": detachReply{}, "Stream": streamRequest{}, "Line": line{}, "LineReply": lineReply{},
+		"Warnings": warningsReply{},
 	} {
 		for f := range reflect.TypeOf(body).Fields() {
 			if field, _, _ := strings.Cut(f.Tag.Get("json"), ","); field != "" {

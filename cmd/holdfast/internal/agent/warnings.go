@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/cronstep"
 	"github.com/holdfast-go/holdfast/internal/duration"
 )
@@ -18,6 +19,15 @@ import (
 var withoutFlags = strings.NewReplacer(
 	"give --schedule", "give the call's schedule", "--schedule", "the call's schedule", "; use --store URL to select the store", "; give it to connect to select the store",
 )
+
+// deadlockWarning is the same for all calls in d, so that a client shows it once.
+func deadlockWarning(d holdfast.Deadlock) string {
+	text := output.DescribeDeadlock(d)
+	for _, m := range d.Members {
+		text = strings.ReplaceAll(text, strconv.Quote(m.Holds), quoteName(m.Holds))
+	}
+	return text + "; acquire the locks or permits in one call, or limit the wait of the inner call"
+}
 
 // judge returns the warnings and the error of "holdfast run" for a call whose wait has ended with err.
 func (c *call) judge(ctx context.Context, locks *holdfast.Client, err error) ([]string, error) {

@@ -7,13 +7,16 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
-// NewObserver returns an observer that prints a client's events. JSON mode prints each one.
+// NewObserver returns an observer that prints a client's events. JSON mode prints each one,
+// but a deadlock only once for all calls that wait for one lock.
 // Text mode prints only deadlocks, staying out, the first failed acquire and the first failed renewal.
 func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	var acquire, renewal sync.Once
+	var deadlocks deadlock.Repeats
 	warnOnce := func(once *sync.Once, format string, e holdfast.Event) {
 		if !out.JSON {
 			once.Do(func() { out.Warnf(format, e.Name, e.Err) })
@@ -26,7 +29,7 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 		case holdfast.RenewalFailed:
 			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)
 		case holdfast.Deadlocked:
-			reportDeadlock(out, e)
+			reportDeadlock(out, &deadlocks, e)
 			return
 		case holdfast.StayingOut:
 			reportStayingOut(out, e)
@@ -53,10 +56,12 @@ func NewReadObserver(out *output.Printer, noun, name string) func(context.Contex
 	}
 }
 
-func reportDeadlock(out *output.Printer, e holdfast.Event) {
+func reportDeadlock(out *output.Printer, shown *deadlock.Repeats, e holdfast.Event) {
 	text := output.DescribeDeadlock(*e.Deadlock)
-	out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: lockjson.NewDeadlock(*e.Deadlock), Message: text})
-	if !out.JSON {
+	if shown.IsNew(e.Name + "\n" + text) {
+		out.Emit(output.Event{Event: "deadlocked", Name: e.Name, Deadlock: lockjson.NewDeadlock(*e.Deadlock), Message: text})
+	}
+	if !out.JSON && shown.IsNew(text) {
 		out.Warnf("%s", text)
 	}
 }

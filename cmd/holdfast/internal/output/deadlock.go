@@ -19,7 +19,7 @@ func DescribeDeadlock(d holdfast.Deadlock) string {
 		}
 		parts = append(parts, fmt.Sprintf("%s holds %q and waits for %q", who, m.Holds, m.WaitsFor))
 	}
-	return "deadlock: " + strings.Join(parts, ", ")
+	return "deadlock: " + strings.Join(slices.Compact(parts), ", ") // One process may hold several permits.
 }
 
 // Deadlocks maps the fingerprint of each hold in a deadlock to that deadlock.
