@@ -20,6 +20,11 @@ func CatchSignals() chan os.Signal {
 	return sigs
 }
 
+// IgnoreSignals keeps this process alive through the signals that a service manager may send
+// to all processes of a service, and through a broken pipe. The Go runtime already ignores the
+// real-time signals.
+func IgnoreSignals() { signal.Ignore(append(terminatingSignals(), syscall.SIGPIPE)...) }
+
 // catching is done once the real-time signals are caught too. That takes a millisecond, so it
 // overlaps with opening the store. Until then, the Go runtime ignores them.
 var catching sync.WaitGroup

@@ -22,7 +22,7 @@ func (w *witness) start() {
 	defer syscall.Close(pipe[0])
 	syscall.CloseOnExec(pipe[0])
 	syscall.CloseOnExec(pipe[1])
-	args := []string{"sh", "-c", "trap '' HUP INT QUIT USR1 USR2; read line # notices SIGTERM"}
+	args := []string{"sh", "-c", "trap '' HUP INT QUIT ABRT USR1 USR2; read line # notices SIGTERM"}
 	if pid, err := syscall.ForkExec("/bin/sh", args, &syscall.ProcAttr{Dir: "/", Files: []uintptr{uintptr(pipe[0])}}); err == nil {
 		w.pid.Store(int64(pid))
 	}
