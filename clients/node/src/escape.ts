@@ -4,15 +4,13 @@
 
 import { Readable } from "node:stream";
 
-import { warnOnce } from "./warnings";
+export function isLazyStream(result: unknown): boolean {
+  return typeof result === "object" && result !== null && runsLater(result);
+}
 
-let warned = false;
-
-export function warnOfStream(name: string, result: unknown): void {
-  if (warned || typeof result !== "object" || result === null || !runsLater(result)) return;
-  warned = true;
-  warnOnce(
-    `a function under ${JSON.stringify(name)} returned a stream that will run without the lock; ` +
+export function streamError(): TypeError {
+  return new TypeError(
+    "the function returned a stream, which would run after the release; " +
       "finish the stream inside the function, or if the data is ready, make the stream outside it; " +
       "see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer",
   );
@@ -37,8 +35,9 @@ function hasLazyBody(prototype: object): boolean {
   return Object.hasOwn(prototype, "body") && !Object.hasOwn(prototype, Symbol.toStringTag);
 }
 
-function isUnread(stream: Readable): boolean {
-  return stream.readable && !stream.readableDidRead;
+function isUnread(stream: Readable & { _readableState?: { ended?: boolean } }): boolean {
+  const complete = stream._readableState?.ended; // No public property shows that null was pushed.
+  return stream.readable && !stream.readableDidRead && !complete;
 }
 
 /** Only a result of fetch has a URL. */

@@ -1,7 +1,6 @@
 // The calls that the module, connect and the store for tests have in common.
 
 import { countingArguments, flagFrom, lenientOptions, warnOfExtra, withoutCallback } from "./arguments";
-import { after } from "./clock";
 import { HoldfastError } from "./errors";
 import { closedError, PrivateStore } from "./private";
 import type { Kind } from "./protocol";
@@ -10,7 +9,6 @@ import { hold, run } from "./run";
 import type { Source } from "./source";
 import { type Target, wishOf } from "./target";
 import type { Client, ConnectOptions, Lock, Locks, Options } from "./types";
-import { warnOnce } from "./warnings";
 
 /** @internal The stores of tests. The last one takes the place of all others. */
 export const standIns: Source[] = [];
@@ -44,24 +42,22 @@ export function locksOn(source: () => Source, releaseAtExit = false): Locks {
 // In other libraries, a call named lock takes the lock. Code that expects that must not go on in silence.
 const takesNoLock =
   "this call returns a lock object, and takes no lock; use that object's run or acquire, or call withLock(name, fn) or acquire(name, { ttlMs })";
+const awaited = `a lock object was awaited: ${takesNoLock}; to return the object from an async function, wrap it, as in { lock }`;
 
 function reusable(target: Target, options: Options | undefined): Lock<never> {
   if (options !== undefined && typeof options !== "object") throw new TypeError(takesNoLock);
   wishOf(target, [options]);
-  let used = false;
   const lock = countingArguments<Lock<never>>({
-    run(work, more) {
-      used = true;
-      return run(target, work, options, more);
-    },
-    acquire(more) {
-      used = true;
-      return hold(target, options, more) as never;
-    },
+    run: (work, more) => run(target, work, options, more),
+    acquire: (more) => hold(target, options, more) as never,
   });
-  // Each await reads this property. It is no error, because an async function may return the object.
-  const warnUnlessUsed = (): void => void after(0, () => used || warnOnce(`a lock object was awaited: ${takesNoLock}`));
-  return Object.defineProperty(lock, "then", { get: warnUnlessUsed });
+  return Object.defineProperty(lock, "then", { get: refuseAwait });
+}
+
+/** An await reads the property then at once, so only an error from its getter has the program's stack. */
+function refuseAwait(): Promise<never>["then"] {
+  const error = new TypeError(awaited);
+  return (onValue, onError) => Promise.reject(error).then(onValue, onError);
 }
 
 /**

@@ -5,8 +5,8 @@ import { types } from "node:util";
 
 import { acquire } from "./acquire";
 import { withoutCallback } from "./arguments";
-import { LostError, StaleError } from "./errors";
-import { warnOfStream } from "./escape";
+import { HoldfastError, LostError, StaleError } from "./errors";
+import { isLazyStream, streamError } from "./escape";
 import type { RenewedLease } from "./lease";
 import { acquireAll, LeaseSet } from "./multi";
 import { watchExplicit } from "./stuck";
@@ -29,6 +29,14 @@ function take(target: Target | Adoption, options: unknown[], held: RenewedLease[
   return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
 
+/** A stack has ten frames, and those of a wait would leave no room for the program's. */
+function withCallersStack(error: unknown): unknown {
+  // A LostError may be the reason of the call's signal, and a nested call is refused on the caller's own stack.
+  const isOfWait = error instanceof HoldfastError && !(error instanceof LostError) && error.code !== "deadlock";
+  if (isOfWait) Error.captureStackTrace(error, withCallersStack);
+  return error;
+}
+
 async function abandon(lease: Held, error: unknown): Promise<never> {
   const loss = await lease.settle(false, nameOf(error));
   throw loss && !(error instanceof StaleError) ? new LostError(loss.message, loss.code, { cause: error }) : error;
@@ -48,7 +56,13 @@ async function release(lease: Held): Promise<void> {
 export async function run<T>(target: Target | Adoption, work: (lease: never) => T | PromiseLike<T>, ...options: unknown[]): Promise<T> {
   if (typeof work !== "function" || types.isGeneratorFunction(work)) throw new TypeError(usage);
   const outer = enclosingLeases();
-  const lease = await take(target, options, outer, true);
+  const taking = take(target, options, outer, true);
+  let lease: Held;
+  try {
+    lease = await taking;
+  } catch (error) {
+    throw withCallersStack(error);
+  }
   let result: T;
   try {
     lease.check();
@@ -56,7 +70,7 @@ export async function run<T>(target: Target | Adoption, work: (lease: never) => 
     if (types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
-    warnOfStream(leasesOf(lease)[0].name, result);
+    if (isLazyStream(result) && lease.remaining() > 0) throw streamError(); // A stream may adopt a detached lock.
   } catch (error) {
     return abandon(lease, error);
   }
@@ -65,7 +79,12 @@ export async function run<T>(target: Target | Adoption, work: (lease: never) => 
 }
 
 export async function hold(target: Target | Adoption, ...options: unknown[]): Promise<Releasable> {
-  return explicit(await take(target, options, enclosingLeases(), false));
+  const taking = take(target, options, enclosingLeases(), false);
+  try {
+    return explicit(await taking);
+  } catch (error) {
+    throw withCallersStack(error);
+  }
 }
 
 /** Holds a name as another program would, so the leases of the calling code do not matter. */

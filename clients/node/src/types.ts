@@ -170,7 +170,8 @@ export interface Locks {
    * A nested call for the same name fails with the code deadlock. There is no reentrant lock, because a
    * nested call that nobody awaits would run beside the holder.
    *
-   * A stream that work returns runs after the release. This warns of that once, if it recognizes the stream.
+   * A generator or a stream that work returns would run after the release, so this throws TypeError. A file may be
+   * returned. A stream is not recognized inside another object, behind a pipe, or in `new Response(generator())`.
    */
   withLock<T>(this: void, name: string, work: Work<T>, options?: MutexOptions): Promise<T>;
   /**
@@ -225,7 +226,7 @@ export interface Locks {
   acquire(this: void, name: string, options?: MutexOptions): Promise<Lease & Releasable>;
   acquire(this: void, names: string | readonly string[], options?: MutexOptions): Promise<MultiLease & Releasable>;
 
-  /** Returns a mutex without acquiring it. The next four do the same for the other kinds. */
+  /** Returns a mutex without acquiring it, so to await it is a TypeError. The next four do the same for the other kinds. */
   lock(this: void, name: string, options?: MutexOptions): Lock;
   lock(this: void, names: string | readonly string[], options?: MutexOptions): Lock<MultiLease>;
   readLock(this: void, name: string, options?: Options): Lock;

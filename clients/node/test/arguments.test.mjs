@@ -73,10 +73,29 @@ test("a call that works without one of its arguments warns", async (t) => {
     [() => holdfast.onEvent(nothing, "lost")(), /onEvent ignores/],
     [async () => (await store.busy("b", { permits: 2 })).release(), /"permits" is ignored/],
     [async () => (await store.busy("b2", { limit: 2, kind: "read" })).release(), /"kind" is ignored/],
-    [async () => sleep(5, await lock("k")), /takes no lock.*acquire\(/],
   ]) {
     await call();
     assert.match(warnings(), message, String(call));
+  }
+});
+
+test("to await a lock object is an error, and leaves the object usable", async () => {
+  const { readLock, writeLock, semaphore, election } = holdfast;
+  const refusal = { name: "TypeError", message: /takes no lock.*acquire\(/, stack: /arguments\.test\.mjs/ };
+  for (const object of [lock("k"), lock(["k", "l"]), readLock("r"), writeLock("r"), semaphore("s", 2), election("e", "v")]) {
+    await assert.rejects(async () => void (await object), refusal);
+    await assert.rejects(object.then(assert.fail), refusal);
+    await object.run(nothing);
+  }
+});
+
+test("the stack of a refusal begins near the program's call", async () => {
+  await store.busy("busy");
+  for (const name of ["busy", ["a", "busy"]]) {
+    for (const call of [() => withLock(name, nothing, { waitMs: 0 }), () => acquire(name, { waitMs: 0 })]) {
+      const refused = async () => void (await call());
+      await assert.rejects(refused, { name: "HeldError", stack: /^HeldError: lock "busy".*(\n.*){0,2}\n.*arguments\.test\.mjs/ });
+    }
   }
 });
 
@@ -86,7 +105,7 @@ test("arguments that mean what they say get no warning", async (t) => {
   assert.equal(await withLock(id, (lease) => lease.name, { ttlMs: undefined, wait: null, other: undefined, signal: null }), "id");
   await withSemaphore("s", 2, nothing, { fair: false });
   await (await acquire("k", null)).release();
-  await (await holdfast.writeLock("rw")).run(nothing);
+  await holdfast.writeLock("rw").run(nothing);
   assert.equal(await lock("k", { ttl: 600 }).run(seconds, { ttlMs: 200_000 }), 200);
   assert.equal(await lock("k", { ttl: 600 }).run(seconds, { ttl: null }), 100);
   await sleep(5);

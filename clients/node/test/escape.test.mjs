@@ -4,19 +4,14 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import { createServer } from "node:http";
-import { createRequire } from "node:module";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
 
-import { warningsOf } from "./support.mjs";
+import { testStore } from "../dist/index.js";
 
-const require = createRequire(import.meta.url);
-
-// A copy of the module warns only once.
 function newStore(t) {
-  delete require.cache[require.resolve("../dist/index.js")];
-  const store = require("../dist/index.js").testStore();
+  const store = testStore();
   t.after(() => store.close());
   return store;
 }
@@ -32,18 +27,24 @@ const streams = {
 };
 
 for (const [name, make] of Object.entries(streams)) {
-  test(`an unread ${name} gets one warning, and stays whole`, async (t) => {
-    const [store, warnings] = [newStore(t), warningsOf(t)];
-    for (const want of [/under "k" returned a stream that will run without the lock/, /^$/]) {
-      const result = await store.withLock("k", make);
-      assert.match(warnings(), want);
-      assert.equal(await text(result.body ?? result), "hello");
+  test(`each unread ${name} is an error, and frees the lock`, async (t) => {
+    const store = newStore(t);
+    for (const name of ["k", "k", ["k", "l"]]) {
+      await assert.rejects(store.withLock(name, make, { waitMs: 0 }), { name: "TypeError", message: /returned a stream.*make the stream outside/ });
     }
   });
 }
 
-test("files and finished responses get no warning", async (t) => {
-  const [store, warnings] = [newStore(t), warningsOf(t)];
+test("a stream may adopt the lock that its function has detached", async (t) => {
+  const store = newStore(t);
+  async function* adopter(handle) {
+    yield await store.withAdopted(handle, (lease) => lease.name);
+  }
+  assert.equal(await text(await store.withLock("k", async (lease) => Readable.from(adopter(await lease.detach())))), "k");
+});
+
+test("files and finished responses pass", async (t) => {
+  const store = newStore(t);
   const server = createServer((_, res) => store.withLock("server", () => res).then(() => res.end("hello")));
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
@@ -53,10 +54,15 @@ test("files and finished responses get no warning", async (t) => {
     get,
     async () => (await get()).body,
     () => Response.json("hello"),
+    () => {
+      const complete = new Readable();
+      complete.push("hello");
+      complete.push(null);
+      return complete;
+    },
     () => new Response(new Blob(["hello"])),
   ]) {
     const result = await store.withLock("k", make);
-    assert.equal(warnings(), "", String(make));
     assert.match(await text(result.body ?? result), /hello/);
   }
   const consumed = (stream) => text(stream).then(() => stream);
@@ -68,7 +74,6 @@ test("files and finished responses get no warning", async (t) => {
     () => Object.create(Response.prototype),
   ]) {
     await store.withLock("k", make);
-    assert.equal(warnings(), "", String(make));
   }
 });
 
