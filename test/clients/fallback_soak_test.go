@@ -20,6 +20,7 @@ func TestFallback(t *testing.T) {
 		"hosts":              TestCounterIsExactInEachHost,
 		"blocked_loops":      TestBlockedLoopIsPromisedFewFreeLocks,
 		"adoptions":          TestTasksThatAdoptRunAlthoughOneBlocksTheirLoop,
+		"deadlocks":          TestCrawlerHearsOfItsDeadlockOnce,
 		"node/thousands":     TestThousandsOfNodeCallsNeedFewDescriptors,
 		"node/pauses":        TestNodeLeasesOutlastPauses,
 		"node/waiters":       TestBlockedNodeWaitersDelayOthersOnlyBriefly,
