@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/enclosing"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
@@ -26,6 +27,7 @@ type Client struct {
 	id      string
 	opts    Options // with defaults applied
 
+	enclosing       []*enclosing.Lock
 	loggedDeadlocks deadlock.Repeats
 }
 
@@ -37,7 +39,7 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	if err != nil {
 		return nil, wrap("new client", "", err)
 	}
-	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts}
+	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts, enclosing: enclosing.Locks()}
 	if opts.Agent.hasCalls() {
 		c.id = ownerid.NewAgentID()
 	}

@@ -33,9 +33,10 @@ var (
 	// ErrNotHeld means that the lock was never acquired or is already released.
 	ErrNotHeld = lockerr.ErrNotHeld
 	// ErrDeadlock means that the call would wait forever: its context already holds the
-	// lock or too many of its permits, or it was chosen to break a cycle under
-	// BreakDeadlocks. The returned error also matches ErrHeld. A goroutine that the holder
-	// does not wait for should have a context from WithoutLeases.
+	// lock or too many of its permits, the "holdfast run" that started the program holds the
+	// lock, or the call was chosen to break a cycle under BreakDeadlocks. The returned error
+	// also matches ErrHeld. A goroutine that the holder does not wait for should have a
+	// context from WithoutLeases.
 	ErrDeadlock = errors.New("deadlock")
 	// ErrNotDue means that a Once skipped a run. See [NotDueError].
 	ErrNotDue = errors.New("not due")

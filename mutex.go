@@ -133,6 +133,11 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 		}
 		// The outer lease has just ended, so this is an ordinary acquisition.
 	}
+	if c.enclosing != nil {
+		if err := m.checkEnclosingRuns(ctx); err != nil {
+			return nil, false, err
+		}
+	}
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
 		err = explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/enclosing"
 )
 
 const (
@@ -44,7 +45,8 @@ type Config struct {
 
 // An Agent has the calls of all its callers, by the IDs that they have drawn.
 type Agent struct {
-	config Config
+	config   Config
+	underRun bool // a "holdfast run" has started the agent, and perhaps its callers
 
 	accepting context.Context // ended by Stop
 	stop      context.CancelFunc
@@ -66,7 +68,7 @@ type endedID struct {
 // New returns an agent without leases.
 func New(c Config) *Agent {
 	a := &Agent{
-		config: c, live: make(map[string]*call), ended: make(map[string]*problem),
+		config: c, underRun: enclosing.Locks() != nil, live: make(map[string]*call), ended: make(map[string]*problem),
 		pollers: make(map[string]*poller), descendants: make(map[process]bool),
 	}
 	a.accepting, a.stop = context.WithCancel(context.Background())
@@ -201,6 +203,9 @@ func (a *Agent) contextLocked(s spec, o origin) context.Context {
 		if granted && (outer.spec.Name != s.Name || s.Kind == kindPermit) {
 			ctx = outer.lease.Bind(ctx)
 		}
+	}
+	if a.underRun && o.host == "" {
+		ctx = enclosing.WithCaller(ctx, o.pid)
 	}
 	return context.WithoutCancel(ctx)
 }

@@ -108,6 +108,9 @@ func (c *call) decide(ctx context.Context) {
 	if err != nil {
 		c.refusal = problemOf(err)
 		c.refusal.Warnings = c.warnings
+		if errors.Is(err, holdfast.ErrDeadlock) && c.spec.Wait == unlimited { // With a limit, the caller expects "held".
+			c.refusal.Code = codeDeadlock
+		}
 		if ctx.Err() != nil {
 			c.refusal = errStopping // unless the call is ending for another reason
 		}

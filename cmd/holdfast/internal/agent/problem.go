@@ -32,7 +32,12 @@ func (p *problem) withWarnings(warnings []string) *problem {
 	return &warned
 }
 
-const codeInvalid, codeUnavailable, codeReleased = "invalid", "unavailable", "released"
+const (
+	codeInvalid     = "invalid"
+	codeUnavailable = "unavailable"
+	codeReleased    = "released"
+	codeDeadlock    = "deadlock"
+)
 
 var (
 	errReleased    = newProblem(http.StatusGone, codeReleased, "the lease was released; draw a new ID for each acquisition")

@@ -16,13 +16,14 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/enclosing"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
 // Environment variables that are set for the command.
 const (
-	envHeld   = "HOLDFAST_HELD"   // JSON list of all enclosing locks, outermost first
+	envHeld   = enclosing.Variable
 	envName   = "HOLDFAST_NAME"   // NAME of the innermost run
 	envToken  = "HOLDFAST_TOKEN"  // its fencing token
 	envTokens = "HOLDFAST_TOKENS" // that token and one for each --also, separated by spaces
@@ -39,17 +40,9 @@ type Lock struct {
 	Turn string `json:"turn,omitempty"`
 }
 
-// One of these prefixes comes before the fingerprint if the command does not have the lock
-// to itself. A separate field would not do: an older version would ignore it, and use the
-// hold as a mutex.
-const (
-	readPrefix   = "read:"
-	permitPrefix = "permit:"
-)
+func (o Lock) readOnly() bool { return strings.HasPrefix(o.Owner, enclosing.ReadPrefix) }
 
-func (o Lock) readOnly() bool { return strings.HasPrefix(o.Owner, readPrefix) }
-
-func (o Lock) permit() bool { return strings.HasPrefix(o.Owner, permitPrefix) }
+func (o Lock) permit() bool { return strings.HasPrefix(o.Owner, enclosing.PermitPrefix) }
 
 func (o Lock) fingerprint() string { return o.Owner[strings.Index(o.Owner, ":")+1:] }
 
@@ -66,9 +59,9 @@ type Kind struct {
 func (o Lock) PassedBy(k Kind) Lock {
 	switch {
 	case k.Shared:
-		o.Owner = readPrefix + o.fingerprint()
+		o.Owner = enclosing.ReadPrefix + o.fingerprint()
 	case k.Limit > 0:
-		o.Owner = permitPrefix + o.fingerprint()
+		o.Owner = enclosing.PermitPrefix + o.fingerprint()
 	}
 	return o
 }

@@ -1,0 +1,53 @@
+package holdfast
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/enclosing"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
+)
+
+// checkEnclosingRuns returns an error if a call would wait for a "holdfast run" that waits for the
+// caller. In any doubt, the call goes on.
+func (m *Mutex) checkEnclosingRuns(ctx context.Context) error {
+	for _, outer := range m.client.enclosing {
+		compatible := m.kind == driver.Permit || m.kind == driver.Read && outer.Shared
+		if outer.Name != m.name || compatible || outer.Absent.Load() {
+			continue
+		}
+		if h, ok := m.client.findEnclosing(ctx, outer); ok && m.client.isAwaitedBy(ctx, h) {
+			return &HeldError{
+				Name: m.name, Kind: h.Kind, Owner: h.Owner, Until: h.Until, cause: ErrDeadlock,
+				reason: "held by the holdfast run that started this program, and a program cannot share a run's lock; " +
+					"lock the name in only one of the two",
+			}
+		}
+	}
+	return nil
+}
+
+// findEnclosing returns the hold of an enclosing run, unless that is about to end.
+func (c *Client) findEnclosing(ctx context.Context, outer *enclosing.Lock) (Holder, bool) {
+	holds, err := c.inspect(ctx, outer.Name)
+	i := slices.IndexFunc(holds, func(h driver.Holding) bool { return ownerid.Fingerprint(h.Owner) == outer.Fingerprint })
+	if i < 0 {
+		if err == nil || errors.Is(err, ErrRefused) {
+			outer.Absent.Store(true)
+		}
+		return Holder{}, false
+	}
+	h := newHolder(holds[i])
+	return h, !h.Revoked && !h.Resting && !h.Unsure
+}
+
+// isAwaitedBy reports whether a run keeps its lock until the process that calls has exited.
+func (c *Client) isAwaitedBy(ctx context.Context, run Holder) bool {
+	host, pid := c.hostAndPID()
+	if c.opts.Agent != nil {
+		pid = enclosing.Caller(ctx)
+	}
+	return run.Host == host && enclosing.Awaits(run.PID, pid)
+}

@@ -1,0 +1,58 @@
+package enclosing_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/enclosing"
+	"github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+// The test's process plays the run too, so it is in the run's session.
+func TestOnlyACallThatWouldWaitForItsRunIsRefused(t *testing.T) {
+	server := memstore.NewServer()
+	open := func() (*holdfast.Client, *drivertest.Faulty) {
+		net := drivertest.NewFaulty(server.Store())
+		c, err := holdfast.New(net, nil)
+		servertest.Check(t, err)
+		t.Cleanup(func() { c.Close(t.Context()) })
+		return c, net
+	}
+	run, _ := open()
+	mutex, err := run.Mutex("k", nil).Lock(t.Context())
+	servertest.Check(t, err)
+	reader, err := run.RWMutex("rw", nil).RLock(t.Context())
+	servertest.Check(t, err)
+	t.Setenv(enclosing.Variable, fmt.Sprintf(`[{"name": "k", "owner": %q}, {"name": "rw", "owner": "read:%s"}]`, mutex.Fingerprint(), reader.Fingerprint()))
+	job, net := open()
+
+	want := func(what string, want error) func(*holdfast.Lease, error) {
+		return func(lease *holdfast.Lease, err error) {
+			t.Helper()
+			if !errors.Is(err, want) {
+				t.Errorf("%s: got %v, want %v", what, err, want)
+			}
+			if err == nil {
+				servertest.Check(t, lease.Unlock())
+			}
+		}
+	}
+	limited := &holdfast.MutexOptions{Wait: 5 * time.Second, Reentrant: true}
+	want("a mutex", holdfast.ErrDeadlock)(job.Mutex("k", limited).Lock(t.Context()))
+	want("a writer", holdfast.ErrDeadlock)(job.RWMutex("rw", nil).TryLock(t.Context()))
+	want("a reader", nil)(job.RWMutex("rw", nil).RLock(t.Context()))
+
+	servertest.Check(t, mutex.Unlock())
+	net.Forget()
+	for range 3 {
+		want("after the run", nil)(job.Mutex("k", nil).Lock(t.Context()))
+	}
+	if n := len(net.Calls(drivertest.Inspect)); n != 1 {
+		t.Errorf("a stale variable has cost %d requests, want 1", n)
+	}
+}
