@@ -10,9 +10,9 @@ import (
 )
 
 // Client returns a copy of base that sends the lease's name and token with every
-// request. A request that a [Handler] rejects as stale fails with [ErrStale]. The copy
-// shares base's connections, so make one for each lease. A nil base means
-// [http.DefaultClient].
+// request. A request that a [Handler] rejects as stale fails with [ErrStale]. Once the
+// lease has ended, no request is sent. The copy shares base's connections, so make one
+// for each lease. A nil base means [http.DefaultClient].
 //
 // It serves readers and writers alike. The server chooses the form, with [Handler] or
 // [RHandler].
@@ -31,7 +31,11 @@ type transport struct {
 }
 
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if err := token.Validate(t.lease); err != nil {
+	err := token.Validate(t.lease)
+	if err == nil {
+		err = token.Ended(t.lease)
+	}
+	if err != nil {
 		if r.Body != nil {
 			r.Body.Close()
 		}

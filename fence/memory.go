@@ -77,7 +77,7 @@ func (m *Memory) Run(ctx context.Context, lease Lease, fn func() error) error {
 		m.mu.Lock()
 		err, readers, drained := e.check(lease, false), e.readers, e.drained
 		m.mu.Unlock()
-		if err != nil {
+		if err := token.AndHeld(lease, err); err != nil {
 			return err
 		} else if readers == 0 {
 			return fn()
@@ -116,7 +116,7 @@ func (m *Memory) RRun(ctx context.Context, lease Lease, fn func() error) error {
 			close(e.drained)
 		}
 	}()
-	if err != nil {
+	if err := token.AndHeld(lease, err); err != nil {
 		return err
 	}
 	return fn()
@@ -138,7 +138,7 @@ func (m *Memory) enter(ctx context.Context, lease Lease, reader bool) (*entry, e
 		e = &entry{name: strings.Clone(lease.Name()), floor: m.floor, turn: make(chan struct{}, 1)}
 	}
 	if err := e.check(lease, reader); err != nil {
-		return nil, err
+		return nil, token.AndHeld(lease, err)
 	}
 	if !known {
 		if m.entries == nil {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
-	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/fence/internal/token"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -34,13 +33,6 @@ type SQLOptions struct {
 	// Isolation is the isolation level of the writers' transactions. Fencing works at
 	// every level. The default is the database's. Readers use REPEATABLE READ.
 	Isolation sql.IsolationLevel
-
-	// SeveralLocks says that the program fences further locks inside [SQL.Do]. On MySQL, each
-	// Do then sends a few more statements, including a savepoint, so that those fences can
-	// refuse an old snapshot. Without it, Do starts to send them only after the first such
-	// fence, which cannot notice an old snapshot and logs a warning through log/slog.
-	// It has no effect on other databases.
-	SeveralLocks bool
 }
 
 // SQL is a guard that keeps tokens in a table, with one row for each lock name. It is
@@ -50,7 +42,6 @@ type SQL struct {
 	table     *table.Table
 	txOptions sql.TxOptions
 	snapshot  sql.TxOptions // for readers
-	owner     snapshot.Owner
 }
 
 // NewSQL returns a guard for db, and creates its table if it is missing. Once the table
@@ -80,9 +71,6 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 	if d != SQLite { // It has only one level, and some drivers refuse to set it.
 		g.snapshot.Isolation = sql.LevelRepeatableRead
 	}
-	if o.SeveralLocks {
-		g.owner.ExpectSecondFence()
-	}
 	return g, nil
 }
 
@@ -98,9 +86,9 @@ func Schema(d Dialect, name string) (string, error) {
 }
 
 // Do begins a transaction, records the lease's token in it, calls fn once and commits.
-// If the token is stale, it returns [ErrStale] without calling fn. Transactions for one
-// lock name run one at a time, so calls must not be nested. For a second lock, call
-// [SQL.Check] at the start of fn, and set [SQLOptions.SeveralLocks].
+// If the token is stale or the lease has ended, it returns that error without calling fn.
+// Transactions for one lock name run one at a time, so calls must not be nested. For
+// further locks, call [SQL.Check] at the start of fn.
 //
 // Only the statements on tx are fenced. If an ORM runs yours, use [SQL.CheckTx] instead.
 //
@@ -112,7 +100,6 @@ func (g *SQL) Do(ctx context.Context, lease Lease, fn func(tx *sql.Tx) error) er
 	if err != nil {
 		return err
 	}
-	defer g.owner.End(tx)
 	return finish(ctx, tx, fn)
 }
 
@@ -131,7 +118,7 @@ func finish(ctx context.Context, tx *sql.Tx, fn func(tx *sql.Tx) error) error {
 	return nil
 }
 
-// begin returns a transaction that has passed check. The caller must call g.owner.End.
+// begin returns a writer's transaction that has passed check.
 func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 	if err := token.Validate(lease); err != nil {
 		return nil, err
@@ -141,55 +128,16 @@ func (g *SQL) begin(ctx context.Context, lease Lease) (*sql.Tx, error) {
 		if err != nil {
 			return nil, fmt.Errorf("fence: begin: %w", err)
 		}
-		err = g.checkOwn(ctx, tx, lease)
+		err = token.AndHeld(lease, g.check(ctx, tx, true, lease, snapshot.Begin))
 		if err == nil {
 			return tx, nil
 		}
-		g.owner.End(tx)
 		tx.Rollback()
 		// A conflict follows a wait for the row, so a retry needs no delay.
 		if !table.IsConflict(err) {
 			return nil, err
 		}
 	}
-}
-
-// checkOwn is check for a writer's transaction that the guard has just begun.
-func (g *SQL) checkOwn(ctx context.Context, tx *sql.Tx, lease Lease) error {
-	probe, err := g.owner.Begin(ctx, tx, g.table)
-	if err != nil {
-		return fmt.Errorf("fence: begin: %w", cmp.Or(ctx.Err(), err))
-	}
-	if err := check(ctx, tx, g.table.Writer, lease); err != nil {
-		return err
-	}
-	probe.Remember(1) // Writer.Newest
-	g.noteWrite(lease)
-	return nil
-}
-
-// check records the token, and returns ErrStale if it is too small.
-func check(ctx context.Context, tx sqltx.Tx, form table.Form, lease Lease) error {
-	newest, err := record(ctx, tx, form, lease)
-	if err != nil {
-		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), cmp.Or(ctx.Err(), err))
-	}
-	if lease.Token() < newest {
-		return token.Stale(lease, newest)
-	}
-	return nil
-}
-
-func record(ctx context.Context, tx sqltx.Tx, form table.Form, lease Lease) (newest int64, err error) {
-	query := form.Record
-	if form.Newest.Text != "" {
-		if _, err := tx.ExecContext(ctx, form.Record.Text, form.Record.Args(lease)...); err != nil {
-			return 0, err
-		}
-		query = form.Newest
-	}
-	err = sqltx.Scan(ctx, tx, &newest, query.Text, query.Args(lease)...)
-	return newest, err
 }
 
 // Run implements [Guard] for a resource outside the database. It commits the token, and
@@ -208,7 +156,6 @@ func (g *SQL) Run(ctx context.Context, lease Lease, fn func() error) error {
 	defer cancel()
 	detach := context.AfterFunc(ctx, cancel)
 	tx, err := g.begin(txCtx, lease)
-	defer g.owner.End(tx)
 	if !detach() {
 		return ctx.Err() // cancel rolls back
 	}

@@ -3,6 +3,7 @@ package fence
 import (
 	"context"
 
+	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
 	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
 	"github.com/holdfast-go/holdfast/fence/internal/token"
 )
@@ -15,12 +16,12 @@ import (
 // sqlx.Session, a *sqlx.Tx, a bun.Tx, or an *ent.Tx with the feature sql/execquery. Any other
 // type must embed a *sql.Tx, or have its methods ExecContext, QueryContext and Rollback.
 //
-// Unlike Check, it also examines the lease. The errors are:
+// Unlike Check, it also examines the kind of the lease. The errors are:
 //
 //   - [ErrStale] if a later holder has used the guard;
 //   - that of holdfast.Lease.Check, such as holdfast.ErrLost, if the lease has ended;
-//   - holdfast.ErrInvalid if tx is not a transaction, or if the lease is a semaphore's or a
-//     reader's.
+//   - holdfast.ErrInvalid if tx is not a transaction, if the fence is late on MySQL, or if the
+//     lease is a semaphore's or a reader's.
 //
 // After any error, such a transaction has been rolled back, and no write through tx can commit.
 // In a nested transaction, that includes the outer ones.
@@ -40,6 +41,6 @@ func (g *SQL) checkLibrary(ctx context.Context, value any, writer bool, lease Le
 		return err
 	}
 	return rollBackOnError(tx, token.WhileHeld(lease, writer, func() error {
-		return g.checkForeign(ctx, tx, writer, lease)
+		return g.check(ctx, tx, writer, lease, snapshot.Ask)
 	}))
 }

@@ -32,6 +32,10 @@ func eachForeignTx(t *testing.T, test func(t *testing.T, begin func() openTx, no
 		must(d.Exec(create))
 		test(t, func() openTx {
 			tx := must(d.Begin())
+			if d.dialect == fence.MySQL { // The fence will be late.
+				tx.Rollback()
+				tx = d.beginAtOwnLevel(t)
+			}
 			t.Cleanup(func() { tx.Rollback() })
 			must(tx.Exec(insert))
 			return openTx{
@@ -52,11 +56,7 @@ func eachForeignTx(t *testing.T, test func(t *testing.T, begin func() openTx, no
 				tx, commit := outer, func() error { return outer.Commit(ctx) }
 				if name == "pgx-nested" {
 					tx = must(outer.Begin(ctx))
-					commit = func() error {
-						err := tx.Commit(ctx)
-						want(t, outer.Commit(ctx), nil)
-						return err
-					}
+					commit = func() error { return errors.Join(tx.Commit(ctx), outer.Commit(ctx)) }
 				}
 				must(tx.Exec(ctx, insert))
 				return openTx{
@@ -225,4 +225,36 @@ func TestMySQLCheckTxInsideDoTakesNoSnapshot(t *testing.T) {
 		return tx.QueryRow("SELECT n FROM data").Scan(&n)
 	}), nil)
 	equal(t, "the number", n, 1)
+}
+
+func TestPgxOuterTransactionCommitsOnlyAfterTheNestedOneIsRolledBack(t *testing.T) {
+	ctx := t.Context()
+	pool, g := openPgx(t)
+	must(pool.Exec(ctx, "CREATE TABLE note (n INTEGER)"))
+	want(t, g.Do(ctx, token(2), func(pgx.Tx) error { return nil }), nil)
+	for _, c := range []struct {
+		name            string
+		busy, rollsBack bool
+	}{{name: "careless"}, {name: "busy", busy: true}, {name: "careful", rollsBack: true}} {
+		outer := must(pool.Begin(ctx))
+		must(outer.Exec(ctx, "INSERT INTO note VALUES (1)"))
+		nested := must(outer.Begin(ctx))
+		var rows pgx.Rows
+		if c.busy {
+			rows = must(nested.Query(ctx, "SELECT 1"))
+		}
+		equal(t, c.name+" passes", g.CheckTx(ctx, nested, token(1)) == nil, false)
+		if c.busy {
+			rows.Close()
+		}
+		if c.rollsBack {
+			want(t, nested.Rollback(ctx), nil)
+		}
+		equal(t, c.name+" commits", outer.Commit(ctx) == nil, c.rollsBack)
+	}
+
+	conn := must(pool.Acquire(ctx))
+	defer conn.Release()
+	want(t, g.CheckTx(ctx, must(conn.Begin(ctx)), token(1)), fence.ErrStale)
+	equal(t, "the status after an outermost transaction", conn.Conn().PgConn().TxStatus(), 'I')
 }

@@ -46,11 +46,12 @@ func (g *SQL) RCheck(ctx context.Context, tx *sql.Tx, lease Lease) error {
 // while fn runs, and does not keep a later writer out. Instead it checks the token again
 // afterwards, so use what fn has read only if RRun returns nil.
 func (g *SQL) RRun(ctx context.Context, lease Lease, fn func() error) error {
-	current := func() error { return g.RDo(ctx, lease, func(*sql.Tx) error { return nil }) }
-	if err := current(); err != nil {
+	current := func(l Lease) error { return g.RDo(ctx, l, func(*sql.Tx) error { return nil }) }
+	if err := current(lease); err != nil {
 		return err
 	}
 	// Run commits a writer's token before its first effect, which may be why fn failed.
 	err := fn()
-	return cmp.Or(current(), err)
+	// What fn has read is valid even if the lease has ended since.
+	return cmp.Or(current(Token(lease.Name(), lease.Token())), err)
 }

@@ -10,7 +10,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence/internal/snapshot"
 	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
@@ -24,16 +25,15 @@ func TestMySQLCheckAfterAnEngineWithoutSavepointsIsLate(t *testing.T) {
 	d := openMySQL(t, server.URL(t))
 	g := d.guard(t, nil)
 	must(d.Exec("CREATE TABLE price ENGINE=Aria AS SELECT 1 AS n"))
-	afterReads := func() *sql.Tx {
-		tx := must(d.BeginTx(ctx, nil))
-		must(tx.Exec("SELECT n FROM price"))
-		must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
-		return tx
-	}
-	first, second := afterReads(), afterReads()
-	want(t, errors.Join(g.Check(ctx, first, token(2)), first.Commit()), nil)
-	equal(t, "an old snapshot is refused", table.IsConflict(g.Check(ctx, second, token(3))), true)
-	want(t, g.RCheck(ctx, afterReads(), token(1)), fence.ErrStale)
+	const read = "SELECT n FROM price"
+	tx := must(d.BeginTx(ctx, nil))
+	must(tx.Exec(read))
+	wantLate(t, g.Check(ctx, tx, token(1)))
+
+	tx = must(d.BeginTx(ctx, nil))
+	want(t, g.Check(ctx, tx, token(1)), nil)
+	must(tx.Exec(read))
+	want(t, errors.Join(g.Check(ctx, tx, token(1)), tx.Commit()), nil)
 }
 
 // A refusingTx makes the server answer each savepoint with an error.
@@ -63,4 +63,29 @@ func TestMySQLCheckExplainsOnlyARefusalOfSavepoints(t *testing.T) {
 		equal(t, err.Error(), strings.Contains(err.Error(), "needs savepoints, but Do"), explained)
 		want(t, tx.Commit(), sql.ErrTxDone)
 	}
+}
+
+func TestMySQLCheckWithoutASavepointNeedsASessionWithoutSnapshots(t *testing.T) {
+	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
+	g := d.guard(t, nil)
+	const notPreparable = 1295
+	err := g.CheckTx(ctx, refusingTx{must(d.Begin()), notPreparable}, token(1))
+	want(t, err, holdfast.ErrInvalid)
+	equal(t, err.Error(), strings.Contains(err.Error(), "send plain queries"), true)
+	want(t, g.CheckTx(ctx, refusingTx{d.beginIn(t, "READ COMMITTED", sql.LevelDefault), notPreparable}, token(1)), nil)
+}
+
+// A secretiveTx has a server that refuses to show its counters.
+type secretiveTx struct{ plainTx }
+
+func (s secretiveTx) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	return s.plainTx.QueryContext(ctx, strings.Replace(query, "SHOW", "UNKNOWN", 1), args...)
+}
+
+func TestMySQLSingleFenceNeedsNoCounters(t *testing.T) {
+	ctx, d := t.Context(), openMySQL(t, mysqltest.Shared(t).URL(t))
+	tx := must(d.BeginTx(ctx, nil))
+	probe, err := snapshot.Begin(ctx, secretiveTx{tx}, must(table.New("mysql", "")))
+	want(t, err, nil)
+	want(t, errors.Join(probe.Admit(ctx, token(1)), probe.Pass(token(1), 0), tx.Commit()), nil)
 }

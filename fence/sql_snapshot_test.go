@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/internal/table"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -17,6 +18,28 @@ import (
 // The statement with which v0.5.0 records a writer's token.
 const releasedRecord = `INSERT INTO holdfast_fence (name, token) VALUES (?, ?)
 	ON DUPLICATE KEY UPDATE token = GREATEST(token, VALUES(token)), uses = uses + 1`
+
+// beginAtOwnLevel begins a transaction at REPEATABLE READ in a session at READ COMMITTED.
+func (d database) beginAtOwnLevel(t *testing.T) *sql.Tx {
+	return d.beginIn(t, "READ COMMITTED", sql.LevelRepeatableRead)
+}
+
+func (d database) beginIn(t *testing.T, session string, own sql.IsolationLevel) *sql.Tx {
+	conn := must(d.Conn(t.Context()))
+	must(conn.ExecContext(t.Context(), "SET SESSION TRANSACTION ISOLATION LEVEL "+session))
+	tx := must(conn.BeginTx(t.Context(), &sql.TxOptions{Isolation: own}))
+	t.Cleanup(func() {
+		tx.Rollback()
+		conn.Close()
+	})
+	return tx
+}
+
+func wantLate(t *testing.T, err error) {
+	t.Helper()
+	want(t, err, holdfast.ErrInvalid)
+	equal(t, err.Error(), strings.Contains(err.Error(), "follows another statement"), true)
+}
 
 func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
 	d := openMySQL(t, mysqltest.Shared(t).URL(t))
@@ -64,7 +87,7 @@ func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
 		} {
 			name := fmt.Sprintf("%s with [%s] before and [%s] after the snapshot", form, c.before, c.after)
 			commit(name, c.before)
-			tx := must(d.Begin())
+			tx := d.beginAtOwnLevel(t)
 			must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
 			commit(name, c.after)
 			err, got := check(tx, fence.Token(name, base+5)), "passed"
@@ -82,11 +105,11 @@ func TestMySQLRefusesASnapshotFromBeforeAnotherHoldersWrite(t *testing.T) {
 	}
 }
 
-func TestMySQLCheckLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
+func TestMySQLCheckIsRefusedOnlyIfThereMayBeASnapshot(t *testing.T) {
 	checkOrdersOfSteps(t, mysqltest.Shared(t).URL(t))
 }
 
-// checkOrdersOfSteps tests that a check refuses the program's old snapshot, and takes none itself.
+// checkOrdersOfSteps tests that a late check is refused, and that no other takes a snapshot.
 // A step of each case is a lock's name, which is checked, or a statement.
 func checkOrdersOfSteps(t *testing.T, url string) {
 	d := openMySQL(t, url)
@@ -101,8 +124,8 @@ func checkOrdersOfSteps(t *testing.T, url string) {
 		return fence.Token(name, last)
 	}
 	for _, c := range []struct {
-		steps    []string
-		snapshot bool
+		steps []string
+		late  bool
 	}{
 		{[]string{"a"}, false},
 		{[]string{"a", "b", "a", "c"}, false},
@@ -111,9 +134,10 @@ func checkOrdersOfSteps(t *testing.T, url string) {
 		{[]string{"a", "SAVEPOINT s", "b", "ROLLBACK TO s", "c"}, false},
 		{[]string{"a", "INSERT INTO note VALUES (1)", "b"}, false},
 		{[]string{read}, true},
-		{[]string{read, "a"}, true},
+		{[]string{"INSERT INTO note VALUES (1)"}, true},
+		{[]string{"a", "SELECT 1"}, true},
 		{[]string{"a", read}, true},
-		{[]string{"a", "SHOW COLUMNS FROM data", "b"}, true},
+		{[]string{"a", "SHOW COLUMNS FROM data"}, true},
 		{[]string{"a", "START TRANSACTION WITH CONSISTENT SNAPSHOT"}, true},
 		{[]string{"a", read, "COMMIT AND CHAIN", "a"}, false},
 	} {
@@ -133,8 +157,8 @@ func checkOrdersOfSteps(t *testing.T, url string) {
 				}
 				want(t, g.Do(t.Context(), next("shared"), func(*sql.Tx) error { return nil }), nil)
 				err := g.Check(t.Context(), tx, next("shared"))
-				if c.snapshot {
-					equal(t, "refused", table.IsConflict(err), true)
+				if c.late {
+					wantLate(t, err)
 					return
 				}
 				want(t, err, nil)
@@ -147,21 +171,26 @@ func checkOrdersOfSteps(t *testing.T, url string) {
 	}
 }
 
-// This is the guide's example of a late fence, and its remedy.
-func TestMySQLCheckAfterAWriteHidesCommitsUnlessTheLevelIsReadCommitted(t *testing.T) {
+func TestMySQLLateCheckPassesOnlyInASessionWithoutSnapshots(t *testing.T) {
 	d := openMySQL(t, mysqltest.Shared(t).URL(t))
 	g := d.guard(t, nil)
 	must(d.Exec("CREATE TABLE log (n INTEGER)"))
 	must(d.Exec("CREATE TABLE seat (no INTEGER)"))
 	const count = "SELECT COUNT(*) FROM seat"
-	for level, missed := range map[sql.IsolationLevel]int{sql.LevelRepeatableRead: 1, sql.LevelReadCommitted: 0} {
-		tx := must(d.BeginTx(t.Context(), &sql.TxOptions{Isolation: level}))
+	for _, level := range []string{"READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"} {
+		tx := d.beginIn(t, level, sql.LevelDefault)
 		must(tx.Exec("INSERT INTO log VALUES ()"))
-		want(t, g.Check(t.Context(), tx, token(1)), nil)
+		err := g.Check(t.Context(), tx, token(1))
+		if level == "REPEATABLE READ" {
+			wantLate(t, err)
+			equal(t, "a retry is invited", table.IsConflict(err), false)
+			want(t, tx.Commit(), sql.ErrTxDone)
+			continue
+		}
 		must(d.Exec("INSERT INTO seat VALUES (1)"))
 		var seen int
-		want(t, errors.Join(tx.QueryRow(count).Scan(&seen), tx.Commit()), nil)
-		equal(t, "missed sales at "+level.String(), d.number(t, count)-seen, missed)
+		want(t, errors.Join(err, tx.QueryRow(count).Scan(&seen), tx.Commit()), nil)
+		equal(t, "sales at "+level, seen, d.number(t, count))
 	}
 }
 
@@ -184,7 +213,7 @@ func TestMySQLCheckInsideDoTakesNoSnapshot(t *testing.T) {
 		want(t, g.Do(ctx, fence.Token("second", 2), func(*sql.Tx) error { return nil }), nil)
 		return g.Check(ctx, tx, fence.Token("second", 3))
 	})
-	equal(t, "an old snapshot is refused", table.IsConflict(err), true)
+	wantLate(t, err)
 }
 
 func TestMySQLRefusesAnOldSnapshotAfterTheCountersWereReset(t *testing.T) {
@@ -202,7 +231,7 @@ func TestMySQLRefusesAnOldSnapshotAfterTheCountersWereReset(t *testing.T) {
 	tx = must(session.BeginTx(ctx, nil))
 	must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
 	want(t, g.Do(ctx, token(2), doNothing), nil)
-	equal(t, "refused", table.IsConflict(g.Check(ctx, tx, token(3))), true)
+	wantLate(t, g.Check(ctx, tx, token(3)))
 }
 
 func TestMySQLTellsAnAdopterFromTheHolderBeforeIt(t *testing.T) {
@@ -210,8 +239,7 @@ func TestMySQLTellsAnAdopterFromTheHolderBeforeIt(t *testing.T) {
 	g, locks := d.guard(t, nil), must(memstore.New(memstore.NewServer(), nil))
 	defer locks.Close(ctx)
 	afterRead := func() *sql.Tx {
-		tx := must(d.Begin())
-		t.Cleanup(func() { tx.Rollback() })
+		tx := d.beginAtOwnLevel(t)
 		must(tx.Exec("SELECT COUNT(*) FROM holdfast_fence"))
 		return tx
 	}
@@ -265,7 +293,7 @@ func TestMySQLStatementsRaiseNoWarning(t *testing.T) {
 	tx, statements := must(d.Begin()), must(table.New("mysql", ""))
 	defer tx.Rollback()
 	writer, reader := statements.Writer, statements.Reader
-	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin, statements.Session, statements.Counters, statements.Enlist} {
+	for _, s := range []table.Statement{writer.Record, writer.Record, writer.Newest, reader.Record, reader.Newest, statements.Lock, statements.Origin, statements.Session, statements.Counters, statements.Enlist, statements.Isolation} {
 		// A warning may belong to the preparation, so the arguments go into the text.
 		text := s.Text
 		for _, arg := range s.Args(token(1)) {

@@ -2,9 +2,13 @@ package pgxfence
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/fence/internal/sqltx"
@@ -19,8 +23,8 @@ const rollbackTimeout = 5 * time.Second
 // the transaction's own statements, and commit even if those only read. Its errors are those of
 // [fence.SQL.CheckTx].
 //
-// After any error, tx has been rolled back. If tx is nested, that undoes only its savepoint, and
-// the outer transaction can still commit its own writes.
+// After any error, tx has been rolled back. A nested tx is aborted instead, as by an SQL error, so
+// the outer transaction can commit only after you have rolled tx back.
 func (g *Guard) CheckTx(ctx context.Context, tx pgx.Tx, lease fence.Lease) error {
 	return g.checkForeign(ctx, tx, true, lease)
 }
@@ -39,10 +43,32 @@ func (g *Guard) checkForeign(ctx context.Context, tx pgx.Tx, writer bool, lease 
 		return check(ctx, tx, g.table.Form(writer), lease)
 	})
 	if err != nil {
-		// With a context that is done, pgx would send nothing, and leave a savepoint's writes in place.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rollbackTimeout)
-		defer cancel()
-		tx.Rollback(ctx)
+		fail(ctx, tx)
 	}
 	return err
+}
+
+const abort = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
+
+// fail keeps tx and the transactions around it from committing.
+func fail(ctx context.Context, tx pgx.Tx) {
+	// With a context that is done, pgx would send nothing.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rollbackTimeout)
+	defer cancel()
+	if isOutermost(tx) {
+		tx.Rollback(ctx)
+		return
+	}
+	_, err := tx.Exec(ctx, abort)
+	var fromServer *pgconn.PgError
+	if errors.As(err, &fromServer) || errors.Is(err, pgx.ErrTxClosed) {
+		return
+	}
+	tx.Conn().Close(ctx) // It may be busy with the program's rows.
+}
+
+// isOutermost reports whether tx is known not to be a savepoint. pgx has no method for that.
+func isOutermost(tx pgx.Tx) bool {
+	_, pooled := tx.(*pgxpool.Tx)
+	return pooled || fmt.Sprintf("%T", tx) == "*pgx.dbTx"
 }

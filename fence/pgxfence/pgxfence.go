@@ -64,7 +64,7 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 	for {
 		called := false
 		err := pgx.BeginTxFunc(ctx, g.pool, g.txOptions, func(tx pgx.Tx) error {
-			if err := check(ctx, tx, g.table.Writer, lease); err != nil {
+			if err := token.AndHeld(lease, check(ctx, tx, g.table.Writer, lease)); err != nil {
 				return err
 			}
 			called = true
@@ -80,7 +80,7 @@ func (g *Guard) Do(ctx context.Context, lease fence.Lease, fn func(tx pgx.Tx) er
 func check(ctx context.Context, tx pgx.Tx, form table.Form, lease fence.Lease) error {
 	var newest int64
 	if err := tx.QueryRow(ctx, form.Record.Text, form.Record.Args(lease)...).Scan(&newest); err != nil {
-		return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
+		return table.RecordError(lease, err)
 	}
 	if lease.Token() < newest {
 		return token.Stale(lease, newest)

@@ -15,7 +15,7 @@ var fenceMutants = []mutant{
 	{"the fence takes InnoDB for Galera's log", test{fence, "TestGaleraCheckChangesNoResultOfACorrectProgram"}, []edit{
 		{fence + "internal/snapshot/snapshot.go", "return engines != 2, err", "return false, err"},
 	}},
-	{"the fence ignores the option SeveralLocks", test{fence, "TestMySQLGuardForSeveralLocksIsRightInItsFirstTransaction"}, []edit{
-		{fence + "internal/snapshot/owner.go", "o.probes.Store(true)", "o.probes.Store(false)"},
+	{"a repeated fence ignores another holder's write", test{fence, "TestMySQLLeaseMayRepeatItsFenceOnlyInOneTransaction"}, []edit{
+		{fence + "internal/snapshot/admit.go", "p.old || overtaken {", "p.old || overtaken && false {"},
 	}},
 }

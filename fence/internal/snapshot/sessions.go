@@ -2,8 +2,19 @@ package snapshot
 
 import "sync"
 
-// sessions has the counters of each session whose last fence has left no snapshot. All guards
-// share it, because one transaction can pass several of them.
+// A session is what a fence that has passed leaves for the next one on its connection.
+type session struct {
+	counters counters
+	late     bool               // The transaction may have a snapshot.
+	origins  map[fenceKey]int64 // the result of origin.sql at each of the transaction's fences
+}
+
+type fenceKey struct {
+	table, name string
+	token       int64
+}
+
+// sessions is shared by all guards, because one transaction can pass several of them.
 var sessions recent
 
 // maxSessions is far above the connections of one process. Nothing reports a closed session.
@@ -12,28 +23,28 @@ const maxSessions = 10_000
 // recent is a map that keeps at least its latest maxSessions entries, and at most twice as many.
 type recent struct {
 	mu           sync.Mutex
-	newer, older map[string]counters
+	newer, older map[string]session
 }
 
 // take removes a session's entry and returns it, or zero.
-func (r *recent) take(session string) counters {
+func (r *recent) take(id string) session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c, ok := r.newer[session]
+	s, ok := r.newer[id]
 	if !ok {
-		c = r.older[session]
+		s = r.older[id]
 	}
-	delete(r.newer, session)
-	delete(r.older, session)
-	return c
+	delete(r.newer, id)
+	delete(r.older, id)
+	return s
 }
 
-func (r *recent) put(session string, c counters) {
+func (r *recent) put(id string, s session) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.newer == nil || len(r.newer) >= maxSessions {
 		r.older = r.newer
-		r.newer = map[string]counters{}
+		r.newer = map[string]session{}
 	}
-	r.newer[session] = c
+	r.newer[id] = s
 }

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -22,11 +23,11 @@ func CheckSnapshot(lease token.Lease, seen Row) error {
 	case err != nil && !errors.Is(err, sql.ErrNoRows):
 		return fmt.Errorf("fence: read the tokens of lock %q: %w", lease.Name(), err)
 	case lease.Token() < written:
-		return token.Stale(lease, written)
+		return token.AndHeld(lease, token.Stale(lease, written))
 	case lease.Token() > max(written, read):
-		return ErrUnrecorded
+		return cmp.Or(token.Ended(lease), ErrUnrecorded)
 	}
-	return nil
+	return token.Ended(lease)
 }
 
 // Read runs a reader's transaction. The function snapshot begins one that starts with
@@ -46,7 +47,7 @@ func (t *Table) Read(lease token.Lease, snapshot func() (passed bool, err error)
 			_, err = snapshot()
 			return err
 		} else if !IsConflict(err) {
-			return fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
+			return RecordError(lease, err)
 		}
 	}
 }

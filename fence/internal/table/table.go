@@ -27,7 +27,8 @@ type Form struct {
 	// Record locks the row and raises its token. It returns the greatest token that the
 	// caller's must not be below, unless the dialect needs Newest for that.
 	Record Statement
-	// Newest is empty in dialects that have RETURNING.
+	// Newest returns that token, a space, and the result of Origin. It is empty in dialects that
+	// have RETURNING.
 	Newest Statement
 }
 
@@ -39,8 +40,9 @@ type Table struct {
 	Seen Statement
 	// Lock and Origin reveal an old snapshot. They are empty where the server refuses one itself.
 	Lock, Origin Statement
-	// Session, Counters and Enlist tell whether there may be a snapshot. They are empty if Origin is.
-	Session, Counters, Enlist Statement
+	// Session, Counters, Enlist and Isolation tell whether there may be a snapshot. They are empty
+	// if Origin is.
+	Session, Counters, Enlist, Isolation Statement
 
 	name, probe string
 	// createClosed is like Create, but closes the table to the roles that anybody can use. It may be
@@ -72,18 +74,19 @@ func New(dialect, name string) (*Table, error) {
 	}
 	statement := func(name string) Statement { return newStatement(dialect, load(dialect+"/"+name+".sql")) }
 	t := &Table{
-		Create:   load(dialect + "/create.sql"),
-		Writer:   Form{statement("record"), statement("newest")},
-		Reader:   Form{statement("record_read"), statement("newest_write")},
-		Seen:     statement("seen"),
-		Lock:     statement("lock"),
-		Origin:   statement("origin"),
-		Session:  statement("session"),
-		Counters: statement("counters"),
-		Enlist:   statement("enlist"),
-		name:     name,
-		probe:    load("probe.sql"),
-		defect:   load(dialect + "/defect.sql"),
+		Create:    load(dialect + "/create.sql"),
+		Writer:    Form{statement("record"), statement("newest")},
+		Reader:    Form{statement("record_read"), statement("newest_write")},
+		Seen:      statement("seen"),
+		Lock:      statement("lock"),
+		Origin:    statement("origin"),
+		Session:   statement("session"),
+		Counters:  statement("counters"),
+		Enlist:    statement("enlist"),
+		Isolation: statement("isolation"),
+		name:      name,
+		probe:     load("probe.sql"),
+		defect:    load(dialect + "/defect.sql"),
 	}
 	t.createClosed = load(dialect + "_closed.sql")
 	if !qualified {
@@ -91,6 +94,9 @@ func New(dialect, name string) (*Table, error) {
 	}
 	return t, nil
 }
+
+// Name returns the table's name.
+func (t *Table) Name() string { return t.name }
 
 // Form returns the statements of a writer or of a reader.
 func (t *Table) Form(writer bool) Form {
@@ -146,19 +152,4 @@ func (t *Table) create(exec func(statement string) error) error {
 	default:
 		return fmt.Errorf("fence: cannot read table %s: %w; it needs the columns in fence.Schema and the rights SELECT, INSERT and UPDATE", t.name, err)
 	}
-}
-
-// IsConflict reports whether the server aborted a transaction in favor of a concurrent one.
-func IsConflict(err error) bool {
-	for ; err != nil; err = errors.Unwrap(err) {
-		if e, ok := err.(interface{ SQLState() string }); ok {
-			return e.SQLState() == "40001"
-		}
-		// The MySQL driver has no method for the code. 1213 is a deadlock, and 1020 is
-		// MariaDB's serialization failure.
-		if text := err.Error(); strings.HasPrefix(text, "Error 1213") || strings.HasPrefix(text, "Error 1020") {
-			return true
-		}
-	}
-	return false
 }

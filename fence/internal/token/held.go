@@ -1,6 +1,7 @@
 package token
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -28,18 +29,39 @@ func WhileHeld(l Lease, writer bool, check func() error) error {
 	case kind == "read" && writer:
 		return lockerr.Invalid("lock %q is held for reading, and a writer's fence would reject other readers; use RCheckTx", l.Name())
 	}
-	if err := ended(lease); err != nil {
+	if err := Ended(l); err != nil {
 		return err
 	}
-	if err := check(); err != nil {
-		return err
-	}
-	return ended(lease) // The wait for the row may have been long.
+	return AndHeld(l, check())
 }
 
-func ended(lease live) error {
+// Ended returns the error of a lease that has ended. A bare token never ends.
+func Ended(l Lease) error {
+	lease, ok := Origin(l).(live)
+	if !ok {
+		return nil
+	}
 	if err := lease.Check(); err != nil {
 		return fmt.Errorf("fence: %w", err)
 	}
 	return nil
 }
+
+// AndHeld adds the end of l to the result of a check of its token. A guard calls it once no other
+// holder can pass, because an adopter has the same token.
+func AndHeld(l Lease, checked error) error {
+	switch ended := Ended(l); {
+	case ended == nil:
+		return checked
+	case checked == nil:
+		return ended
+	case errors.Is(checked, ErrStale):
+		return staleAndEnded{checked, ended}
+	}
+	return checked
+}
+
+type staleAndEnded struct{ stale, ended error }
+
+func (e staleAndEnded) Error() string   { return e.stale.Error() }
+func (e staleAndEnded) Unwrap() []error { return []error{e.stale, e.ended} }
