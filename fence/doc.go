@@ -26,8 +26,8 @@
 // requests. An invalid argument is reported as holdfast.ErrInvalid. This package links
 // no database driver.
 //
-// A paused holder gets [holdfast.ErrLost] more often than [ErrStale], because its canceled
-// context usually stops it first.
+// Every guard refuses a lease that has ended, with the error of its method Check. A paused
+// holder therefore gets [holdfast.ErrLost] more often than [ErrStale]. A [Token] never ends.
 //
 // # Readers
 //
@@ -44,59 +44,29 @@
 // For a device or mail server that cannot compare tokens, call the lease's Check just
 // before the effect. The process can still pause between the two.
 //
-// # Late fences on MySQL
+// # The start of a transaction
 //
-// A fence is late if it does not stand at the start of its transaction. This section and
-// the next also apply to Python and Node. On MySQL and MariaDB, two holders of different
-// locks can get the same seat from this transaction. To prevent that, move the fence
-// above the first INSERT.
+// This section and the next also apply to Python and Node. On MySQL and MariaDB, a fence
+// is refused as late if one of these has happened in its transaction:
 //
-//	BEGIN
-//	INSERT INTO log VALUES ()                     -- makes the fence late
-//	(the fence)                                   -- takes the snapshot
-//	SELECT id FROM event WHERE id = 1 FOR UPDATE  -- waits for another sale to commit
-//	SELECT COUNT(*) + 1 FROM seat                 -- misses that sale
-//	INSERT INTO seat VALUES (that number)
-//	COMMIT
+//   - A table was used before the first fence.
+//   - Any SELECT has run since the previous fence, even one with FOR UPDATE.
 //
-// Each of these makes a fence late:
-//
-//   - The transaction has used a table before its first fence.
-//   - The transaction has run any SELECT since the previous fence, even one with FOR
-//     UPDATE.
-//   - The transaction has used an Aria table.
-//
-// A late fence makes a plain read, because the server has no other way to show an old
-// snapshot. If another holder of the lock has written since the transaction's snapshot,
-// the fence fails. If there is no snapshot yet, the late fence takes it, so later reads
-// can miss commits that they would otherwise see. READ COMMITTED keeps no snapshot.
-//
-// In the following cases, a late fence still rejects a stale token, but does not notice
-// an old snapshot:
-//
-//   - The write was made with the lease's own token.
-//   - The function that is passed to lease.fence in Python or Node returns one row or one
-//     value, and not all rows. The client warns of that.
-//   - The fence's statements are prepared, and the server is Oracle's MySQL, which cannot
-//     prepare a savepoint. Node warns of that. Pass mysql2's connection in place of a
-//     function that calls execute. With Prisma, pass the innermost transaction itself,
-//     and use a version that has nested transactions.
-//   - The fence is a second one inside [SQL.Do], and the guard lacks
-//     SQLOptions.SeveralLocks. This affects the guard's first such fence, and the
-//     transactions that began before it. The guard logs one warning, even if that fence
-//     is not late.
-//
-// An adopted lease has the token of the holder before it. The adopter's first fence
-// therefore counts a write with that token as another holder's write. In Go, that works
-// only if you pass the lease itself, and not a handle or a [Token].
+// A lease may still repeat its own fence, and a session that is not at REPEATABLE READ
+// may fence anywhere. The server does not show the level of a single transaction. If you
+// raise that to REPEATABLE READ, a late fence refuses an old snapshot with the SQL state
+// 40001, but may itself take the snapshot.
 //
 // PostgreSQL keeps no snapshot at its default level. At the higher levels, a fence takes
 // the snapshot like any other query, and the server itself refuses an old snapshot.
 //
 // # SQL servers
 //
-// On MySQL and MariaDB, a fence can send SHOW SESSION STATUS, which needs no rights but
-// can slow the fence, above all on MariaDB.
+// On MySQL and MariaDB, a fence sends SHOW SESSION STATUS, which needs no rights but
+// can take a millisecond or more, above all on MariaDB.
+//
+// On PostgreSQL, a fence calls set_config to limit its own wait to 50 s, unless the session
+// has a lock_timeout. A proxy may then stop sharing that connection.
 //
 // On Galera, a fence sends a few more statements than on MariaDB alone. Row locks do not
 // reach the other nodes, so a holder on another node does not wait for an earlier holder.
@@ -106,9 +76,9 @@
 // The fence has not run on the following products. These notes come from their
 // documentation and source code.
 //
-//   - TiDB: a transaction has its snapshot from its start, so Do can lose the update of a
-//     holder that it waits for. Use CheckTx, which refuses that snapshot. It needs TiDB
-//     6.2 or later, for savepoints.
+//   - TiDB: a transaction has its snapshot from its start, so Do begins again after a
+//     wait for another holder, and CheckTx fails with the SQL state 40001. CheckTx needs
+//     TiDB 6.2 or later, for savepoints.
 //   - Aurora MySQL with write forwarding has no savepoints. Connect to the writer, or use
 //     Do.
 //   - ProxySQL: its rules must send SELECT … FOR UPDATE and SHOW SESSION STATUS to the

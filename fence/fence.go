@@ -24,8 +24,8 @@ type Lease interface {
 // [*Memory] and [*SQL] implement it.
 type Guard interface {
 	// Run records the lease's token, calls fn and returns its error. If the token is
-	// stale, it returns ErrStale instead. Calls for one lock name run one at a time, so
-	// they must not be nested. The context limits only the wait.
+	// stale or the lease has ended, it returns that error instead. Calls for one lock name
+	// run one at a time, so they must not be nested. The context limits only the wait.
 	Run(ctx context.Context, lease Lease, fn func() error) error
 
 	// RRun is the reader's form of Run. Its calls run concurrently, and a token is stale

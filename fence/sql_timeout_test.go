@@ -30,23 +30,15 @@ func TestPostgresLimitsTheWaitOfTheFenceAlone(t *testing.T) {
 	}
 }
 
-func TestWaitBehindAnOpenTransactionEndsWithTheRemedy(t *testing.T) {
-	eachDatabase(t, func(t *testing.T, d database) {
-		limit, ok := map[fence.Dialect]string{
-			fence.Postgres: "SET lock_timeout = 1",
-			fence.MySQL:    "SET innodb_lock_wait_timeout = 0",
-		}[d.dialect]
-		if !ok {
-			return
-		}
-		ctx, g := t.Context(), d.guard(t, nil)
-		want(t, g.Do(ctx, token(1), func(*sql.Tx) error {
-			tx := must(d.Begin())
-			must(tx.Exec(limit))
-			wantBlocked(t, g.Check(ctx, tx, token(2)))
-			return nil
-		}), nil)
-	})
+func TestPostgresWaitBehindAnOpenTransactionEndsWithTheRemedy(t *testing.T) {
+	ctx, d := t.Context(), openPostgres(t, postgresURL(t))
+	g := d.guard(t, nil)
+	want(t, g.Do(ctx, token(1), func(*sql.Tx) error {
+		tx := must(d.Begin())
+		must(tx.Exec("SET lock_timeout = 1"))
+		wantBlocked(t, g.Check(ctx, tx, token(2)))
+		return nil
+	}), nil)
 }
 
 func wantBlocked(t *testing.T, err error) {

@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
 )
 
-func TestFenceLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
+func TestFenceIsRefusedOnlyIfThereMayBeASnapshot(t *testing.T) {
 	t.Parallel()
 	lookUp := increment("stock")[0]
 	cases := []struct {
-		steps    []string
-		snapshot bool
+		steps []string
+		late  bool
 	}{
 		{nil, false},
 		{[]string{"SET sql_mode = ANSI"}, false}, // The clients then examine the table with a query.
@@ -23,7 +23,8 @@ func TestFenceLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 		{[]string{"fence list", "fence order"}, false},
 		{[]string{"SAVEPOINT own", "fence order", "INSERT INTO note VALUES (1)"}, false},
 		{[]string{lookUp}, true},
-		{[]string{lookUp, "fence order"}, true},
+		{[]string{"INSERT INTO note VALUES (1)"}, true},
+		{[]string{"fence order", lookUp, "fence order"}, true},
 		{[]string{"fence order", lookUp}, true},
 		{[]string{"START TRANSACTION WITH CONSISTENT SNAPSHOT"}, true},
 	}
@@ -46,8 +47,8 @@ func TestFenceLooksOnlyAtASnapshotOfTheProgram(t *testing.T) {
 					other.must(t, fencedTransaction("stock", increment("stock"), "COMMIT")...)
 					session.must(t, "lock stock")
 					defer abandon(session, []string{"unlock stock"})
-					if c.snapshot {
-						wantOldSnapshot(t, session)
+					if c.late {
+						wantRefusal(t, session, lateFence)
 						return
 					}
 					session.must(t, "fence stock")
@@ -69,12 +70,20 @@ func TestFenceAfterAnEngineWithoutSavepointsIsLate(t *testing.T) {
 		other.must(t, "BEGIN", "CREATE TABLE price (n INTEGER) ENGINE=Aria", "INSERT INTO price VALUES (1)", "COMMIT")
 		for _, mode := range []string{"DEFAULT", "ANSI"} {
 			session := f.connect(t)
-			session.must(t, "lock stock", "BEGIN", "SET sql_mode = "+mode, readAria, "fence stock", "COMMIT", "unlock stock")
-			session.must(t, "BEGIN", readAria, increment("stock")[0])
-			other.must(t, fencedTransaction("stock", increment("stock"), "COMMIT")...)
-			session.must(t, "lock stock")
-			wantOldSnapshot(t, session)
+			session.must(t, "lock stock", "BEGIN", "SET sql_mode = "+mode, "fence stock", readAria, "fence stock", "COMMIT")
+			session.must(t, "BEGIN", readAria)
+			wantRefusal(t, session, lateFence)
 		}
+	})
+}
+
+func TestRepeatedFenceTakesNoSnapshot(t *testing.T) {
+	t.Parallel()
+	eachMySQLFencer(t, func(t *testing.T, f fencer) {
+		session := f.connect(t)
+		session.must(t, "SET sql_mode = ANSI", "lock stock", "BEGIN", "fence stock", "SELECT 1", "fence stock")
+		wantNoSnapshot(t, session, f.connect(t))
+		session.must(t, "unlock stock")
 	})
 }
 
@@ -112,7 +121,7 @@ func TestFenceSendsNoMoreStatementsThanBeforeWithoutGalera(t *testing.T) {
 		count := func(build fencerBuild) int {
 			session := s.startFencer(language, build).connect(t)
 			session.must(t, fencedTransaction("stock", []string{"fence stock"}, "COMMIT")...)
-			session.must(t, "lock stock", "BEGIN", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
+			session.must(t, "lock stock", "BEGIN", "fence stock", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
 			n, _ := strconv.Atoi(session.must(t, "BEGIN", sent))
 			return n
 		}

@@ -14,7 +14,7 @@ import (
 func TestFenceSharesItsTableWithTheLastRelease(t *testing.T) {
 	t.Parallel()
 	write := append([]string{"write-lock stock", "BEGIN", "fence stock"}, increment("stock")...)
-	write = append(write, "COMMIT", "BEGIN", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
+	write = append(write, "COMMIT", "BEGIN", "fence stock", increment("stock")[0], "fence stock", "COMMIT", "unlock stock")
 	read := []string{"read-lock stock", "BEGIN", "fence stock", increment("stock")[0], "COMMIT", "unlock stock"}
 	for _, server := range shopServers {
 		t.Run(server, func(t *testing.T) {
@@ -36,15 +36,24 @@ func TestFenceSharesItsTableWithTheLastRelease(t *testing.T) {
 	}
 }
 
-// wantOldSnapshot checks that the fence of the lock stock is refused, and that a new transaction passes.
-func wantOldSnapshot(t *testing.T, session fencerSession) {
+const (
+	lateFence   = "follows another statement"
+	oldSnapshot = "since this transaction's snapshot"
+
+	// With these, a late fence looks for an old snapshot.
+	lenientSession = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"
+	ownLevel       = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"
+)
+
+// wantRefusal checks that the fence of the lock stock is refused, and that a new transaction passes.
+func wantRefusal(t *testing.T, session fencerSession, cause string) {
 	t.Helper()
 	_, err := session.do("fence stock")
 	if err == nil {
 		t.Fatal("the fence has accepted an old snapshot")
 	}
 	byServer := strings.Contains(err.Error(), "Record has changed since last read")
-	if !byServer && !strings.Contains(err.Error(), "since this transaction's snapshot") {
+	if !byServer && !strings.Contains(err.Error(), cause) {
 		t.Fatal(err)
 	}
 	session.must(t, "ROLLBACK", "BEGIN", "fence stock", "COMMIT", "unlock stock")
@@ -58,14 +67,15 @@ func TestFenceRefusesASnapshotFromBeforeEitherVersionsWrite(t *testing.T) {
 			t.Run(server+"/"+language, func(t *testing.T) {
 				s, _ := newShop(t, server)
 				session := s.startFencer(language, currentFencers(t)).connect(t)
-				session.must(t, "lock order")
+				session.must(t, "lock order", lenientSession)
 				for _, build := range []fencerBuild{releasedFencers(t), currentFencers(t)} {
 					other := s.startFencer("go", build).connect(t)
 					for _, start := range [][]string{{"BEGIN", lookUp}, {"BEGIN", lookUp, "fence order"}, {"BEGIN", "fence order", lookUp}} {
+						session.must(t, ownLevel)
 						session.must(t, start...)
 						other.must(t, fencedTransaction("stock", increment("stock"), "COMMIT")...)
 						session.must(t, "lock stock")
-						wantOldSnapshot(t, session)
+						wantRefusal(t, session, oldSnapshot)
 					}
 				}
 			})
@@ -83,10 +93,10 @@ func TestFenceOfAnAdopterRefusesASnapshotFromBeforeTheHandover(t *testing.T) {
 			for _, build := range []fencerBuild{releasedFencers(t), currentFencers(t)} {
 				view := s.startFencer(language, build).connect(t)
 				detach := func() string { return view.must(t, "lock stock", "BEGIN", "fence stock", "COMMIT", "detach stock") }
-				worker.must(t, "BEGIN", lookUp)
+				worker.must(t, lenientSession, ownLevel, "BEGIN", lookUp)
 				worker.must(t, "adopt "+detach())
-				wantOldSnapshot(t, worker)
-				worker.must(t, "adopt "+detach(), "BEGIN", lookUp, "fence stock", "COMMIT", "unlock stock")
+				wantRefusal(t, worker, oldSnapshot)
+				worker.must(t, "adopt "+detach(), ownLevel, "BEGIN", lookUp, "fence stock", "COMMIT", "unlock stock")
 			}
 		})
 	}

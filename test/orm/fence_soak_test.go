@@ -141,6 +141,7 @@ func TestNothingCommitsAfterAnIgnoredError(t *testing.T) {
 			holdfast.ErrInvalid: permit,
 		} {
 			careless := func(tx transaction) error {
+				servertest.Check(t, d.guard.CheckTx(ctx, tx.value, fence.Token("first", 1)))
 				servertest.Check(t, tx.insert(1))
 				wantError(t, lease.Name(), d.guard.CheckTx(ctx, tx.value, lease), want)
 				if tx.insert(2) == nil {
@@ -151,6 +152,7 @@ func TestNothingCommitsAfterAnIgnoredError(t *testing.T) {
 			l.transact(ctx, careless)
 			l.transact(ctx, func(tx transaction) error {
 				if tx.nest != nil {
+					servertest.Check(t, d.guard.CheckTx(ctx, tx.value, fence.Token("first", 1)))
 					servertest.Check(t, tx.insert(3))
 					tx.nest(careless)
 					tx.insert(4)
@@ -198,17 +200,31 @@ func TestFencesChangeNoResult(t *testing.T) {
 	})
 }
 
-func TestMySQLRefusesAnOldSnapshot(t *testing.T) {
+func TestMySQLRefusesALateFenceUnlessItIsRepeated(t *testing.T) {
 	eachLibrary(t, []string{"mysql"}, func(t *testing.T, d database, l library) {
 		ctx := t.Context()
-		err := l.transact(ctx, func(tx transaction) error {
-			must(tx.count())
-			servertest.Check(t, d.guard.Do(ctx, fence.Token("a", 1), func(*sql.Tx) error { return nil }))
-			return d.guard.CheckTx(ctx, tx.value, fence.Token("a", 2))
-		})
-		var failure interface{ SQLState() string }
-		if !errors.As(err, &failure) || failure.SQLState() != "40001" {
-			t.Errorf("got %v, want a serialization failure", err)
+		for second, want := range map[string]error{"a": nil, "b": holdfast.ErrInvalid} {
+			wantError(t, second, l.transact(ctx, func(tx transaction) error {
+				servertest.Check(t, d.guard.CheckTx(ctx, tx.value, fence.Token("a", 1)))
+				servertest.Check(t, takeSeat(tx))
+				return d.guard.CheckTx(ctx, tx.value, fence.Token(second, 1))
+			}), want)
+		}
+		d.wantSeats(t, 1)
+	})
+}
+
+func TestPostgresLimitsTheWaitOfTheFenceAlone(t *testing.T) {
+	eachLibrary(t, []string{"postgres"}, func(t *testing.T, d database, l library) {
+		must(d.Exec("ALTER TABLE holdfast_fence ADD seen text DEFAULT current_setting('lock_timeout')"))
+		servertest.Check(t, l.transact(t.Context(), func(tx transaction) error {
+			servertest.Check(t, d.guard.CheckTx(t.Context(), tx.value, fence.Token("a", 1)))
+			return tx.exec("UPDATE holdfast_fence SET seen = concat(seen, ' ', current_setting('lock_timeout'))")
+		}))
+		var seen string
+		servertest.Check(t, d.QueryRow("SELECT seen FROM holdfast_fence").Scan(&seen))
+		if seen != "50001ms 0" {
+			t.Errorf("the timeouts of the fence and the program are %s", seen)
 		}
 	})
 }

@@ -11,8 +11,13 @@ import type { FenceOptions, Lease } from "./types";
 
 const defaultTable = "holdfast_fence";
 const badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
+const lockTimeout = ["55P03"];
+const blockedRemedy =
+  "another holder's transaction is still open; if that holder is paused, end its session, " +
+  "and limit idle transactions with idle_in_transaction_session_timeout";
 
 const examined = new WeakMap<object, Set<string>>(); // the tables that have passed, by connection
+const latest = new WeakMap<object, Promise<void>>(); // each transaction's last fence
 
 /** @internal */
 type Fenced = Pick<Lease, "tokens" | "check">;
@@ -29,6 +34,15 @@ export function fenceSchema(dialect: "postgres" | "mysql", table: string = defau
 /** @internal Records the tokens in the program's transaction. After any error, that cannot commit. */
 export async function fence(target: unknown, kind: Kind, lease: Fenced, options: FenceOptions = {}): Promise<void> {
   const transaction = transactionOn(target);
+  if (transaction.source !== undefined) return fenceIn(transaction, kind, lease, options); // A function may serve many transactions.
+  // Concurrent fences would take each other's statements for the program's.
+  const run = (): Promise<void> => fenceIn(transaction, kind, lease, options);
+  const done = latest.get(target as object)?.then(run, run) ?? run();
+  latest.set(target as object, done);
+  return done;
+}
+
+async function fenceIn(transaction: Transaction, kind: Kind, lease: Fenced, options: FenceOptions): Promise<void> {
   let table = defaultTable;
   try {
     if (typeof options !== "object" || options === null || Object.keys(options).some((key) => key !== "table")) {
@@ -40,9 +54,18 @@ export async function fence(target: unknown, kind: Kind, lease: Fenced, options:
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
     await transaction.fail();
+    if (error instanceof Error && hasSQLCode(error, lockTimeout)) addRemedy(error, blockedRemedy);
     if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
+}
+
+/** Extends the driver's own error, because programs catch its class. */
+function addRemedy(error: Error, remedy: string): void {
+  const { message, stack } = error;
+  const explained = `${message.trimEnd()}: ${remedy}`;
+  Reflect.set(error, "message", explained);
+  Reflect.set(error, "stack", stack?.replace(message, () => explained));
 }
 
 /** One check of a lease's tokens. */
@@ -102,22 +125,24 @@ class Check {
 
   private async runOnMySQL(names: string[]): Promise<void> {
     await this.requireTransaction();
-    const probe = new Probe(this.transaction, this.table);
-    const state = await probe.ask();
+    const probe = new Probe(this.transaction, this.table, this.lease.tokens);
+    const state = await probe.admit();
     await probe.warnOfLeak();
-    const outdated = state === "used" ? await this.outdatedName(names) : undefined;
+    let outdated = state === "used" ? await this.outdatedName(names) : undefined;
     await this.examine(state);
-    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    const [record, read] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
     for (const name of names) {
       await this.transaction.run(this.statement(record, name));
-      this.compare(name, await this.integer(this.statement(newest, name)));
+      const [newest, origin] = String(await this.transaction.query(this.asText(this.statement(read, name)))).split(" ");
+      this.compare(name, this.parse(newest));
+      if (probe.isOvertaken(name, origin)) outdated ??= name;
     }
     this.lease.check(); // The wait for a row may have been long.
     if (outdated !== undefined) {
       const remedy = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy}`, "old_snapshot");
     }
-    if (state === "unused" || state === "fenced") probe.remember();
+    probe.remember();
     unfencedAdopters.delete(this.lease);
   }
 
@@ -133,7 +158,7 @@ class Check {
   /** Makes a statement return its one column as text, because a number would round a large token. */
   private asText(statement: string): string {
     const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
-    return statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+    return statement.replace(/(RETURNING|^SELECT) ([^]+?)(\sFROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
   }
 
   private parse(value: unknown): bigint {

@@ -1,69 +1,115 @@
 // What a fence finds out on MySQL without taking a snapshot. Go's fence/internal/snapshot has the reasons.
 
-import { render, statements } from "./fence_sql";
+import { invalid, render, statements } from "./fence_sql";
 import { hasSQLCode, type Transaction } from "./transaction";
 import { warnOnce } from "./warnings";
 
 export type State =
   | "unused" // The transaction has not used InnoDB.
   | "fenced" // It has run no SELECT since a fence that left no snapshot.
-  | "used" // It may have a snapshot.
-  | "unknown"; // The server cannot be asked. In doubt, the fence must not read.
+  | "repeated" // It may have a snapshot, which is younger than an earlier fence of this lease.
+  | "used"; // It may have any snapshot.
 
 interface Counters {
   savepoints: number;
   readings: number;
-  /** It leaves out the SELECTs of the fence that is running. */
-  activity: number;
+  transactions: number;
+  /** It leaves out those of the fence that is running. */
+  selects: number;
+}
+
+/** What a fence that has passed leaves for the next one on its connection. */
+interface Session {
+  counters: Counters;
+  late: boolean;
+  /** The origin of each row that the transaction has fenced, by table, token and name. */
+  origins: Map<string, string>;
 }
 
 const maxSessions = 10_000;
 const denied = ["1142"];
-const noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
+const late =
+  "the fence follows another statement, so the transaction could read old data; " +
+  "begin the transaction with all its fences, or set the session to READ COMMITTED";
+const noSavepoint =
+  "fence cannot detect an old snapshot, because this server cannot prepare a savepoint; " +
+  "pass the connection, or the innermost transaction of a current Prisma, or set the session to READ COMMITTED";
+const tooFewRows = "fence cannot detect an old snapshot with this function; return all rows";
 const leak =
   "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; " +
   "call query in place of execute, or pass the connection";
 const engineClause = /^\).*? ENGINE=(\w+)/m;
 const keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
 
-/** The counters of each session whose last fence has left no snapshot, oldest first. */
-const sessions = new Map<string, Counters>();
+const transactionCounters = ["Com_begin", "Com_commit", "Com_rollback"];
+
+const sessions = new Map<string, Session>(); // oldest first
 
 /** The source texts of the functions that warnOfLeak has tried. */
 const tried = new Set<string>();
 
 /** What one fence knows of its transaction. */
 export class Probe {
-  #session = "";
+  #id = "";
   #galera = false;
-  #counters: Counters = { savepoints: 0, readings: 0, activity: 0 };
+  #counters: Counters = { savepoints: 0, readings: 0, transactions: 0, selects: 0 };
+  #late = false;
+  #origins = new Map<string, string>();
+  /** Why the transaction may have a snapshot. */
+  #doubt = late;
 
   constructor(
     private readonly transaction: Transaction,
     private readonly table: string,
+    private readonly tokens: ReadonlyMap<string, bigint>,
   ) {}
 
-  /** Call this after isOpen, and before the fence uses its table. */
-  async ask(): Promise<State> {
+  /** Refuses a late fence that could hide commits. Call this after isOpen, and before the fence uses its table. */
+  async admit(): Promise<State> {
+    const state = await this.#ask();
+    this.#late = state === "used";
+    if (!this.#late || this.#isImitation()) return state;
+    if ([...this.tokens.keys()].every((name) => this.#origins.has(this.#key(name)))) return "repeated";
+    const levels = await this.transaction.rows(statements.mysql.isolation);
+    if (levels.some(([, level]) => level === "REPEATABLE-READ")) throw invalid(this.#doubt);
+    return state;
+  }
+
+  /** Notes a row's origin, and reports whether another holder has written since this lease's first fence. */
+  isOvertaken(name: string, origin: string): boolean {
+    const first = this.#origins.get(this.#key(name)) ?? origin;
+    this.#origins.set(this.#key(name), origin);
+    return this.#late && origin !== first;
+  }
+
+  #key(name: string): string {
+    return `${this.table} ${this.tokens.get(name)} ${name}`;
+  }
+
+  #isImitation(): boolean {
+    return this.#counters.readings === 0;
+  }
+
+  async #ask(): Promise<State> {
     const { transaction } = this;
-    if (transaction.usedOtherEngine) return "used";
-    const saved = transaction.sentSavepoint || (await transaction.savepoint());
-    if (!saved) return giveUp(noSavepoint);
+    const saved = !transaction.usedOtherEngine && (transaction.sentSavepoint || (await transaction.savepoint()));
     const session = await transaction.rows(statements.mysql.session);
-    // Such a function may also fail on a result with several rows.
-    if (session.length === 0) return giveUp("its function does not return all rows");
-    this.#session = String(session[0][0]);
-    let last = sessions.get(this.#session);
-    sessions.delete(this.#session);
+    if (session.length === 0) throw invalid(tooFewRows);
+    this.#id = String(session[0][0]);
+    let last = sessions.get(this.#id);
+    sessions.delete(this.#id);
     await this.#read();
+    if (this.#isImitation()) return "used";
     const now = this.#counters;
-    if (now.readings === 0) return "used"; // This server only imitates MySQL.
-    if (last && now.readings !== last.readings + 1) last = undefined; // A pool may have reset the session's counters.
-    if (now.savepoints === (last?.savepoints ?? 0)) return "unused";
-    if (now.activity === last?.activity) return "fenced";
+    const sameTransaction = now.transactions === last?.counters.transactions;
+    if (last && sameTransaction) this.#origins = last.origins;
+    if (last && now.readings !== last.counters.readings + 1) last = undefined; // A pool may have reset the session's counters.
+    if (saved && now.savepoints === (last?.counters.savepoints ?? 0)) return "unused";
+    if (last && sameTransaction && now.selects === last.counters.selects) return last.late ? "used" : "fenced";
+    if (transaction.usedOtherEngine) return "used";
     // The savepoints that were counted may be those of earlier transactions.
-    const engines = await this.#countEngines();
-    if (engines === undefined) return giveUp(noSavepoint);
+    const engines = saved ? await this.#countEngines() : undefined;
+    if (engines === undefined) this.#doubt = noSavepoint;
     if (this.#galera && engines === 1) {
       // That one may be InnoDB, or the log that Galera emulates.
       await transaction.rows(render("mysql", statements.mysql.enlist, this.table));
@@ -83,7 +129,7 @@ export class Probe {
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
   async warnOfLeak(): Promise<void> {
     const { source } = this.transaction;
-    if (source === undefined || tried.has(source)) return;
+    if (source === undefined || tried.has(source) || this.#isImitation()) return;
     tried.add(source);
     try {
       const before = await this.#countPrepared("'Com_stmt_prepare', 'Com_stmt_close'");
@@ -100,28 +146,25 @@ export class Probe {
     return rows.reduce((sum, [name, value]) => sum + (name === "Com_stmt_close" ? -Number(value) : Number(value)), 0);
   }
 
-  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
+  /** Informs the session's next fence, when this one has passed. */
   remember(): void {
-    const activity = this.#counters.activity + this.transaction.selects;
-    sessions.set(this.#session, { ...this.#counters, activity });
+    if (this.#isImitation()) return;
+    const counters = { ...this.#counters, selects: this.#counters.selects + this.transaction.selects };
+    sessions.set(this.#id, { counters, late: this.#late, origins: this.#origins });
     if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value as string);
   }
 
   async #read(): Promise<void> {
     const rows = await this.transaction.rows(statements.mysql.counters);
-    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
+    this.#counters = { savepoints: 0, readings: 0, transactions: 0, selects: -this.transaction.selects };
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
       else if (name === "wsrep_local_state") this.#galera = true;
-      else this.#counters.activity += Number(value);
+      else if (transactionCounters.includes(String(name))) this.#counters.transactions += Number(value);
+      else this.#counters.selects += Number(value);
     }
   }
-}
-
-function giveUp(cause: string): State {
-  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
-  return "unknown";
 }
 
 /** Returns what the table lacks, "" if it is sound, or undefined if only a snapshot could tell. */

@@ -24,5 +24,5 @@ export async function survey(transaction: Transaction, namesake = "''"): Promise
 
 /** Returns an INSERT that writes and returns nothing in any transaction but the one with this ID. */
 export function onlyIn(id: string, insert: string): string {
-  return insert.replace(/VALUES \((.*)\)$/m, `SELECT $1 WHERE ${transactionID} = '${id}'`);
+  return insert.replace(/VALUES \(([^]*)\)(?=\nON CONFLICT)/, `SELECT $1 WHERE ${transactionID} = '${id}'`);
 }

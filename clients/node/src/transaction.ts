@@ -155,10 +155,6 @@ export class Transaction {
   }
 
   async #abort(): Promise<void> {
-    if (this.connection) {
-      await this.run("ROLLBACK"); // Programs that were written for v0.5.0 send none themselves.
-      return;
-    }
     if (!(this.#open ?? (await this.isOpen()))) return; // A pool's connection must not be left in a transaction.
     if (this.#dialect === "postgres") {
       await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");

@@ -22,8 +22,7 @@ await db.query(holdfast.fenceSchema(dialect));
 
 async function fenced(lease, options, connection = db) {
   await db.query("BEGIN");
-  await lease.fence(connection, options);
-  await db.query("COMMIT");
+  await lease.fence(connection, options).finally(() => db.query("COMMIT"));
 }
 
 async function count(where) {
@@ -33,7 +32,7 @@ async function count(where) {
 
 const ended = (lease) => lease;
 
-test("a stale token rolls back, and an equal one passes", async () => {
+test("nothing commits after a stale token, and an equal one passes", async () => {
   const name = "it's ä \\ ? $1 $& 😀";
   const first = await holdfast.withLock(name, ended);
   await holdfast.withLock(name, async (second) => {
@@ -43,6 +42,7 @@ test("a stale token rolls back, and an equal one passes", async () => {
   await db.query("BEGIN");
   await db.query("INSERT INTO holdfast_fence (name, token) VALUES ('undone', 1)");
   await assert.rejects(first.fence(db), { name: "StaleError", code: "stale" });
+  await assert.rejects(db.query("INSERT INTO holdfast_fence (name, token) VALUES ('undone', 2)"), /aborted|READ ONLY/);
   await db.query("COMMIT");
   assert.equal(await count("name = 'undone'"), 0);
 });
@@ -176,6 +176,53 @@ if (dialect === "mysql") {
     other.release();
   };
 
+  const late = { code: "invalid", message: /follows another statement/ };
+
+  async function inLenientSession(work) {
+    await db.query("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
+    try {
+      await work();
+    } finally {
+      await db.query("ROLLBACK");
+      await db.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+    }
+  }
+
+  test("a lease may repeat its fence only in one transaction", async (t) => {
+    t.after(() => db.query("ROLLBACK"));
+    await holdfast.withLock(["twice", "again"], async (lease) => {
+      await db.query("BEGIN");
+      await lease.fence(db);
+      await count("true");
+      await lease.fence(db);
+      await db.query("COMMIT AND CHAIN");
+      await count("true");
+      await assert.rejects(lease.fence(db), late);
+    });
+  });
+
+  test("a repeated fence is refused if another holder has written meanwhile", async (t) => {
+    t.after(() => db.query("ROLLBACK"));
+    await db.query("BEGIN");
+    await holdfast.withLock("around", (lease) => lease.fence(db));
+    await holdfast.withLock("freed", async (lease) => {
+      await db.query("SAVEPOINT own");
+      await lease.fence(db);
+      await db.query("ROLLBACK TO own");
+      await count("true");
+      await pool.query("INSERT INTO holdfast_fence (name, token) VALUES ('freed', 1)");
+      await assert.rejects(lease.fence(db), { code: "old_snapshot" });
+    });
+  });
+
+  test("concurrent fences in one transaction are not late", async () => {
+    const leases = await Promise.all(["c1", "c2", "c3"].map((name) => holdfast.acquire(name)));
+    await db.query("BEGIN");
+    await Promise.all(leases.map((lease) => lease.fence(db)));
+    await db.query("COMMIT");
+    assert.equal(await count("name IN ('c1', 'c2', 'c3')"), 3);
+  });
+
   for (const mode of ["ANSI", "DEFAULT"]) {
     test(`leading fences leave no snapshot in the SQL mode ${mode}`, async (t) => {
       t.after(() => db.query("ROLLBACK"));
@@ -196,15 +243,17 @@ if (dialect === "mysql") {
         if (reset) await db.reset().then(() => db.query("BEGIN"));
         for (let i = 0; i < reads; i++) await count("true");
         await holdfast.withLock("inner", elsewhere);
-        await assert.rejects(holdfast.withLock("inner", (lease) => lease.fence(db)), { code: "old_snapshot" });
+        await assert.rejects(holdfast.withLock("inner", (lease) => lease.fence(db)), late);
       }
     }
+    await db.query("ROLLBACK");
   });
 
-  test("an adopter's snapshot is outdated by the holder before it, and not by its own write", async (t) => {
-    t.after(() => db.query("ROLLBACK"));
+  test("an adopter's snapshot is outdated by the holder before it, and not by its own write", () => inLenientSession(async () => {
     const first = await holdfast.acquire("adopted");
     const readAndWrite = async (lease) => {
+      await db.query("ROLLBACK");
+      await db.query("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
       await db.query("BEGIN");
       await count("true");
       await elsewhere(lease);
@@ -215,17 +264,19 @@ if (dialect === "mysql") {
       await readAndWrite(lease);
       await lease.fence(db);
     });
+  }));
+
+  test("a function that cannot set a savepoint needs a session without snapshots", async () => {
+    const asPrepared = (sql) => (sql.includes("SAVEPOINT") ? Promise.reject(Object.assign(new Error(), { errno: 1295 })) : db.query(sql));
+    const fence = () => holdfast.withLock("prepared", (lease) => fenced(lease, undefined, asPrepared));
+    await assert.rejects(fence(), { code: "invalid", message: /cannot prepare a savepoint/ });
+    await inLenientSession(fence);
+    assert.equal(await count("name = 'prepared'"), 1);
   });
 
-  test("a function that cannot set a savepoint is warned, and leaves no snapshot", async (t) => {
-    t.after(() => db.query("ROLLBACK"));
-    const warn = t.mock.method(process, "emitWarning", () => {});
-    const asPrepared = (sql) => (sql.includes("SAVEPOINT") ? Promise.reject(Object.assign(new Error(), { errno: 1295 })) : db.query(sql));
-    await db.query("BEGIN");
-    await holdfast.withLock("prepared", (lease) => lease.fence(asPrepared));
-    await holdfast.withLock("later", elsewhere);
-    assert.equal(await count("name = 'later'"), 1);
-    assert.match(warn.mock.calls[0].arguments[0], /cannot detect an old snapshot/);
+  test("a function that returns one row is refused", async () => {
+    const firstRow = async (sql) => (await db.query({ sql, nestTables: false }))[0][0];
+    await assert.rejects(holdfast.withLock("one row", (lease) => fenced(lease, undefined, firstRow)), /return all rows/);
   });
 
   test("a refusal of savepoints is explained, and a deadlock keeps the driver's error", async () => {

@@ -52,8 +52,10 @@ class Fencing:
         return old, self.take()
 
     def commit(self, lease, **options):
-        lease.fence(self.db.cursor(), **options)
-        self.db.commit()
+        with contextlib.ExitStack() as stack:
+            stack.callback(self.db.rollback)
+            lease.fence(self.db.cursor(), **options)
+            self.db.commit()
 
     def test_stale_token_rolls_back(self):
         old, new = self.old_and_new()
@@ -61,6 +63,9 @@ class Fencing:
             self.commit(lease)
         self.db.cursor().execute("INSERT INTO item VALUES (1)")
         self.assertRaisesRegex(holdfast.StaleError, f"has seen {new.token}", old.fence, self.db.cursor())
+        if self.dialect != "sqlite":  # It has no transaction that refuses writes.
+            with self.assertRaisesRegex(Exception, "aborted|READ ONLY"):
+                self.db.cursor().execute("INSERT INTO item VALUES (2)")
         self.db.commit()
         self.assertEqual(self.rows("SELECT n FROM item"), [])
         self.assertEqual(self.rows("SELECT token, read_token FROM holdfast_fence"), [(new.token, 0)])
@@ -113,6 +118,9 @@ class Fencing:
         self.admin.execute("BEGIN")
         self.admin.execute("INSERT INTO item VALUES (1)")
         self.assertRaises(holdfast.StaleError, old.fence, self.admin)
+        if self.dialect != "sqlite":
+            self.assertRaisesRegex(Exception, "aborted|READ ONLY", self.admin.execute, "DELETE FROM item")
+            self.admin.execute("COMMIT")
         self.assertEqual(self.rows("SELECT n FROM item"), [])
 
     def test_mistakes_are_named(self):

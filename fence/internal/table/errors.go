@@ -14,16 +14,13 @@ func IsConflict(err error) bool {
 	return hasState(err, "40001") || HasNumber(err, 1213, 1020)
 }
 
-const blockedRemedy = "another holder's transaction is still open; if that holder is paused, end its session, and limit idle transactions with "
+const blockedRemedy = "another holder's transaction is still open; if that holder is paused, end its session, and limit idle transactions with idle_in_transaction_session_timeout"
 
 // RecordError returns the error for a statement that has failed to record the lease's token.
 func RecordError(lease token.Lease, err error) error {
 	err = fmt.Errorf("fence: record the token of lock %q: %w", lease.Name(), err)
-	switch {
-	case hasState(err, "55P03"):
-		return fmt.Errorf("%w: %sidle_in_transaction_session_timeout", err, blockedRemedy)
-	case HasNumber(err, 1205):
-		return fmt.Errorf("%w: %swait_timeout", err, blockedRemedy)
+	if hasState(err, "55P03") { // PostgreSQL's lock_timeout has passed.
+		return fmt.Errorf("%w: %s", err, blockedRemedy)
 	}
 	return err
 }

@@ -54,9 +54,30 @@ class UnderDjango:
                 cursor.execute("INSERT INTO item VALUES (2)")
         self.assertEqual(self.rows("SELECT n FROM item"), [(2,)])
 
+    def test_outer_atomic_block_commits_after_an_inner_one_has_rolled_back(self):
+        old, new = self.old_and_new()
+        atomic = django.db.transaction.atomic
+        self.addCleanup(django.db.connection.close)
+        with django.db.connection.cursor() as cursor, atomic():
+            cursor.execute("INSERT INTO item VALUES (1)")
+            new.fence(cursor)  # It may be late, because Django's session is at READ COMMITTED.
+            with self.assertRaises(holdfast.StaleError), atomic():
+                cursor.execute("INSERT INTO item VALUES (2)")
+                old.fence(cursor)
+        self.assertEqual(self.rows("SELECT n FROM item"), [(1,)])
+
 
 class Postgres(Fencing):
     dialect = "postgres"
+
+    def test_program_that_rolls_back_to_a_savepoint_commits_the_rest(self):
+        old, _ = self.old_and_new()
+        cursor = self.db.cursor()
+        cursor.execute("INSERT INTO item VALUES (1); SAVEPOINT own; INSERT INTO item VALUES (2)")
+        self.assertRaises(holdfast.LostError, old.fence, cursor)
+        cursor.execute("ROLLBACK TO own")
+        self.db.commit()
+        self.assertEqual(self.rows("SELECT n FROM item"), [(1,)])
 
     def test_table_in_another_schema_is_refused(self):
         lease = self.take()
@@ -115,8 +136,23 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         lease = self.take()
         lease.fence(types.SimpleNamespace(_connection=weakref.proxy(self.db)))
 
-    def test_snapshot_from_before_another_holders_write_is_refused(self):
+    def read_at_own_level(self):
+        self.db.cursor().execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
+        self.db.cursor().execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         self.db.cursor().execute("SELECT n FROM item")
+
+    def test_repeated_fence_is_refused_if_another_holder_has_written_meanwhile(self):
+        cursor, lease = self.db.cursor(), self.take(name="k")
+        self.take(name="outer").fence(cursor)
+        cursor.execute("SAVEPOINT own")
+        lease.fence(cursor)
+        cursor.execute("ROLLBACK TO own")
+        cursor.execute("SELECT n FROM item")
+        self.admin.execute("INSERT INTO holdfast_fence (name, token) VALUES ('k', 1)")
+        self.assertRaisesRegex(holdfast.Error, "has written since", lease.fence, cursor)
+
+    def test_snapshot_from_before_another_holders_write_is_refused(self):
+        self.read_at_own_level()
         with holdfast.lock("k") as earlier, contextlib.closing(self.connect(False)) as other:
             earlier.fence(other.cursor())
             other.commit()
@@ -128,7 +164,7 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
         first, other = self.take(), self.open(autocommit=False)
 
         def read_and_write(lease):
-            self.db.cursor().execute("SELECT n FROM item")
+            self.read_at_own_level()
             lease.fence(other.cursor())
             other.commit()
 
@@ -169,17 +205,14 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
             self.take(name=name).fence(run)
         self.assert_no_snapshot()
 
-    def test_function_that_returns_one_row_is_warned_and_leaves_no_snapshot(self):
+    def test_function_that_returns_one_row_is_refused(self):
         def run(statement):
             cursor = self.db.cursor()
             count = cursor.execute(statement)
             assert count <= 1 or not cursor.description  # Some libraries fail if a row is left over.
             return cursor.fetchone()
 
-        with self.assertLogs("holdfast") as logs:
-            self.take().fence(run)
-        self.assertIn("all rows", logs.output[0])
-        self.assert_no_snapshot()
+        self.assertRaisesRegex(holdfast.Error, "return all rows", self.take().fence, run)
 
     def test_refusal_of_savepoints_is_explained_and_a_deadlock_keeps_its_class(self) -> None:
         class Refusing(pymysql.cursors.Cursor):

@@ -16,6 +16,11 @@ from ._session import complete
 from ._stale import stale_error
 
 _BAD_TABLE = ("42P01", "42703", "42P10", 1146, 1054)
+_LOCK_TIMEOUT = ("55P03",)
+_BLOCKED_REMEDY = (
+    "another holder's transaction is still open; if that holder is paused, end its session, "
+    "and limit idle transactions with idle_in_transaction_session_timeout"
+)
 
 _examined: "weakref.WeakKeyDictionary[Any, set[str]]" = weakref.WeakKeyDictionary()  # tables, by connection
 
@@ -63,6 +68,8 @@ class Fence:
             await transaction.fail()
             if problem := self._table_problem(transaction.dialect, error):
                 raise Error(problem, "invalid") from error
+            if has_code(error, _LOCK_TIMEOUT):  # It keeps its class, which programs catch.
+                error.args = (f"{str(error.args[0]).rstrip()}: {_BLOCKED_REMEDY}", *error.args[1:])
             raise
 
     async def _check(self, transaction: Transaction) -> None:
@@ -75,13 +82,31 @@ class Fence:
         except LostError:
             await self._look_for_later_holder(transaction)
             raise
-        probe = Probe(transaction, self.table)  # The other servers refuse an old snapshot themselves.
-        state = await probe.ask() if transaction.dialect == "mysql" else "unknown"
-        outdated = await self._outdated_names(transaction) if state == "used" else []
-        await self._examine(transaction, state)
+        if transaction.dialect == "mysql":
+            await self._check_on_mysql(transaction)
+            return
+        await self._examine(transaction, "unused")  # These servers refuse an old snapshot themselves.
+        record = "record_read" if self.kind == "read" else "record"
         async with transaction.writing():
             for name in self.tokens:
-                self._compare(name, await self._record(transaction, name))
+                self._compare(
+                    name, await self._number(transaction, self._statement(transaction, record, name))
+                )
+        self.check_lease()  # The wait for a row may have been long.
+
+    async def _check_on_mysql(self, transaction: Transaction) -> None:
+        probe = Probe(transaction, self.table, self.tokens)
+        state = await probe.admit()
+        outdated = await self._outdated_names(transaction) if state == "used" else []
+        await self._examine(transaction, state)
+        record, read = ("record_read", "newest_write") if self.kind == "read" else ("record", "newest")
+        async with transaction.writing():
+            for name in self.tokens:
+                await transaction.run(self._statement(transaction, record, name))
+                newest, origin = (await transaction.query(self._statement(transaction, read, name))).split()
+                self._compare(name, int(newest))
+                if probe.is_overtaken(name, origin):
+                    outdated.append(name)
         self.check_lease()  # The wait for a row may have been long.
         if outdated:
             raise Error(
@@ -89,9 +114,8 @@ class Fence:
                 "begin the transaction under the lock, and call fence first",
                 "old_snapshot",
             )
-        if state in ("unused", "fenced"):
-            probe.remember()
-        if self.adoption and transaction.dialect == "mysql":
+        probe.remember()
+        if self.adoption:
             self.adoption.fenced = True
 
     def _statement(self, transaction: Transaction, key: str, name: str = "") -> str:
@@ -115,14 +139,6 @@ class Fence:
         origin = render("mysql", STATEMENTS["mysql"]["origin"], self.table, name, ignored)
         current = await transaction.query(origin + " FOR UPDATE")
         return bool(await transaction.query(origin) != current)
-
-    async def _record(self, transaction: Transaction, name: str) -> int:
-        """Lock the name's row, raise its token, and return the one that this token must not be below."""
-        record, newest = ("record_read", "newest_write") if self.kind == "read" else ("record", "newest")
-        if transaction.dialect != "mysql":
-            return await self._number(transaction, self._statement(transaction, record, name))
-        await transaction.run(self._statement(transaction, record, name))
-        return await self._number(transaction, self._statement(transaction, newest, name))
 
     async def _look_for_later_holder(self, transaction: Transaction) -> None:
         """Raise StaleError if that applies to a lease that has ended. Write nothing, and wait for no row."""

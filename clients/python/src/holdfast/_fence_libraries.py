@@ -8,7 +8,7 @@ from typing import Any
 
 from ._errors import Error
 from ._fence_sql import render
-from ._fence_transaction import ABORT, OUTSIDE, SAVEPOINT, Transaction
+from ._fence_transaction import OUTSIDE, SAVEPOINT, Transaction
 
 _DRIVERS = {  # the dialect, by the package that defines the connection's class
     "psycopg": "postgres",
@@ -158,7 +158,7 @@ class _SQLAlchemyOnSQLite(Transaction):
 
 
 class _Cursor(Transaction):
-    """The connection behind a cursor of the DB-API. As in v0.5.0, a failed fence rolls it back."""
+    """The connection behind a cursor of the DB-API."""
 
     def __init__(self, cursor: Any) -> None:
         db = getattr(cursor, "db", None)
@@ -199,10 +199,11 @@ class _Cursor(Transaction):
             implicit = not connection.autocommit
         else:
             implicit = hasattr(connection, "get_autocommit") and not connection.get_autocommit()
-        return implicit or await self._keeps_a_savepoint()
+        self._open = implicit or await self._keeps_a_savepoint()
+        return self._open
 
     async def _abort(self) -> None:
-        """Undo the transaction. A block that manages it must fail even if the program catches the error."""
+        """Django refuses further queries in its block. sqlite3 has no transaction that refuses writes."""
         connection = self.connection
         if self._django and self._django.in_atomic_block:
             self._django.set_rollback(True)
@@ -212,12 +213,5 @@ class _Cursor(Transaction):
             if getattr(connection, "autocommit", -1) is True and connection.in_transaction:
                 self._execute("ROLLBACK")  # In this mode, the method does nothing.
             connection.rollback()
-        elif self.dialect == "mysql":
-            connection.rollback()
         else:
-            try:
-                connection.rollback()
-            except Exception:  # psycopg refuses that in a transaction block, which an error aborts.
-                self._execute(ABORT)
-            if connection.info.transaction_status != 0:  # psycopg2 does not know of a BEGIN in SQL.
-                self._execute("ROLLBACK")
+            await super()._abort()

@@ -2,81 +2,122 @@
 
 import collections
 import re
+from collections.abc import Mapping
 from typing import Literal, NamedTuple
 
+from ._errors import Error
 from ._fence_sql import STATEMENTS, render
 from ._fence_transaction import SAVEPOINT, Transaction, has_code
-from ._report import warn_once
 
 State = Literal[
     "unused",  # The transaction has not used InnoDB.
     "fenced",  # It has run no SELECT since a fence that left no snapshot.
-    "used",  # It may have a snapshot.
-    "unknown",  # The server cannot be asked. In doubt, the fence must not read.
+    "repeated",  # It may have a snapshot, which is younger than an earlier fence of this lease.
+    "used",  # It may have any snapshot.
 ]
 
 _MAX_SESSIONS = 10_000
 _DENIED = (1142,)
 _ENGINE = re.compile(r"^\).*? ENGINE=(\w+)", re.MULTILINE)
 _KEY = re.compile(r'^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)', re.MULTILINE | re.IGNORECASE)
+_LATE = (
+    "the fence follows another statement, so the transaction could read old data; "
+    "begin the transaction with all its fences, or set the session to READ COMMITTED"
+)
+_TOO_FEW_ROWS = "fence cannot detect an old snapshot with this function; return all rows, or their cursor"
 
 
 class _Counters(NamedTuple):
     savepoints: int
     readings: int
-    activity: int  # without the SELECTs of the fence that is running
+    transactions: int
+    selects: int  # without those of the fence that is running
 
 
-# The counters of each session whose last fence has left no snapshot, oldest first.
-_sessions: "collections.OrderedDict[str, _Counters]" = collections.OrderedDict()
+class _Session(NamedTuple):
+    """What a fence that has passed leaves for the next one on its connection."""
+
+    counters: _Counters
+    late: bool
+    origins: dict[tuple[str, str, int], str]  # by table, name and token, for the transaction's fences
+
+
+_sessions: "collections.OrderedDict[str, _Session]" = collections.OrderedDict()  # oldest first
 
 
 class Probe:
     """What one fence knows of its transaction."""
 
-    def __init__(self, transaction: Transaction, table: str) -> None:
+    def __init__(self, transaction: Transaction, table: str, tokens: Mapping[str, int]) -> None:
         self._transaction = transaction
         self._table = table
+        self._keys = {name: (table, name, token) for name, token in tokens.items()}
         self._galera = False
-        self._session = ""
-        self._counters = _Counters(0, 0, 0)
+        self._id = ""
+        self._counters = _Counters(0, 0, 0, 0)
+        self._late = False
+        self._origins: dict[tuple[str, str, int], str] = {}
 
-    async def ask(self) -> State:
-        """Call this before the fence uses its table."""
+    async def admit(self) -> State:
+        """Refuse a late fence that could hide commits. Call this before the fence uses its table."""
+        state = await self._ask()
+        self._late = state == "used"
+        if not self._late or self._is_imitation():
+            return state
+        if all(key in self._origins for key in self._keys.values()):
+            return "repeated"
+        levels = await self._transaction.rows(STATEMENTS["mysql"]["isolation"].strip())
+        if any(level == "REPEATABLE-READ" for _, level in levels):
+            raise Error(_LATE, "invalid")
+        return state
+
+    def is_overtaken(self, name: str, origin: str) -> bool:
+        """Note a row's origin. Report whether another holder has written since the lease's first fence."""
+        first = self._origins.get(self._keys[name], origin)
+        self._origins[self._keys[name]] = origin
+        return self._late and origin != first
+
+    def remember(self) -> None:
+        """Inform the session's next fence, when this one has passed."""
+        if self._is_imitation():
+            return
+        counters = self._counters._replace(selects=self._counters.selects + self._transaction.selects)
+        _sessions[self._id] = _Session(counters, self._late, self._origins)
+        if len(_sessions) > _MAX_SESSIONS:
+            _sessions.popitem(last=False)
+
+    def _is_imitation(self) -> bool:
+        return self._counters.readings == 0
+
+    async def _ask(self) -> State:
         transaction = self._transaction
-        if not transaction.sent_savepoint:
-            await transaction.savepoint()
-        if transaction.used_other_engine:
-            return "used"
+        saved = transaction.sent_savepoint or await transaction.savepoint()
         session = await transaction.rows(STATEMENTS["mysql"]["session"].strip())
-        if not session:  # Such a function may also fail on a result with several rows.
-            warn_once("fence cannot detect an old snapshot, because its function does not return all rows")
-            return "unknown"
-        self._session = session[0][0]
-        last = _sessions.pop(self._session, None)
+        if not session:
+            raise Error(_TOO_FEW_ROWS, "invalid")
+        self._id = session[0][0]
+        last = _sessions.pop(self._id, None)
         await self._read()
-        now = self._counters
-        if now.readings == 0:  # This server only imitates MySQL.
+        if self._is_imitation():
             return "used"
-        if last and now.readings != last.readings + 1:  # A pool may have reset the session's counters.
+        now = self._counters
+        same_transaction = last is not None and now.transactions == last.counters.transactions
+        if last and same_transaction:
+            self._origins = last.origins
+        if last and now.readings != last.counters.readings + 1:  # A pool may have reset the counters.
             last = None
-        if now.savepoints == (last.savepoints if last else 0):
+        if saved and now.savepoints == (last.counters.savepoints if last else 0):
             return "unused"
-        if last and now.activity == last.activity:
-            return "fenced"
+        if last and same_transaction and now.selects == last.counters.selects:
+            return "used" if last.late else "fenced"
+        if not saved:
+            return "used"
         # The savepoints that were counted may be those of earlier transactions.
         engines = await self._count_engines()
         if self._galera and engines == 1:  # That one may be InnoDB, or the log that Galera emulates.
             await transaction.rows(render("mysql", STATEMENTS["mysql"]["enlist"], self._table))
             return "unused" if await self._count_engines() == 2 else "used"
         return "unused" if engines == 0 else "used"
-
-    def remember(self) -> None:
-        """Tell the session's next fence that this one, which has ended, has left no snapshot."""
-        activity = self._counters.activity + self._transaction.selects
-        _sessions[self._session] = self._counters._replace(activity=activity)
-        if len(_sessions) > _MAX_SESSIONS:
-            _sessions.popitem(last=False)
 
     async def _count_engines(self) -> int:
         """Set a savepoint, update the counters, and return how many engines take part in the transaction."""
@@ -91,7 +132,9 @@ class Probe:
         self._galera = values.pop("wsrep_local_state", None) is not None
         savepoints = values.pop("Handler_savepoint", 0)
         readings = values.pop("Com_show_status", 0)
-        self._counters = _Counters(savepoints, readings, sum(values.values()) - self._transaction.selects)
+        transactions = sum(values.pop(name, 0) for name in ("Com_begin", "Com_commit", "Com_rollback"))
+        selects = sum(values.values()) - self._transaction.selects
+        self._counters = _Counters(savepoints, readings, transactions, selects)
 
 
 async def table_defect(transaction: Transaction, table: str, state: State) -> str | None:

@@ -62,14 +62,22 @@ SELECT coalesce(min(nspname::text), '') FROM (
 WHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()
 """,
         "record": """
-INSERT INTO {table} AS f (name, token) VALUES ($1, $2)
+INSERT INTO {table} AS f (name, token) VALUES ($1, CAST($2 AS bigint) + 0 * length(
+  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '50001ms'), true)
+))
 ON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)
-RETURNING GREATEST(token, read_token)
+RETURNING GREATEST(token, read_token) + 0 * length(
+  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '50001ms'), '0'), true)
+)
 """,
         "record_read": """
-INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)
+INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, CAST($2 AS bigint) + 0 * length(
+  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '50001ms'), true)
+))
 ON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)
-RETURNING token
+RETURNING token + 0 * length(
+  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '50001ms'), '0'), true)
+)
 """,
     },
     "mysql": {
@@ -108,14 +116,18 @@ LIMIT 1
         "enlist": """
 SELECT 1 FROM {table} WHERE 0 FOR UPDATE
 """,
+        "isolation": """
+SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')
+""",
         "lock": """
 INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token
 """,
         "newest": """
-SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE
+SELECT CONCAT(GREATEST(token, read_token), ' ', uses >> 30) FROM {table} WHERE name = $1 FOR UPDATE
 """,
         "newest_write": """
-SELECT token FROM {table} WHERE name = $1 FOR UPDATE
+SELECT CONCAT(token, ' ', IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2))))
+FROM {table} WHERE name = $1 FOR UPDATE
 """,
         "origin": """
 SELECT COALESCE(

@@ -8,7 +8,7 @@ from typing import Any
 
 from ._errors import Error
 
-ABORT = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
+_ABORT = "SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)"
 OUTSIDE = "this statement would commit by itself; call fence inside a transaction"
 SAVEPOINT = "SAVEPOINT holdfast_fence"
 
@@ -161,7 +161,7 @@ class Transaction:
         if not self._open:  # A pool's connection must not be left in a transaction.
             return
         if self.dialect == "postgres":
-            await self.run(ABORT)
+            await self.run(_ABORT)
         else:  # MySQL has no aborted state, and after a bare ROLLBACK each write would commit.
             await self.run("ROLLBACK")
             await self.run("START TRANSACTION READ ONLY")

@@ -12,6 +12,8 @@ import pg from "pg";
 import { dialect, libraries, oldDrizzle, url } from "./libraries.mjs";
 
 const write = "INSERT INTO item VALUES (1)";
+const read = "SELECT n FROM item";
+const first = dialect === "mysql" ? "DO 1" : write; // On MySQL, a write would make the fence late.
 const waiters = {
   postgres: "SELECT 1 FROM pg_stat_activity WHERE usename = user AND wait_event_type = 'Lock'",
   mysql: "SELECT 1 FROM information_schema.processlist WHERE db = DATABASE() AND state = 'update'",
@@ -67,8 +69,9 @@ for (const [name, open] of Object.entries(libraries)) {
       lease = await holdfast.acquire("k");
     });
 
-    test("a fence passes after an engine without savepoints", { skip: !hasAria }, async () => {
+    test("a fence can be repeated after an engine without savepoints", { skip: !hasAria }, async () => {
       await library.transaction(async (fence, execute) => {
+        await fence(lease);
         await execute("SELECT n FROM price");
         await fence(lease);
       });
@@ -84,7 +87,7 @@ for (const [name, open] of Object.entries(libraries)) {
     }
 
     // Returns the error of a fence, after which the program writes on and commits.
-    async function refusal(before = write, meanwhile = () => {}) {
+    async function refusal(before = first, meanwhile = () => {}) {
       let refusal;
       const work = async (fence, execute) => {
         await execute(before);
@@ -153,6 +156,37 @@ for (const [name, open] of Object.entries(libraries)) {
       assert.equal((await refused).code, "released");
     });
 
+    test("a lease fences twice in one transaction", async () => {
+      await library.transaction(async (fence, execute) => {
+        await fence(lease);
+        await execute(read);
+        await fence(lease);
+        await execute(write);
+      });
+      assert.deepEqual(await column(read), ["1"]);
+    });
+
+    if (dialect === "postgres") {
+      test("a wait behind an open transaction ends with the remedy", async () => {
+        await other.query("BEGIN");
+        await lease.fence(other);
+        const error = await refusal("SELECT set_config('lock_timeout', '1', true) AS value").finally(() => other.query("COMMIT"));
+        assert(!(error instanceof holdfast.HoldfastError));
+        assert.match(error.message, /limit idle transactions/);
+        if (name !== "Sequelize") assert.match(error.stack, /limit idle transactions/); // Its stacks have no message.
+      });
+
+      test("only the fence gets a timeout", async (t) => {
+        await admin.query("ALTER TABLE holdfast_fence ADD seen text DEFAULT current_setting('lock_timeout')");
+        t.after(() => admin.query("ALTER TABLE holdfast_fence DROP seen"));
+        await library.transaction(async (fence, execute) => {
+          await fence(lease);
+          await execute("UPDATE holdfast_fence SET seen = concat(seen, ' ', current_setting('lock_timeout'))");
+        });
+        assert.deepEqual(await column("SELECT seen FROM holdfast_fence"), ["50001ms 0"]);
+      });
+    }
+
     if (dialect === "mysql") {
       test("leading fences leave no snapshot", async () => {
         const work = async (inner, fence, execute) => {
@@ -165,19 +199,8 @@ for (const [name, open] of Object.entries(libraries)) {
         assert.deepEqual(await column("SELECT n FROM item"), ["1"]);
       });
 
-      test("only another holder's write outdates a snapshot", async () => {
-        const read = "SELECT n FROM item";
-        await library.transaction(async (fence, execute) => {
-          await execute(read);
-          await commit(lease);
-          await fence(lease);
-        });
-        const changeHolder = async () => {
-          await commit(lease);
-          await lease.release();
-          lease = await holdfast.acquire("k");
-        };
-        assert.equal((await refusal(read, changeHolder)).code, "old_snapshot");
+      test("a late fence is refused", async () => {
+        for (const before of [write, read]) assert.match(String(await refusal(before)), /follows another statement/);
         const overtake = async () => {
           await lease.release();
           await holdfast.withLock("k", commit);

@@ -15,6 +15,8 @@ from sqlalchemy.ext import asyncio as sqlalchemy_asyncio
 import holdfast
 
 WRITE = "INSERT INTO item VALUES (1)"
+READ = "SELECT n FROM item"
+FIRST = "DO 1" if DIALECT == "mysql" else WRITE  # On MySQL, a write would make the fence late.
 WAITERS = {
     "postgres": "SELECT 1 FROM pg_stat_activity WHERE usename = user AND wait_event_type = 'Lock'",
     "mysql": "SELECT 1 FROM information_schema.processlist WHERE db = DATABASE() AND state = 'update'",
@@ -93,7 +95,7 @@ class Library:
             await execute(WRITE)
         self.assertEqual(sql("SELECT n FROM item"), [1])
 
-    async def refusal(self, before=WRITE, meanwhile=lambda: None):
+    async def refusal(self, before=FIRST, meanwhile=lambda: None):
         """Return the error of a fence, after which the program writes on and commits."""
         refusal = None
         with contextlib.suppress(Exception):
@@ -165,23 +167,44 @@ class Library:
                     self.assertEqual(len(result.all()), expected)
 
     @unittest.skipUnless(DIALECT == "mysql", "only MySQL hides an old snapshot")
-    async def test_only_another_holders_write_outdates_a_snapshot(self):
-        async with self.transaction() as (fence, execute):
-            await execute("SELECT n FROM item")
-            commit(self.lease)
-            await fence(self.lease)
-
-        def change_holder():
-            commit(self.lease)
-            self.lease.release()
-            self.lease = self.take()
+    async def test_late_fence_is_refused(self):
+        for before in (WRITE, READ):
+            self.assertRegex(repr(await self.refusal(before)), "follows another statement")
 
         def overtake():
             self.lease.release()
             commit(self.take())
 
-        self.assertEqual((await self.refusal("SELECT n FROM item", change_holder)).code, "old_snapshot")
-        self.assertEqual((await self.refusal("SELECT n FROM item", overtake)).code, "stale")
+        self.assertEqual((await self.refusal(READ, overtake)).code, "stale")
+
+    async def test_reentrant_block_fences_twice(self):
+        with holdfast.lock("twice", reentrant=True) as outer:
+            async with self.transaction() as (fence, execute):
+                await fence(outer)
+                await execute(READ)
+                with holdfast.lock("twice", reentrant=True) as inner:
+                    await fence(inner)
+                    await execute(WRITE)
+        self.assertEqual(sql(READ), [1])
+
+    @unittest.skipUnless(DIALECT == "postgres", "MySQL has a timeout of its own")
+    async def test_wait_behind_an_open_transaction_ends_with_the_remedy(self):
+        with others.begin() as blocker:
+            self.lease.fence(blocker)
+            refusal = await self.refusal("SET LOCAL lock_timeout = 1")
+        self.assertNotIsInstance(refusal, holdfast.Error)
+        self.assertIn("limit idle transactions", str(refusal))
+
+    @unittest.skipUnless(DIALECT == "postgres", "MySQL has a timeout of its own")
+    async def test_only_the_fence_gets_a_timeout(self):
+        sql("ALTER TABLE holdfast_fence ADD seen text DEFAULT current_setting('lock_timeout')")
+        self.addCleanup(sql, "ALTER TABLE holdfast_fence DROP seen")
+        async with self.transaction() as (fence, execute):
+            await fence(self.lease)
+            await execute(
+                "UPDATE holdfast_fence SET seen = concat(seen, ' ', current_setting('lock_timeout'))"
+            )
+        self.assertEqual(sql("SELECT seen FROM holdfast_fence"), ["50001ms 0"])
 
 
 class AsyncLibrary(Library):
@@ -264,7 +287,7 @@ class SQLAlchemyObjects(WithLease):
                 with holdfast.lock("other") as lease:
                     commit(lease)
                 with holdfast.lock("other") as lease:
-                    self.assertRaisesRegex(holdfast.Error, "snapshot", lease.fence, db.cursor())
+                    self.assertRaisesRegex(holdfast.Error, "follows another", lease.fence, db.cursor())
 
     def test_engine_and_factory_are_refused(self):
         for target in (others, orm.sessionmaker(others), sqlalchemy_asyncio.AsyncSession()):
@@ -283,7 +306,7 @@ class SQLAlchemyObjects(WithLease):
         record(self.lease.token + 1)
         with contextlib.suppress(sqlalchemy.exc.SQLAlchemyError), others.begin() as connection:
             with self.assertRaises(holdfast.StaleError), connection.begin_nested():
-                connection.exec_driver_sql(WRITE)
+                connection.exec_driver_sql(FIRST)
                 self.lease.fence(connection)
         self.assertEqual(sql("SELECT n FROM item"), [])
 

@@ -94,10 +94,13 @@ class OldSQLAlchemy(unittest.TestCase):
         if DIALECT != "mysql" or not engine.dialect.is_mariadb:
             self.skipTest("only MariaDB has Aria")
         engine.execute("CREATE TABLE price ENGINE=Aria AS SELECT 1 AS n")
-        with engine.begin() as connection:
+        lenient = sqlalchemy.create_engine(
+            engine.url, isolation_level="READ COMMITTED"
+        )  # The fences are late.
+        with lenient.begin() as connection:
             connection.exec_driver_sql("SELECT n FROM price").all()
             self.lease.fence(function_on(connection))
-        with engine.connect() as connection:
+        with lenient.connect() as connection:
             connection.exec_driver_sql("SELECT n FROM price").all()
             self.assert_refused(function_on(connection))
 

@@ -113,7 +113,34 @@ async function postgresJS() {
   };
 }
 
+/** The program uses the connection of pg or mysql2 itself. */
+async function driver() {
+  const created = await newPool();
+  const pool = mysql ? created.promise() : created;
+  async function connected(work) {
+    const client = await (mysql ? pool.getConnection() : pool.connect());
+    return work(client).finally(() => client.release());
+  }
+  async function transaction(client, work) {
+    await client.query("BEGIN");
+    try {
+      const result = await work((lease) => lease.fence(client), async (sql) => ((reply) => reply.rows ?? reply[0])(await client.query(sql)));
+      await client.query("COMMIT");
+      return result;
+    } catch (error) {
+      await client.query("ROLLBACK");
+      throw error;
+    }
+  }
+  return {
+    transaction: (work) => connected((client) => transaction(client, work)),
+    outside: (lease) => connected((client) => lease.fence(client)),
+    close: () => pool.end(),
+  };
+}
+
 export const libraries = {
+  Driver: driver,
   Prisma: prisma,
   Drizzle: () => drizzle(mysql ? "mysql2" : "node-postgres"),
   OldDrizzle: oldDrizzle,

@@ -8,6 +8,7 @@ import contextlib
 import functools
 import inspect
 import os
+import types
 
 import asyncpg
 import psycopg
@@ -102,6 +103,34 @@ async def with_async_psycopg(pipeline=False):
     yield transaction, outside
 
 
+@contextlib.asynccontextmanager
+async def with_cursor(driver):
+    """The program uses a driver's own connection, which SQLAlchemy only lends to it."""
+    pool, autocommit = engine(driver), engine(driver, isolation_level="AUTOCOMMIT")
+
+    @contextlib.asynccontextmanager
+    async def transaction(pool=pool):
+        def execute(statement):
+            cursor = db.cursor()
+            cursor.execute(statement)
+            rows = cursor.fetchall() if cursor.description else None
+            return settle(types.SimpleNamespace(all=lambda: rows))
+
+        with contextlib.closing(pool.raw_connection()) as db:
+            yield lambda lease: settle(lease.fence(db.cursor())), execute
+            db.commit()
+
+    async def outside(lease):
+        async with transaction(autocommit) as (fence, _):
+            await fence(lease)
+
+    try:
+        yield transaction, outside
+    finally:
+        pool.dispose()
+        autocommit.dispose()
+
+
 def on_sqlalchemy(*arguments, **options):
     return functools.partial(with_sqlalchemy, *arguments, **options)
 
@@ -115,9 +144,12 @@ LIBRARIES = {
 if DIALECT != "sqlite":
     LIBRARIES["Function"] = on_sqlalchemy(SYNC_DRIVER, "function")
     LIBRARIES["AsyncFunction"] = on_sqlalchemy(ASYNC_DRIVER, "function")
+    LIBRARIES["Cursor"] = functools.partial(with_cursor, SYNC_DRIVER)
 if DIALECT == "mysql":
+    LIBRARIES["ConnectorCursor"] = functools.partial(with_cursor, "mysql+mysqlconnector")
     LIBRARIES["Connector"] = on_sqlalchemy("mysql+mysqlconnector", connect_args={"raise_on_warnings": True})
 if DIALECT == "postgres":
+    LIBRARIES["Psycopg2Cursor"] = functools.partial(with_cursor, "postgresql+psycopg2")
     LIBRARIES["SQLAlchemyOnPsycopg2"] = on_sqlalchemy("postgresql+psycopg2")
     LIBRARIES["SQLAlchemyOnAsyncPsycopg"] = on_sqlalchemy("postgresql+psycopg_async")
     LIBRARIES["asyncpg"] = with_asyncpg

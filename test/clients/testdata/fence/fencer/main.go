@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"net"
 	"net/url"
@@ -54,6 +53,7 @@ func serve(conn net.Conn, locks *holdfast.Client) {
 	}
 	s := session{locks: locks, db: must(sql.Open(driver, source)), leases: map[string]*holdfast.Lease{}}
 	defer s.db.Close()
+	s.db.SetMaxOpenConns(1) // A setting must reach the next transaction.
 	s.guard = must(fence.NewSQL(ctx, s.db, fence.Dialect(u.Scheme), nil))
 	for lines := bufio.NewScanner(conn); lines.Scan(); {
 		if value, err := s.perform(lines.Text()); err != nil {
@@ -89,14 +89,20 @@ func (s *session) perform(line string) (value string, err error) {
 		s.tx, err = s.db.Begin()
 	case "COMMIT":
 		err = s.tx.Commit()
+		s.tx = nil
 	case "ROLLBACK":
-		if err := s.tx.Rollback(); !errors.Is(err, sql.ErrTxDone) {
-			return "", err
+		if s.tx != nil {
+			s.tx.Rollback() // A failed fence has ended it already.
 		}
+		s.tx = nil
 	case "SELECT":
 		err = s.tx.QueryRow(line).Scan(&value)
 	default:
-		_, err = s.tx.Exec(line)
+		if s.tx == nil {
+			_, err = s.db.Exec(line)
+		} else {
+			_, err = s.tx.Exec(line)
+		}
 	}
 	return value, err
 }
