@@ -8,7 +8,7 @@ import (
 
 var downgrading = promise{"downgrading", []rule{
 	{"shares", "a downgraded hold keeps its owner and token, and excludes only writers and mutexes", downgradeShares},
-	{"queue", "a downgrade wakes the readers at the front of the queue, and no writer", downgradeQueue},
+	{"queue", "a downgrade wakes the readers at the front of the queue, and no writer", brief(downgradeQueue)},
 	{"expiry", "a downgraded hold keeps its expiry", downgradeExpiry},
 	{"duplicates", "a repeated Downgrade or Try leaves the hold a reader", downgradeDuplicates},
 	{"late", "Downgrade after a release returns ErrGone and writes nothing", downgradeLate},

@@ -8,8 +8,8 @@ var handoff = promise{"handoff", []rule{
 	{"confirm", "a Try without Handoff returns the same hold with the whole TTL", handoffConfirm},
 	{"expired", "a notification grants nothing after its hold has expired", handoffExpired},
 	{"stale", "a notification grants nothing after its owner has queued again", handoffStale},
-	{"cancel", "Release gives up a ticket that was granted, and the next ticket is served", handoffCancel},
-	{"duplicates", "repeated requests neither grant a second ticket nor leave one behind", handoffDuplicates},
+	{"cancel", "Release gives up a ticket that was granted, and the next ticket is served", brief(handoffCancel)},
+	{"duplicates", "repeated requests neither grant a second ticket nor leave one behind", brief(handoffDuplicates)},
 	{"floor", "the token of a grant to a ticket is greater than Request.Floor", handoffFloor},
 }}
 

@@ -7,12 +7,12 @@ import (
 )
 
 var permitQueue = promise{"permit_queue", []rule{
-	{"no-passing", "a request that would fit does not pass a larger ticket", permitNoPassing},
-	{"order", "a release wakes the tickets at the front that fit, and no later ticket is granted", permitOrder},
-	{"watched", "a release wakes the watchers of the tickets at the front that fit", watched(permitOrder)},
+	{"no-passing", "a request that would fit does not pass a larger ticket", brief(permitNoPassing)},
+	{"order", "a release wakes the tickets at the front that fit, and no later ticket is granted", brief(permitOrder)},
+	{"watched", "a release wakes the watchers of the tickets at the front that fit", watched(brief(permitOrder))},
 	{"any-holder", "the release of any hold wakes the first ticket", permitAnyHolder},
-	{"ticket-leaves", "tickets that fit proceed when the ticket before them is released or expires", permitTicketLeaves},
-	{"tickets", "Tickets returns the waiting owners and their permits in order of arrival", permitTickets},
+	{"ticket-leaves", "tickets that fit proceed when the ticket before them is released or expires", brief(permitTicketLeaves)},
+	{"tickets", "Tickets returns the waiting owners and their permits in order of arrival", brief(permitTickets)},
 }}
 
 func permitNoPassing(e *env) {
@@ -70,7 +70,7 @@ func permitTickets(e *env) {
 			return got.Owner == t.request.Owner && got.Kind == driver.Permit && got.Permits == t.request.Permits && !got.Foreign
 		}
 		if got := other.tickets(s.name); !slices.EqualFunc(got, want, matches) {
-			e.errorf("Tickets returned %+v, want %d tickets in order of arrival", got, len(want))
+			e.fatalf("Tickets returned %+v, want %d tickets in order of arrival", got, len(want))
 		}
 	}
 	g := e.first.mustTake(s, 3, e.longTTL)

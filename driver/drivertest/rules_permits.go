@@ -20,7 +20,7 @@ var permits = promise{"permits", []rule{
 	{"too-late", "a Try that arrives after NotAfter is refused", permitTooLate},
 	{"capacity", "another capacity is a LimitError while the semaphore is in use, and works afterwards", permitCapacity},
 	{"kinds", "another kind is a KindError while the name is held, and works afterwards", permitKinds},
-	{"inspection", "Inspect returns each hold with its permits and the capacity", permitInspection},
+	{"inspection", "Inspect returns each hold with its permits and the capacity", brief(permitInspection)},
 	{"break", "Break ends only the given hold, whose permits stay in use until it is released", permitBreak},
 }}
 

@@ -8,14 +8,14 @@ import (
 )
 
 var queueing = promise{"queueing", []rule{
-	{"order", "tickets are granted in order of arrival, and a repeated Try keeps its place", queueOrder},
+	{"order", "tickets are granted in order of arrival, and a repeated Try keeps its place", brief(queueOrder)},
 	{"cancel", "Release removes a ticket without letting the next one pass the holder", queueCancel},
 	{"expiry", "a ticket expires without Try or Wait", queueExpiry},
 	{"kept", "a ticket keeps its place while its owner waits for longer than the TTL", queueKept},
 	{"one-client", "each of a client's tickets has its own place and is woken in its turn", queueOneClient},
-	{"fair-try", "a fair request without Queue passes no ticket and leaves none", queueFairTry},
-	{"rest", "the first ticket is served when a tombstone expires, and not before", queueRest},
-	{"break", "the first ticket is served after a forced release", queueBreak},
+	{"fair-try", "a fair request without Queue passes no ticket and leaves none", brief(queueFairTry)},
+	{"rest", "the first ticket is served when a tombstone expires, and not before", brief(queueRest)},
+	{"break", "the first ticket is served after a forced release", brief(queueBreak)},
 	{"too-late", "a Try that arrives after NotAfter leaves no ticket", queueTooLate},
 }}
 

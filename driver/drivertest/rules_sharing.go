@@ -19,11 +19,11 @@ var sharing = promise{"sharing", []rule{
 	{"renewal", "a renewal keeps a reader or a writer beyond its first TTL", shareRenewal},
 	{"duplicates", "a repeated Try or Release takes effect once", shareDuplicates},
 	{"too-late", "a Try that arrives after NotAfter is refused", shareTooLate},
-	{"writer-waits", "a waiting writer or mutex holds back new readers, and is woken by the last release", shareWriterWaits},
-	{"order", "the readers at the front of the queue are woken together, and later ones wait for the next writer", shareOrder},
-	{"watched", "the watchers of the readers at the front of the queue are woken together", watched(shareOrder)},
-	{"writer-leaves", "readers proceed when the ticket before them is released or expires", shareWriterLeaves},
-	{"inspection", "Inspect returns one hold for each reader", shareInspection},
+	{"writer-waits", "a waiting writer or mutex holds back new readers, and is woken by the last release", brief(shareWriterWaits)},
+	{"order", "the readers at the front of the queue are woken together, and later ones wait for the next writer", brief(shareOrder)},
+	{"watched", "the watchers of the readers at the front of the queue are woken together", watched(brief(shareOrder))},
+	{"writer-leaves", "readers proceed when the ticket before them is released or expires", brief(shareWriterLeaves)},
+	{"inspection", "Inspect returns one hold for each reader", brief(shareInspection)},
 	{"break", "Break ends only the given reader", shareBreak},
 }}
 

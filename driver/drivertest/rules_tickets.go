@@ -8,7 +8,7 @@ import (
 )
 
 var tickets = promise{"tickets", []rule{
-	{"order", "Tickets returns the waiting owners and their kinds in order of arrival", ticketsOrder},
+	{"order", "Tickets returns the waiting owners and their kinds in order of arrival", brief(ticketsOrder)},
 	{"expiry", "Tickets omits expired tickets", ticketsExpiry},
 }}
 
@@ -36,7 +36,7 @@ func ticketsOrder(e *env) {
 				(got.Client.ID == "" || got.Client.ID == t.info.ID)
 		}
 		if got := other.tickets(name); !slices.EqualFunc(got, want, matches) {
-			e.errorf("Tickets returned %+v, want %d tickets in order of arrival", got, len(want))
+			e.fatalf("Tickets returned %+v, want %d tickets in order of arrival", got, len(want))
 		}
 	}
 	check(e.newName(), nil)

@@ -16,7 +16,7 @@ var transfers = promise{"transfers", []rule{
 	{"expiry", "a detached hold expires at the later of its old expiry and the transfer's TTL", transferExpiry},
 	{"duplicates", "a repeated transfer returns the same hold, and a late one touches no later owner", transferDuplicates},
 	{"race", "of concurrent transfers from one owner, exactly one succeeds", transferRace},
-	{"queue", "waiters keep their places, and the release of a detached hold wakes the first", transferQueue},
+	{"queue", "waiters keep their places, and the release of a detached hold wakes the first", brief(transferQueue)},
 	{"break", "a detached hold can be revoked, and then cannot be transferred", transferBreak},
 }}
 

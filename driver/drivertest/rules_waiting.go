@@ -56,6 +56,7 @@ func (e *env) mustWake(w *waitCall, freed interval) {
 		due = t
 	}
 	if !closedWithin(w.done, time.Until(due)+e.unit) || w.at.After(due) {
+		e.needsUntil.Store(nil) // The slack has allowed for a stall already.
 		e.fatalf("Wait did not return within %v", due.Sub(w.began))
 	}
 	if w.err != nil {

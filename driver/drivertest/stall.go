@@ -14,6 +14,15 @@ func (e *env) beforeExpiry(end interval, steps func()) {
 	steps()
 }
 
+// brief returns a case that must end before its tickets do. While their owners do not wait, a
+// store may let tickets expire after ticketLife, whatever their TTL.
+func brief(check func(*env)) func(*env) {
+	return func(e *env) {
+		now := time.Now()
+		e.beforeExpiry(interval{now, now}.add(e.ticketLife()), func() { check(e) })
+	}
+}
+
 // skipIfPast skips the case if an expiry at end can explain an unexpected reply. Nothing
 // stalls in virtual time, so every reply counts there. A case that hangs also fails.
 func (e *env) skipIfPast(end time.Time, reply string) {

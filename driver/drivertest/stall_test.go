@@ -1,6 +1,7 @@
 package drivertest
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"slices"
@@ -33,6 +34,21 @@ func (o *outcome) Skipf(string, ...any) {
 	runtime.Goexit()
 }
 
+// briefTickets is a store whose tickets last only three seconds, as some on Redis do.
+type briefTickets struct{ *Faulty }
+
+func (s briefTickets) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	if r.Queue {
+		brief := r
+		brief.TTL = min(r.TTL, 3*time.Second)
+		if g, err := s.Faulty.Try(ctx, brief); err != nil {
+			return g, err
+		}
+		r.Handoff = false // The second request gets the whole TTL.
+	}
+	return s.Faulty.Try(ctx, r)
+}
+
 // runWithFaults runs a case with the limits for real time, but on a virtual clock. plan
 // chooses the fault of each call, counted from 1 over all clients.
 func runWithFaults(t *testing.T, id string, clockError time.Duration, plan func(n int64) Fault) (o outcome) {
@@ -45,7 +61,7 @@ func runWithFaults(t *testing.T, id string, clockError time.Duration, plan func(
 		open := func() driver.Store {
 			f := NewFaulty(server.Store())
 			f.Plan(func(Call) Fault { return plan(calls.Add(1)) })
-			return f
+			return briefTickets{f}
 		}
 		o.TB = t
 		done := make(chan struct{})
@@ -64,10 +80,18 @@ var shortTTLCases = []string{
 	"retries/too-late-after-release", "sharing/renewal", "transfers/expiry", "waiting/expiry", "waiting/rest",
 }
 
+// ticketCases leave tickets that nothing refreshes.
+var ticketCases = []string{
+	"downgrading/queue", "handoff/cancel", "handoff/duplicates", "permit_queue/no-passing", "permit_queue/order",
+	"permit_queue/ticket-leaves", "permit_queue/tickets", "permits/inspection", "queueing/break", "queueing/fair-try",
+	"queueing/order", "queueing/rest", "sharing/inspection", "sharing/order", "sharing/writer-leaves",
+	"sharing/writer-waits", "tickets/order",
+}
+
 func TestStallFailsNoCorrectStore(t *testing.T) {
 	const stall = 5 * time.Second
-	for _, id := range shortTTLCases {
-		for first := range int64(9) { // 0 is a run without a stall
+	for _, id := range slices.Concat(shortTTLCases, ticketCases) {
+		for first := range int64(20) { // 0 is a run without a stall
 			var end atomic.Pointer[time.Time]
 			o := runWithFaults(t, id, 0, func(n int64) Fault {
 				if n == first {
@@ -94,6 +118,18 @@ func TestLossBeforeExpiryFailsDespiteAStall(t *testing.T) {
 	})
 	if !strings.Contains(o.failure, "Renew of a live hold failed") {
 		t.Errorf("skipped %v, failure %q; want a failed renewal", o.skipped, o.failure)
+	}
+}
+
+func TestStallExcusesNoMissingWakeUp(t *testing.T) {
+	o := runWithFaults(t, "handoff/cancel", 0, func(n int64) Fault {
+		if n == 5 { // the first Wait
+			return Fault{Before: time.Hour}
+		}
+		return Fault{}
+	})
+	if !strings.Contains(o.failure, "Wait did not return") {
+		t.Errorf("skipped %v, failure %q; want a Wait that did not return", o.skipped, o.failure)
 	}
 }
 
