@@ -29,7 +29,8 @@ func TestExampleFencesTheBalance(t *testing.T) {
 
 	Example()
 
-	if err := redisfence.Do(t.Context(), rdb, former, "SET", "balance:7", 0).Err(); !errors.Is(err, fence.ErrStale) {
+	unaware := fence.Token(former.Name(), former.Token()) // like a holder that was paused
+	if err := redisfence.Do(t.Context(), rdb, unaware, "SET", "balance:7", 0).Err(); !errors.Is(err, fence.ErrStale) {
 		t.Errorf("a former holder's write returned %v, want ErrStale", err)
 	}
 	if balance, err := rdb.Get(t.Context(), "balance:7").Int(); balance != 1010 {

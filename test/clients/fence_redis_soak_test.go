@@ -267,11 +267,8 @@ func TestThreeLanguagesRaiseOneCounterInRedisDespitePauses(t *testing.T) {
 			want := int64(0)
 			// Only the next one overtakes each holder, so the refusal needs the token of another language.
 			for i, counter := range counters {
-				places, wantOutput := " working sending", "paused lost.* paused stale"
-				if i == 0 { // Go's guard does not look at the end of a lease.
-					places, wantOutput = " working", "paused stale"
-				}
-				got := s.redisCounter(counter+" 1"+places, func() {
+				const wantOutput = "paused lost.* paused stale"
+				got := s.redisCounter(counter+" 1 working sending", func() {
 					s.run(counters[(i+1)%len(counters)] + " 1")
 					want++
 				})

@@ -7,6 +7,9 @@ import unittest
 
 import holdfast
 import holdfast.testing
+from holdfast._redis_script import PLAIN_COMMANDS
+
+GO_PACKAGE = pathlib.Path(__file__).parents[3] / "fence/redisfence"
 
 
 class Redis:
@@ -43,8 +46,7 @@ class FenceRedis(unittest.TestCase):
         cls.addClassCleanup(context.__exit__, None, None, None)
 
     def test_request_has_the_script_of_the_go_guard(self):
-        folder = pathlib.Path(__file__).parents[3] / "fence/redisfence"
-        command, guard = ((folder / name).read_text() for name in ("command.lua", "guard.lua"))
+        command, guard = ((GO_PACKAGE / name).read_text() for name in ("command.lua", "guard.lua"))
         script = f"local function run() {command}\nend\n{guard}"
         for lock, form in (holdfast.write_lock, "w"), (holdfast.read_lock, "r"):
             redis = Redis()
@@ -52,6 +54,23 @@ class FenceRedis(unittest.TestCase):
                 self.assertEqual(lease.fence_redis(redis, "HGET", "k", "f"), b"OK")
             want = (script, 2, b"k", b"{k}:hf:fence", "HGET", "f", "é".encode(), lease.token, form)
             self.assertEqual(redis.requests, [want])
+
+    def test_only_the_plain_commands_of_go_skip_the_check_of_keys(self):
+        plain = (GO_PACKAGE / "plain.txt").read_text().split()
+        self.assertEqual(PLAIN_COMMANDS, {name.encode() for name in plain})
+        check = (GO_PACKAGE / "keys.lua").read_text()
+        redis = Redis()
+        with holdfast.lock("k") as lease:
+            for command in "get", b"GET", "rename", "FUTURE":
+                lease.fence_redis(redis, command, "k")
+        scripts = [request[0] for request in redis.requests]
+        self.assertEqual(scripts, [scripts[0]] * 2 + [check + scripts[0]] * 2)
+
+    def test_command_with_another_key_is_invalid(self):
+        redis = failing(Exception("HFKEYS RENAME would use a key"))
+        with holdfast.lock("k") as lease, self.assertRaisesRegex(holdfast.Error, "^RENAME would") as caught:
+            lease.fence_redis(redis, "RENAME", "draft", "page")
+        self.assertEqual(caught.exception.code, "invalid")
 
     def test_only_a_key_with_a_hash_tag_gets_no_braces(self):
         with holdfast.lock("k") as lease:

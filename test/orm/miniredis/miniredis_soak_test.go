@@ -220,12 +220,24 @@ func TestFenceRefusesALostLock(t *testing.T) {
 			lose(m)
 			next := granted(t)(m.b.Mutex("stock", options).TryLock(ctx))
 			servertest.Check(t, redisfence.Do(ctx, m.rdb, next, "SET", "items", 2).Err())
-			wantError(t, "the former holder's write", redisfence.Do(ctx, m.rdb, old, "SET", "items", 3).Err(), fence.ErrStale)
+			unaware := fence.Token(old.Name(), old.Token()) // The lease may have noticed the loss.
+			wantError(t, "the former holder's write", redisfence.Do(ctx, m.rdb, unaware, "SET", "items", 3).Err(), fence.ErrStale)
 			m.CheckGet(t, "items", "2")
 			wantError(t, "the former holder's Unlock", old.Unlock(), holdfast.ErrLost)
 			servertest.Check(t, next.Unlock())
 		})
 	}
+}
+
+func TestFencedCommandUsesOnlyItsKey(t *testing.T) {
+	m, ctx, lease := startMini(t), t.Context(), fence.Token("stock", 1)
+	servertest.Check(t, redisfence.Do(ctx, m.rdb, lease, "MSET", "draft", 1).Err())
+	wantError(t, "RENAME", redisfence.Do(ctx, m.rdb, lease, "RENAME", "draft", "page").Err(), holdfast.ErrInvalid)
+	if redisfence.Do(ctx, m.rdb, lease, "FLUSHDB", "ASYNC").Err() == nil {
+		t.Error("FLUSHDB has passed")
+	}
+	m.CheckGet(t, "draft", "1")
+	servertest.Check(t, redisfence.Do(ctx, m.rdb, lease, "DEL", "draft").Err())
 }
 
 func TestSetErrorReachesTheCaller(t *testing.T) {

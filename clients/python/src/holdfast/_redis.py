@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._block import cancellation_deferred
 from ._errors import Error
-from ._redis_script import SCRIPT
+from ._redis_script import CHECKED_SCRIPT, PLAIN_COMMANDS, PLAIN_SCRIPT
 from ._stale import stale_error
 
 if TYPE_CHECKING:
@@ -17,6 +17,7 @@ Argument = str | bytes | bytearray | memoryview | int | float
 
 _HASH_TAG = re.compile(rb"[^{]*\{[^}]+\}")
 _STALE = re.compile(r"HFSTALE (\d+)")
+_OTHER_KEYS = "HFKEYS "
 _EXACT_LIMIT = 2**53  # Lua's numbers are floats.
 
 
@@ -36,19 +37,21 @@ class FencedCommand:
                 "the first argument must be a Redis or RedisCluster of redis-py, as from Sentinel.master_for"
             )
         self._lease, self._client, self._command, self._args = lease, client, command, args
-        self._key = bytes(client.get_encoder().encode(key))
+        encode = client.get_encoder().encode
+        self._key = bytes(encode(key))
         self._hash = token_key(self._key)
+        self._script = PLAIN_SCRIPT if bytes(encode(command)).upper() in PLAIN_COMMANDS else CHECKED_SCRIPT
 
     def run(self) -> Any:
         if hasattr(self._client, "__aenter__"):
             raise TypeError("this Redis client is asynchronous; await lease.fence_redis_async")
-        with self._stale_errors():
+        with self._refusals():
             return _exact(self._send())
 
     async def run_async(self) -> Any:
         if not hasattr(self._client, "__aenter__"):
             raise TypeError("this Redis client is synchronous; call lease.fence_redis")
-        with self._stale_errors(), cancellation_deferred():  # Only the reply tells whether it has run.
+        with self._refusals(), cancellation_deferred():  # Only the reply tells whether it has run.
             return _exact(await self._send())
 
     def _send(self) -> Any:
@@ -56,13 +59,15 @@ class FencedCommand:
         lease.check()  # There is no check afterwards, because the command has then run.
         name = lease.name.encode()  # The client may have another encoding than Go's UTF-8.
         fence = (name, lease.token, "r" if lease._kind == "read" else "w")
-        return self._client.eval(SCRIPT, 2, self._key, self._hash, self._command, *self._args, *fence)
+        return self._client.eval(self._script, 2, self._key, self._hash, self._command, *self._args, *fence)
 
     @contextlib.contextmanager
-    def _stale_errors(self) -> Iterator[None]:
+    def _refusals(self) -> Iterator[None]:
         try:
             yield
         except Exception as error:
+            if str(error).startswith(_OTHER_KEYS):
+                raise Error(str(error).removeprefix(_OTHER_KEYS), "invalid") from None
             if not (stale := _STALE.match(str(error))):
                 raise
             record = f"the hash {self._hash.decode(errors='backslashreplace')!r}"

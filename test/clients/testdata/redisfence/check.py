@@ -39,6 +39,22 @@ class Library(unittest.IsolatedAsyncioTestCase):
             await fenced(self.lease, self.client, "SET", self.key, "stale")
         self.assertEqual(await done(self.client.get(self.key)), b"mine")
 
+    async def test_command_uses_no_key_but_the_fenced_one(self):
+        draft, page = f"{{{self.key}}}draft", f"{{{self.key}}}page"
+        await fenced(self.lease, self.client, "SET", draft, "old")
+        await fenced(self.lease, self.client, "SET", page, "new")
+        for command in (
+            ("RENAME", draft, page),
+            ("DEL", draft, page),
+            ("MOVE", draft, 1),
+            ("BITOP", "NOT", page, draft),
+        ):
+            with self.assertRaisesRegex(holdfast.Error, f"^{command[0]} would use a key") as caught:
+                await fenced(self.lease, self.client, *command)
+            self.assertEqual(caught.exception.code, "invalid")
+        self.assertEqual(await done(self.client.get(page)), b"new")
+        self.assertEqual(await fenced(self.lease, self.client, "DEL", draft), 1)
+
     async def test_later_reader_stops_only_writers(self):
         await done(self.client.hset(self.hash, mapping={f"r:{NAME}": 2**63 - 1, "r:other": 2**63 - 1}))
         with self.assertRaises(holdfast.StaleError):

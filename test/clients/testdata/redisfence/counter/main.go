@@ -24,7 +24,7 @@ import (
 
 func main() {
 	ctx := context.Background()
-	key, pauses := os.Args[1], len(os.Args[3:])
+	key, places := os.Args[1], os.Args[3:]
 	count, err := strconv.Atoi(os.Args[2])
 	check(err)
 	locks, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), nil)
@@ -36,22 +36,29 @@ func main() {
 	})
 	for count > 0 {
 		ttl := 30 * time.Second
-		if pauses > 0 {
+		if len(places) > 0 {
 			ttl = 2 * time.Second
 		}
 		lease, err := locks.Mutex(key, &holdfast.MutexOptions{TTL: ttl}).Lock(ctx)
 		check(err)
 		value, err := redisfence.Do(ctx, rdb, lease, "GET", key).Int()
 		if err == nil || errors.Is(err, redis.Nil) {
-			if pauses > 0 {
-				pauses--
+			writer := fence.Lease(lease)
+			if len(places) > 0 {
+				if places[0] == "sending" { // Only the token is checked from there on.
+					writer = fence.Token(key, lease.Token())
+				}
+				places = places[1:]
 				pause()
 			}
-			err = redisfence.Do(ctx, rdb, lease, "SET", key, value+1).Err()
+			err = redisfence.Do(ctx, rdb, writer, "SET", key, value+1).Err()
 		}
-		if errors.Is(err, fence.ErrStale) {
+		switch {
+		case errors.Is(err, fence.ErrStale):
 			fmt.Println("stale")
-		} else {
+		case errors.Is(err, holdfast.ErrLost):
+			fmt.Println("lost")
+		default:
 			check(err)
 			count--
 		}
