@@ -25,7 +25,7 @@ func TestMySQLLeaseMayRepeatItsFenceOnlyInOneTransaction(t *testing.T) {
 		{"fence; read; SHOW SESSION STATUS LIKE 'Uptime'; fence", "passed"},
 		{"fence; SAVEPOINT s; read; fence; ROLLBACK TO s; fence", "passed"},
 		{"other; SAVEPOINT s; fence; read; ROLLBACK TO s; fence", "passed"},
-		{"other; SAVEPOINT s; fence; ROLLBACK TO s; read; earlier holder; fence", "old"},
+		{"SAVEPOINT s; fence; ROLLBACK TO s; read; earlier holder; fence", "old"},
 		{"fence; read; other", "late"},
 		{"fence; read; fence; other", "late"},
 		{"fence; read; next lease", "late"},
@@ -51,7 +51,7 @@ func TestMySQLLeaseMayRepeatItsFenceOnlyInOneTransaction(t *testing.T) {
 					err = g.Check(ctx, tx, fence.Token(c.steps, 3))
 				case "second table":
 					err = second.Check(ctx, tx, lease)
-				case "earlier holder": // The rollback has freed the new row.
+				case "earlier holder": // The rollback has freed the row.
 					err = g.Do(ctx, fence.Token(c.steps, 1), doNothing)
 				case "read":
 					_, err = tx.Exec(read)

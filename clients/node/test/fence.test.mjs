@@ -204,7 +204,6 @@ if (dialect === "mysql") {
   test("a repeated fence is refused if another holder has written meanwhile", async (t) => {
     t.after(() => db.query("ROLLBACK"));
     await db.query("BEGIN");
-    await holdfast.withLock("around", (lease) => lease.fence(db));
     await holdfast.withLock("freed", async (lease) => {
       await db.query("SAVEPOINT own");
       await lease.fence(db);
@@ -291,14 +290,15 @@ if (dialect === "mysql") {
   test("only a function that leaves its statements prepared is warned of that", async (t) => {
     const warn = t.mock.method(process, "emitWarning", () => {});
     const warned = () => warn.mock.calls.some((call) => call.arguments[0].includes("max_prepared_stmt_count"));
-    await holdfast.withLock("leak", async (lease) => {
+    // Oracle's server cannot prepare a savepoint.
+    await inLenientSession(() => holdfast.withLock("leak", async (lease) => {
       await db.execute("SELECT 'the program may prepare its own statements'");
       await fenced(lease, undefined, (text) => db.query(text));
       await fenced(lease, undefined, (text) => db.execute(text).finally(() => db.unprepare(text)));
       assert(!warned());
       await fenced(lease, undefined, (text) => db.execute(text));
       assert(warned());
-    });
+    }));
   });
 
   test("mysql2's connection with callbacks works, also without autocommit", async () => {

@@ -143,7 +143,6 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
 
     def test_repeated_fence_is_refused_if_another_holder_has_written_meanwhile(self):
         cursor, lease = self.db.cursor(), self.take(name="k")
-        self.take(name="outer").fence(cursor)
         cursor.execute("SAVEPOINT own")
         lease.fence(cursor)
         cursor.execute("ROLLBACK TO own")
