@@ -51,17 +51,18 @@ function statements(dialect) {
   return Object.fromEntries(readdirSync(folder).sort().filter((name) => name !== "seen.sql").map(read));
 }
 
-// This joins the files as Go's redisfence.NewScript does.
-function redisScript() {
-  const read = (name) => readFileSync(`../../fence/redisfence/${name}.lua`, "utf8");
-  return `local function run() ${read("command")}\nend\n${read("guard")}`;
+// This joins the files as Go's redisfence does.
+function redisGuard() {
+  const read = (name) => readFileSync(`../../fence/redisfence/${name}`, "utf8");
+  const script = `local function run() ${read("command.lua")}\nend\n${read("guard.lua")}`;
+  return { script, keyCheck: read("keys.lua"), plainNames: read("plain.txt").trim() };
 }
 
 // The worker's source is a string, which a program's bundler neither changes nor leaves behind.
 const define = {
   WORKER_SOURCE: JSON.stringify(await bundle("src/worker.ts")),
   FENCE_STATEMENTS: JSON.stringify({ postgres: statements("postgres"), mysql: statements("mysql") }),
-  REDIS_SCRIPT: JSON.stringify(redisScript()),
+  REDIS_GUARD: JSON.stringify(redisGuard()),
 };
 // Test libraries can replace plain properties, but not esbuild's getters.
 const footer = { js: 'module.exports = Object.defineProperty({ ...module.exports }, "__esModule", { value: true });' };

@@ -7,7 +7,10 @@ import { redisOn } from "./redis_libraries";
 import { staleError } from "./stale";
 import type { Hold } from "./types";
 
-declare const REDIS_SCRIPT: string; // build.mjs reads it from the Go package.
+declare const REDIS_GUARD: { script: string; keyCheck: string; plainNames: string }; // build.mjs reads it from the Go package.
+
+/** These commands can use no key but their first argument. */
+const plainCommands = new Set(REDIS_GUARD.plainNames.split(/\s+/));
 
 /** @internal The key of a lease's method that returns its Fencer. It is the same in each copy of this package. */
 export const fencerOf = Symbol.for("holdfast.fencer");
@@ -24,6 +27,7 @@ export interface Fencer {
  * Runs a command on one key through a client of ioredis or node-redis, and returns the reply as Redis
  * sends it. Use it for reads too, and only for reads with a read lease. Instead of running the command,
  * it throws LostError if the lease has ended, or StaleError if a later holder has used the key.
+ * A command that would use another key or database, such as RENAME or MOVE, is "invalid".
  *
  * The reply is that of a script: HGETALL gives a flat list, and SET gives OK. An integer is exact only
  * below 2^53; beyond that, the call fails with the code "inexact" after the command has run. The command
@@ -62,11 +66,19 @@ export async function fenceRedis(
   fencer.lease.check(); // There is no check afterwards, because the command has then run.
   try {
     // The whole script is never unknown to a server, and concurrent commands keep their order.
-    return exact(command, await redis.eval(REDIS_SCRIPT, keys, command, rest));
+    return exact(command, await redis.eval(scriptFor(command), keys, command, rest));
   } catch (error) {
-    const newest = /^HFSTALE (\d+)/.exec(String((error as Error | undefined)?.message))?.[1];
+    const message = String((error as Error | undefined)?.message);
+    const otherKeys = /^HFKEYS (.+)/.exec(message)?.[1];
+    if (otherKeys) throw invalid(otherKeys);
+    const newest = /^HFSTALE (\d+)/.exec(message)?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
+}
+
+function scriptFor(command: string): string {
+  const name = command.replace(/Buffer$/, "").toUpperCase();
+  return plainCommands.has(name) ? REDIS_GUARD.script : REDIS_GUARD.keyCheck + REDIS_GUARD.script;
 }
 
 /** A client may be set to return integers as text, so only the command tells them from stored text. */

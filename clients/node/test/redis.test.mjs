@@ -52,6 +52,16 @@ test("a refused call writes nothing", async () => {
   assert.deepEqual(await redis.keys("*refused*"), []);
 });
 
+test("a command uses no key but the fenced one", () =>
+  holdfast.withLock("k", async (lease) => {
+    await redis.mset("draft", "old", "page", "new");
+    for (const line of ["RENAME draft page", "renameBuffer draft page", "DEL draft page", "MOVE draft 1", "FLUSHDB ASYNC"]) {
+      await assert.rejects(fenceRedis(lease, redis, ...line.split(" ")), { code: "invalid", message: /fence a command|its only key/ });
+    }
+    assert.deepEqual(await redis.mget("draft", "page"), ["old", "new"]);
+    assert.equal(await fenceRedis(lease, redis, "DEL", "draft"), 1);
+  }));
+
 test("a rounded integer is not returned", () =>
   holdfast.withLock("k", async (lease) => {
     assert.equal(await fenceRedis(lease, redis, "INCRBY", "large", 2n ** 52n), 2 ** 52);

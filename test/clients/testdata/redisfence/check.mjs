@@ -48,6 +48,17 @@ test("the token is compared exactly", async () => {
   assert.equal(await client.get(key), "mine");
 });
 
+test("a command uses no key but the fenced one", async () => {
+  const [draft, page] = ["draft", "page"].map((end) => `{${name}}${randomUUID()}${end}`);
+  await fenceRedis(lease, client, "SET", draft, "old");
+  await fenceRedis(lease, client, "SET", page, "new");
+  for (const command of [["RENAME", draft, page], ["DEL", draft, page], ["MOVE", draft, 1], ["BITOP", "NOT", page, draft]]) {
+    await assert.rejects(fenceRedis(lease, client, ...command), { code: "invalid", message: RegExp(`^${command[0]} would use a key`) });
+  }
+  assert.equal(await client.get(page), "new");
+  assert.equal(await fenceRedis(lease, client, "DEL", draft), 1);
+});
+
 test("a later reader stops only writers", async () => {
   const key = randomUUID();
   for (const field of [`r:${lock}`, "r:other"]) await setToken(key, field, 2n ** 63n - 1n);
