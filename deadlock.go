@@ -145,7 +145,7 @@ func (c *Client) reportDeadlock(cycle deadlock.Cycle, calls []engine.LongWait) e
 	}
 	unheard := !c.observed() && c.opts.Deadlocks == ReportDeadlocks
 	if unheard && c.loggedDeadlocks.IsNew(err.Error()) {
-		slog.WarnContext(values, "holdfast: "+err.Error()+"; acquire the locks or permits in one call, or set BreakDeadlocks")
+		slog.WarnContext(values, "holdfast: "+err.Error()+"; acquire the locks or permits together, set BreakDeadlocks, "+backgroundRemedy)
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
-	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // checkEnclosingRuns returns an error if a call would wait for a "holdfast run" that waits for the
@@ -32,7 +31,7 @@ func (m *Mutex) checkEnclosingRuns(ctx context.Context) error {
 // findEnclosing returns the hold of an enclosing run, unless that is about to end.
 func (c *Client) findEnclosing(ctx context.Context, outer *enclosing.Lock) (Holder, bool) {
 	holds, err := c.inspect(ctx, outer.Name)
-	i := slices.IndexFunc(holds, func(h driver.Holding) bool { return ownerid.Fingerprint(h.Owner) == outer.Fingerprint })
+	i := slices.IndexFunc(holds, outer.Describes)
 	if i < 0 {
 		if err == nil || errors.Is(err, ErrRefused) {
 			outer.Absent.Store(true)

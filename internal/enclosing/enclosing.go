@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -27,22 +29,31 @@ const (
 // run, and the run may use another store, so only the store can confirm it.
 type Lock struct {
 	Name        string
+	Token       int64 // without the epoch
 	Fingerprint string
 	Shared      bool
 
 	Absent atomic.Bool // the store has not confirmed it, and never will
 }
 
+// Describes reports whether h is the hold of l.
+func (l *Lock) Describes(h driver.Holding) bool {
+	return h.Kind != driver.Permit && h.Token == l.Token && ownerid.Fingerprint(h.Owner) == l.Fingerprint
+}
+
 // Locks returns the locks in the environment, except permits. It ignores a malformed variable.
 func Locks() (locks []*Lock) {
-	var entries []struct{ Name, Owner string }
+	var entries []struct {
+		Name, Owner string
+		Token       int64
+	}
 	if json.Unmarshal([]byte(usertext.Value(os.Getenv(Variable))), &entries) != nil {
 		return nil
 	}
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Owner, PermitPrefix) {
 			fingerprint, shared := strings.CutPrefix(e.Owner, ReadPrefix)
-			locks = append(locks, &Lock{Name: e.Name, Fingerprint: fingerprint, Shared: shared})
+			locks = append(locks, &Lock{Name: e.Name, Token: e.Token, Fingerprint: fingerprint, Shared: shared})
 		}
 	}
 	return locks

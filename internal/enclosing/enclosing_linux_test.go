@@ -28,7 +28,10 @@ func TestOnlyACallThatWouldWaitForItsRunIsRefused(t *testing.T) {
 	servertest.Check(t, err)
 	reader, err := run.RWMutex("rw", nil).RLock(t.Context())
 	servertest.Check(t, err)
-	t.Setenv(enclosing.Variable, fmt.Sprintf(`[{"name": "k", "owner": %q}, {"name": "rw", "owner": "read:%s"}]`, mutex.Fingerprint(), reader.Fingerprint()))
+	held, err := run.Holder(t.Context(), "k")
+	servertest.Check(t, err)
+	t.Setenv(enclosing.Variable, fmt.Sprintf(`[{"name": "k", "token": %d, "owner": %q}, {"name": "rw", "token": %d, "owner": "read:%s"}]`,
+		held.Token, held.Fingerprint, reader.Token(), reader.Fingerprint()))
 	job, net := open()
 
 	want := func(what string, want error) func(*holdfast.Lease, error) {

@@ -13,12 +13,14 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
+	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // This file runs the Go blocks of guides/stuck-lock.md in real cycles.
 
 // lockInReverse holds lock:account:2, and waits for lock:account:1 once the guide's code has acquired that.
 func lockInReverse(ctx context.Context, locks *holdfast.Client) <-chan error {
+	ctx, _ = testutil.CaptureLog(ctx) // The client may log the deadlock.
 	result := make(chan error, 1)
 	go func() {
 		result <- locks.Do(ctx, "lock:account:2", func(ctx context.Context, _ *holdfast.Lease) error {
@@ -74,6 +76,7 @@ func TestGuideShowsDeadlockOfBoundContext(t *testing.T) {
 		defer lab.Close()
 		locks := lab.Client(nil)
 		reverse := lockInReverse(ctx, lab.Client(&holdfast.Options{Deadlocks: holdfast.BreakDeadlocks}).Client)
+		ctx, _ = testutil.CaptureLog(ctx)
 
 		outer, err := locks.Mutex("lock:account:1", nil).Lock(ctx)
 		if err != nil {

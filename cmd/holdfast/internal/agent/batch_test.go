@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
@@ -94,6 +94,22 @@ func (c *caller) awaitReady(want ...int) {
 	if !slices.Equal(got, ids) {
 		c.Errorf("%v are ready, want %v", got, ids)
 	}
+}
+
+// pollTogether polls for long enough to find a deadlock, and returns the IDs that each caller was told.
+func pollTogether(callers ...*caller) [][]string {
+	ready := make([][]string, len(callers))
+	var polls sync.WaitGroup
+	for i, c := range callers {
+		polls.Go(func() {
+			for start := time.Now(); time.Since(start) < 20*time.Second; {
+				ready[i] = append(ready[i], c.poll().Ready...)
+			}
+			slices.Sort(ready[i])
+		})
+	}
+	polls.Wait()
+	return ready
 }
 
 func TestBatchAnswersEachRequestByItself(t *testing.T) {
@@ -214,11 +230,7 @@ func TestDeadlockOfTwoCallersIsFound(t *testing.T) {
 		b.send("200", acquire(2, `{"name": "b"}`))
 		a.send("202", acquire(3, `{"name": "b"}`, 1))
 		b.send("202", acquire(4, `{"name": "a"}`, 2))
-		for range 10 {
-			go a.poll()
-			b.poll()
-			synctest.Wait()
-		}
+		pollTogether(a, b)
 		if found, err := r.lab.Client(nil).Deadlocks(r.Context()); len(found) != 1 || found[0].Members[0].PID+found[0].Members[1].PID != 3 {
 			t.Errorf("got %v, %v; want one deadlock of the processes 1 and 2", found, err)
 		}
@@ -238,11 +250,7 @@ func TestHoldersThatWaitForEachOthersPermitsAreADeadlock(t *testing.T) {
 			}
 			a.send("202", acquire(3, permit, 1))
 			b.send("202", acquire(4, permit, 2))
-			for range 10 {
-				go a.poll()
-				b.poll()
-				synctest.Wait()
-			}
+			pollTogether(a, b)
 			found, err := r.lab.Client(nil).Deadlocks(r.Context())
 			if err != nil || len(found) != want {
 				t.Fatalf("limit %d: got %v, %v; want %d deadlocks", limit, found, err, want)

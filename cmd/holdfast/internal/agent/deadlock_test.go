@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 )
 
 func TestOnlyTheCallersInADeadlockAreWarnedAndGoOnWaiting(t *testing.T) {
@@ -17,14 +15,7 @@ func TestOnlyTheCallersInADeadlockAreWarnedAndGoOnWaiting(t *testing.T) {
 		first.send("202", acquire(3, b, 1), acquire(4, b, 1))
 		second.send("202", acquire(5, a, 2))
 		bystander.send("202", acquire(6, a))
-		ready := make([][]string, 3)
-		for range 12 {
-			for i, c := range []*caller{first, second, bystander} {
-				go func() { ready[i] = append(ready[i], c.poll().Ready...) }()
-			}
-			time.Sleep(pollLimit)
-			synctest.Wait()
-		}
+		ready := pollTogether(first, second, bystander)
 		if got, want := fmt.Sprint(ready), fmt.Sprint([][]string{{idOf(3), idOf(4)}, {idOf(5)}, nil}); got != want {
 			t.Errorf("the polls have named %s, want %s", got, want)
 		}

@@ -26,7 +26,7 @@ func deadlockWarning(d holdfast.Deadlock) string {
 	for _, m := range d.Members {
 		text = strings.ReplaceAll(text, strconv.Quote(m.Holds), quoteName(m.Holds))
 	}
-	return text + "; acquire the locks or permits in one call, or limit the wait of the inner call"
+	return text + "; if the holder awaits the inner call, limit that call's wait, or acquire the locks or permits together"
 }
 
 // judge returns the warnings and the error of "holdfast run" for a call whose wait has ended with err.
