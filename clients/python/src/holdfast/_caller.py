@@ -16,6 +16,7 @@ from ._clock import now
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._green import Job
+from ._report import later, warn_once
 from ._stream import LoopStream, Owner, Stream, begin, fits
 from ._threads import exiting, in_background, locking, sleep
 
@@ -48,6 +49,13 @@ def flush() -> None:
     give_up = now() + 2
     while _unsent and now() < give_up:
         sleep(0.005)
+
+
+def _warn_while_waiting(reply: Reply) -> None:
+    """Show the warnings of a call that goes on waiting, such as the report of a deadlock."""
+    if reply.status == 202:
+        for text in reply.body.get("warnings") or ():
+            later(functools.partial(warn_once, text))
 
 
 class Caller:
@@ -233,6 +241,7 @@ class Caller:
     def _receive(self, calls: list[Call], replies: list[Reply]) -> None:
         again = []
         for call, reply in zip(calls, replies, strict=True):
+            _warn_while_waiting(reply)
             if reply.status != 202 or not call.patient:
                 self._finish(call, reply)
             elif call.overdue() and call in self._accepted:  # The first 202 may only have been late.
@@ -317,6 +326,7 @@ class Caller:
             while call.result is None:
                 call.sent = now()
                 reply = send(method, path, body, call.timeout, ids=[call.id])
+                _warn_while_waiting(reply)
                 # An agent that is still trying says so only after it has waited for the store.
                 recording = call.records and reply.status == 503 and now() > call.sent + 1
                 if reply.status != 202 and not recording:
