@@ -4,6 +4,6 @@ package clients
 
 import "testing"
 
-func TestPythonWarnsOfAResponseThatStreamsAfterTheRelease(t *testing.T) {
+func TestPythonRefusesAResponseThatWouldStreamAfterTheRelease(t *testing.T) {
 	newPythonSite(t, "sqlite").run("python3 -m unittest streamed_responses")
 }

@@ -123,13 +123,6 @@ func TestPythonChildLocksAfterItsParentHasKeptOtherThreadsFromRunning(t *testing
 	}
 }
 
-func TestChildTaskOfTrioDoesNotShareAReentrantLock(t *testing.T) {
-	out := newPythonSite(t, "sqlite").run(`python3 "$ROOT/test/clients/testdata/trio_tasks.py"`)
-	if want := "the parent shares its lease: True\nthe child gets deadlock"; strings.TrimSpace(out) != want {
-		t.Errorf("got:\n%s\nwant:\n%s", out, want)
-	}
-}
-
 func TestPythonLocksHoweverGreenletsArePatchedIn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ library, patch, when string }{

@@ -30,6 +30,11 @@ class Arguments(unittest.TestCase):
                         duplicate(value)
                     self.assertNotIn("secret", str(caught.exception))
 
+    def test_refused_copy_of_a_lease_leaves_no_broken_object(self):
+        with holdfast.lock("k") as lease, mock.patch("sys.unraisablehook") as hook:
+            self.assertRaises(TypeError, copy.deepcopy, lease)
+        hook.assert_not_called()
+
     def test_copies_and_pickles_that_need_no_connection_work(self):
         def pickled(value):
             return pickle.loads(pickle.dumps(value))

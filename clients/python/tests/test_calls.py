@@ -135,8 +135,14 @@ class Calls(unittest.TestCase):
         self.assertEqual((send(1), send(number=2)), ("invoice:1", "invoice:2"))
         self.assertRaises(TypeError, holdfast.lock(send), 1)  # @holdfast.lock without a name
         self.assertRaises(TypeError, holdfast.lock(send).acquire)
-        with self.assertLogs("holdfast"):
-            holdfast.lock("invoice:{number}")(send)
+
+    def test_decorator_refuses_a_name_that_looks_like_a_template(self):
+        def send(number):
+            return holdfast.current_lease().name
+
+        self.assertRaisesRegex(TypeError, "literal name", holdfast.lock("invoice:{number}"), send)
+        self.assertEqual(holdfast.lock("{invoices}:all")(send)(1), "{invoices}:all")
+        self.assertEqual(holdfast.lock(lambda number: "{number}")(send)(1), "{number}")
 
     def test_hook_gets_one_end_for_each_lease(self):
         events = queue.SimpleQueue()

@@ -86,7 +86,19 @@ class Remedies(WithAStore):
             with outer:
                 message = str(self.refusal(inner))
             self.assertEqual("reentrant=True" in message, helps, message)
-            self.assertIn("contextvars.Context()", message)
+            self.assertNotIn("task", message)
+
+    async def test_other_task_or_thread_is_told_that_it_cannot_share_the_lease(self) -> None:
+        lock = holdfast.lock("k", reentrant=True)
+
+        async def in_task() -> holdfast.Error:
+            return self.refusal(lock)
+
+        async with lock:
+            task, thread = await asyncio.shield(in_task()), await asyncio.to_thread(self.refusal, lock)
+        self.assertIn("another task cannot share the lease, so pass the lease", str(task))
+        self.assertRegex(str(thread), "another thread cannot share the lease.*move the outer block")
+        self.assertNotIn("Context()", str(thread))
 
     async def test_child_task_is_told_how_to_start_outside_the_lock(self) -> None:
         @holdfast.lock("k")

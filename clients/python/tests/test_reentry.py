@@ -175,8 +175,8 @@ class PlainBlocks(Case):
                 while True:
                     yield LOCK(holdfast.current_lease)() is lease
 
-        for lock in (LOCK, wrapped()):
-            with contextlib.closing(rows(lock)) as suspended:
+        for make_lock in (lambda: LOCK, wrapped, LOCK.acquire):
+            with contextlib.closing(rows(make_lock())) as suspended:
                 self.assertTrue(next(suspended))
                 with self.assertRaises(holdfast.Error) as caught, LOCK:
                     pass
@@ -188,14 +188,18 @@ class PlainBlocks(Case):
 
     def test_inner_blocks_leave_room_for_the_other_leases_in_a_report_of_waits(self) -> None:
         with holdfast.lock("first") as first, contextlib.ExitStack() as stack:
-            for _ in range(holdfast._block.MAX_WITHIN + 1):
+            for _ in range(holdfast._nested.MAX_WITHIN + 1):
                 stack.enter_context(LOCK)
-            self.assertIn(first._holds[0].id, holdfast._block.within(first._store))
+            self.assertIn(first._holds[0].id, holdfast._nested.within(first._store))
 
     def test_import_of_greenlet_in_another_thread_changes_nothing(self) -> None:
         half_imported = types.ModuleType("greenlet")
         with LOCK as outer, mock.patch.dict(sys.modules, greenlet=half_imported), LOCK as inner:
             self.assertIs(inner, outer)
+
+    def test_plain_call_in_a_copy_of_the_context_shares_the_lease(self) -> None:
+        with LOCK as outer:
+            self.assertIs(contextvars.copy_context().run(LOCK(holdfast.current_lease)), outer)
 
     def test_option_must_be_a_boolean(self) -> None:
         self.assertRaisesRegex(TypeError, "True or False", holdfast.lock, "k", reentrant="false")

@@ -1,6 +1,7 @@
-"""The warning about a stream that escapes its lock, with the frameworks' own responses."""
+"""The refusal of a stream that would escape its lock, with the frameworks' own responses."""
 
 import asyncio
+import contextvars
 import io
 import unittest
 from unittest import mock
@@ -29,22 +30,22 @@ class StreamedResponses(unittest.TestCase):
     def setUp(self):
         self.locked = self.enterContext(holdfast.testing.store()).lock("k")
         self.enterContext(flask.Flask(__name__).test_request_context())
-        self.warning = self.enterContext(mock.patch.object(holdfast._report.log, "warning"))
 
-    def warnings_of(self, result):
-        holdfast._report._warned.clear()
-        self.warning.reset_mock()
-        view = self.locked(lambda: result)
-        for _ in range(2):
-            self.assertIs(view(), result)
-        return self.warning.call_count
+    def refusal_of(self, result):
+        try:
+            self.assertIs(self.locked(lambda: result)(), result)
+        except TypeError as error:
+            return str(error)
+        finally:
+            self.assertEqual(holdfast.holders("k"), [])
+        return None
 
-    def test_warning_advises_no_lock_in_a_generator_that_asgi_may_abandon(self):
-        self.warnings_of(starlette.responses.StreamingResponse(rows()))
-        self.assertIn("hold the lock while the response is sent", str(self.warning.call_args))
-        self.assertNotIn("inside the generator", str(self.warning.call_args))
+    def test_error_advises_no_lock_in_a_generator_that_asgi_may_abandon(self):
+        message = self.refusal_of(starlette.responses.StreamingResponse(rows()))
+        self.assertIn("hold the lock while the response is sent", message)
+        self.assertNotIn("inside the generator", message)
 
-    def test_unstarted_generator_gets_one_warning(self):
+    def test_unstarted_generator_is_refused(self):
         for response in (
             starlette.responses.StreamingResponse(rows()),
             starlette.responses.StreamingResponse(rows_async()),
@@ -54,14 +55,23 @@ class StreamedResponses(unittest.TestCase):
             (flask.Response(rows()), 200),
             (rows(), {"Content-Type": "text/csv"}),
         ):
-            self.assertEqual(self.warnings_of(response), 1, response)
+            self.assertTrue(self.refusal_of(response), response)
 
-    def test_stream_with_context_gets_a_warning_and_stays_whole(self):
-        response = flask.Response(flask.stream_with_context(rows()))
-        self.assertEqual(self.warnings_of(response), 1)
-        self.assertEqual(response.get_data(), b"ab")
+    def test_stream_with_context_fails_only_its_own_request(self):
+        app = flask.Flask(__name__)
+        app.logger.disabled = True
+        app.get("/stream", endpoint="stream")(
+            self.locked(lambda: flask.Response(flask.stream_with_context(rows())))
+        )
+        app.get("/path", endpoint="path")(lambda: flask.request.path)
 
-    def test_files_and_finished_responses_get_no_warning(self):
+        def visit():
+            client = app.test_client()
+            return client.get("/stream").status_code, client.get("/path").text
+
+        self.assertEqual(contextvars.Context().run(visit), (500, "/path"))
+
+    def test_files_and_finished_responses_pass(self):
         for response in (
             starlette.responses.StreamingResponse(io.BytesIO(b"a")),
             starlette.responses.StreamingResponse(iter([b"a"])),
@@ -75,9 +85,9 @@ class StreamedResponses(unittest.TestCase):
             mock.Mock(spec=flask.Response),
             (),
         ):
-            self.assertEqual(self.warnings_of(response), 0, response)
+            self.assertIsNone(self.refusal_of(response), response)
 
-    def test_coroutine_gets_a_warning_only_if_its_generator_has_not_started(self):
+    def test_coroutine_is_refused_only_if_its_generator_has_not_started(self):
         @self.locked
         async def view(steps):
             body = rows_async()
@@ -85,6 +95,6 @@ class StreamedResponses(unittest.TestCase):
                 await anext(body, None)
             return starlette.responses.StreamingResponse(body)
 
-        for steps, warnings in ((3, 0), (1, 0), (0, 1)):
+        for steps in (3, 1):
             asyncio.run(view(steps))
-            self.assertEqual(self.warning.call_count, warnings, steps)
+        self.assertRaisesRegex(TypeError, "returned a stream", asyncio.run, view(0))

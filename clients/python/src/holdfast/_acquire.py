@@ -5,12 +5,12 @@ import os
 from typing import Any
 
 from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
-from ._block import MAX_WITHIN
 from ._call import Call
 from ._clock import now
 from ._errors import Error, LostError, UnavailableError
 from ._hold import Hold
 from ._lease import Lease
+from ._nested import MAX_WITHIN
 from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
 from ._threads import Latch
@@ -94,28 +94,30 @@ async def _acquire(
     while True:
         session = await lease._store.open(loop)
         request = _request(session, spec, start, within)
+        key = request["id"]
+        lease._asked[key] = session
         try:
             return session, await _collect(session, request, loop, until)
         except LostError as loss:
             if "handle" in spec:  # It works only once.
-                session.withdraw(request["id"], loop)
+                lease._withdraw(key, loop)
                 raise
             if loss.code not in ("abandoned", "expired"):  # With those, a pause has cost the call its place.
-                session.withdraw(request["id"], loop)
+                lease._withdraw(key, loop)
                 raise _unusable(loss) from None
         except NoReply:
             if not session.agent.gone() or (restarts := restarts + 1) > _MAX_RESTARTS:
-                session.withdraw(request["id"], loop)
+                lease._withdraw(key, loop)
                 raise
         except Error as error:
             if lease._loss():  # That has ended the wait, and the agent has not refused.
-                session.withdraw(request["id"], loop)
-            elif error.code in ("invalid", "not_found"):
+                lease._withdraw(key, loop)
+                raise
+            del lease._asked[key]
+            if error.code in ("invalid", "not_found"):
                 _blame_old_agent(session, spec)
             raise
-        except BaseException:
-            session.withdraw(request["id"], loop)
-            raise
+        del lease._asked[key]
 
 
 def _request(session: Session, spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:

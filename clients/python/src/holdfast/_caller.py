@@ -1,6 +1,5 @@
 """Acquisitions and releases on a stream or in batches, and the poll that tells which of them to repeat."""
 
-import _thread
 import asyncio
 import atexit
 import collections
@@ -18,7 +17,7 @@ from ._fork import at_fork, notice_fork
 from ._green import Job
 from ._report import later, warn_once
 from ._stream import LoopStream, Owner, Stream, begin, fits
-from ._threads import exiting, in_background, locking, sleep
+from ._threads import Mutex, exiting, in_background, locking, sleep
 
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
@@ -70,7 +69,7 @@ class Caller:
         self._agent, self._lingering, self._post = agent, lingering, post
         self._id, self._cursor = os.urandom(16).hex(), ""
         self._head = encode({"caller": self._id, **program()})[1:-1] + b", "
-        self._mutex = _thread.RLock()  # guards the fields below and those of the calls
+        self._mutex = Mutex()  # guards the fields below and those of the calls
         self._calls: dict[str, Call] = {}
         self._queue: collections.deque[Call] = collections.deque()
         self._accepted: set[Call] = set()  # the calls that have got 202
@@ -95,15 +94,23 @@ class Caller:
                 if self._agent.gone():
                     self._finish(call, NoReply("this program's agent has ended", "no_agent"))
         except BaseException:
-            self._lingering.discard(call)
-            if call.releases and not exiting():
-                self._enqueue([call])
+            self._give_up(call)
             raise
 
     def start(self, call: Call, loop: asyncio.AbstractEventLoop) -> None:
         """Begin the call on its loop, and do not wait."""
-        if job := self._prepare(call, loop):
-            self._spawn(call, job)
+        try:
+            if job := self._prepare(call, loop):
+                self._spawn(call, job)
+        except BaseException:
+            self._give_up(call)
+            raise
+
+    def _give_up(self, call: Call) -> None:
+        """Clean up after an interrupt, which a release outlasts."""
+        self._lingering.discard(call)
+        if call.releases and not exiting():
+            self._enqueue([call])
 
     def leave(self, call: Call) -> None:
         """Note that the call's code has stopped waiting for it."""
@@ -176,14 +183,13 @@ class Caller:
 
     def _finish(self, call: Call, result: Reply | Exception) -> None:
         with locking(self._mutex):
-            if call.result is not None:
-                return
-            call.result = result
             if self._calls.get(call.id) is call:
                 del self._calls[call.id]
             self._accepted.discard(call)
             self._accepted_releases.discard(call)
             _unsent.pop(call, None)
+            if call.result is None:  # This comes last, because nothing cleans up after a call with a result.
+                call.result = result
         call.done.open()
 
     def _guard(self, calls: Iterable[Call], job: Job) -> None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from ._agent import LONG_TIMEOUT
 from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
-from ._errors import Error
+from ._errors import Error, shorten
 from ._fork import notice_fork
 from ._lock import Lock, Name, Names
 from ._session import complete
@@ -47,8 +47,9 @@ class Client:
             raise TypeError('get a client from connect, as in holdfast.connect("redis://localhost")')
         self._own, self._open = store, [None]
         self._common = {"release_at_exit": True} if release_at_exit else {}  # a part of each spec
+        self._user = object()  # A copy of the client shares it.
         if store:
-            store.use()
+            store.use(self._user)
 
     def close(self) -> None:
         """Refuse further calls. The agent stops once no other client, lease or wait needs it."""
@@ -58,7 +59,7 @@ class Client:
             return
         if self._own:
             notice_fork()
-            self._own.leave(wait=True)
+            self._own.leave(self._user, wait=True)
 
     def __enter__(self) -> Self:
         return self
@@ -81,6 +82,9 @@ class Client:
         If the store is unreachable, a call retries for its ``wait``, and then raises UnavailableError.
         Without a ``wait``, it retries for one TTL, or fails at once if the store has never replied.
 
+        ``async with`` needs asyncio. Under Trio or Twisted, use ``with`` in a worker thread, because a wait
+        stops all tasks of its thread. It fails with the code "deadlock" if one of them holds the name.
+
         A block that asks for the name of an enclosing block fails with the code "deadlock". So does a child
         task, but another thread waits like any caller. Holdfast does not know which code is nested in a lease
         from acquire, so a second call for that name waits, and warns after 5 s.
@@ -90,8 +94,7 @@ class Client:
         releases the lease. If it is lost, an inner block raises LostError.
 
         * Other threads and child tasks never share it. That includes asyncio.gather, to_thread and, before
-          Python 3.12, wait_for. Tasks are those of asyncio and Trio. Twisted's count as their thread, so
-          do not use this option there.
+          Python 3.12, wait_for. Tasks are those of asyncio, Trio and Twisted.
         * Explicit calls of acquire never share it, and an inner block cannot release or detach it.
         * An inner block has no events, and its options have no effect. A loss cancels it only if the
           outermost block uses ``async with``. If that block has several names, use ``lease.tokens``.
@@ -192,12 +195,15 @@ class Client:
 
     def _get(self, path: str, query: dict[str, bytes]) -> dict[str, Any]:
         store = self._store()
-        store.use()
+        store.use(user := object())
         try:
             agent = complete(store.open(None)).agent
             return agent.persist("GET", f"{path}?{urllib.parse.urlencode(query)}", b"", LONG_TIMEOUT).fields()
+        except Error as error:
+            shorten(error)
+            raise error
         finally:
-            store.leave()
+            store.leave(user)
 
     def _store(self) -> Store:
         if not self._open:

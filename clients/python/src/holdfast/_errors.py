@@ -1,3 +1,6 @@
+from types import TracebackType
+
+
 class Error(Exception):
     """The base of all errors of this package. ``code`` names the cause, as in the agent's API."""
 
@@ -24,3 +27,18 @@ class StaleError(LostError):
 
 class UnavailableError(Error):
     """The agent or the store cannot serve the request."""
+
+
+def shorten(error: BaseException) -> None:
+    """Prepare a caught error for a public call's own raise, which adds that call's frame again.
+
+    An Error is expected, so it also loses this package's inner frames, which would bury the program's.
+    """
+    entry = error.__traceback__ and error.__traceback__.tb_next
+    while entry and isinstance(error, Error) and _is_own(entry):
+        entry = entry.tb_next
+    error.__traceback__ = entry
+
+
+def _is_own(entry: TracebackType) -> bool:
+    return bool(entry.tb_frame.f_globals.get("__name__", "").startswith(f"{__package__}."))

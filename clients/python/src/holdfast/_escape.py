@@ -8,8 +8,6 @@ import inspect
 import sys
 from types import AsyncGeneratorType, FrameType, GeneratorType
 
-from ._report import warn_once
-
 # The attribute with the body, by the module and name of a response's class.
 _BODIES = {
     ("starlette.responses", "Response"): "body_iterator",
@@ -24,12 +22,12 @@ _WRAPPERS = {
 }
 
 
-def warn_of_stream(function: object, result: object) -> None:
-    """Warn once for each function whose result streams from a generator that has not started."""
+def refuse_stream(function: object, result: object) -> None:
+    """Raise TypeError if a function's result streams from a generator that has not started."""
     if _is_unstarted(_body(result)):
-        warn_once(
-            f"{getattr(function, '__qualname__', 'a locked function')} returned a stream that will run "
-            "without the lock; hold the lock while the response is sent, or if the data is ready, make the "
+        raise TypeError(
+            f"{getattr(function, '__qualname__', 'a locked function')} returned a stream that would run "
+            "after the release; hold the lock while the response is sent, or if the data is ready, make the "
             "response outside the locked function; see "
             "https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/python.md#stream-an-answer"
         )

@@ -1,6 +1,5 @@
 """The grant of one name, and its local deadline."""
 
-import _thread
 import math
 import os
 from collections.abc import Callable
@@ -9,7 +8,7 @@ from typing import Any
 from ._agent import RETRY_DELAY
 from ._clock import now
 from ._errors import LostError
-from ._threads import locking
+from ._threads import Mutex, locking
 
 PERIOD = 1.0  # between renewals, which also bring the news of a revocation
 
@@ -23,7 +22,7 @@ class Hold:
         self.on_loss: Callable[[Hold, str], object] = lambda hold, code: None
         self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
         self._pid = os.getpid()
-        self._mutex = _thread.RLock()  # guards the fields below
+        self._mutex = Mutex()  # guards the fields below
         self._end: tuple[str, str] | None = None  # the message and the code
         self.deadline = self.renew_at = 0.0
         self._final = False

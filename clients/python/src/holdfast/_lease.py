@@ -4,21 +4,25 @@ import asyncio
 import datetime
 import sys
 import threading
+from types import CodeType, FrameType
 from typing import TYPE_CHECKING, Any
 
 from ._agent import PATIENCE, Reply
-from ._block import Block, Permits, enclosing, refuse_to_end_shared
+from ._block import Block, enclosing
 from ._call import Call
 from ._clock import now
 from ._ended import Ended
-from ._errors import Error, LostError
+from ._errands import run_errand
+from ._errors import Error, LostError, shorten
 from ._fence import Adoption, Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
 from ._hold import Hold
+from ._nested import Permits, refuse_to_end_shared
 from ._redis import Argument, FencedCommand
 from ._report import Event, emit, hooks, log, warn_once
 from ._session import Loop, Session, complete
+from ._statement import Statement, claim, result_begins_with, watched_exit
 from ._store import Store
 
 if TYPE_CHECKING:
@@ -42,6 +46,7 @@ class Lease:
     """For a tick or a period, 1 for its first run, 2 for the second, and so on."""
     ended: threading.Event
     """Set when the lease is lost or released. Use ``ended.wait(seconds)`` in place of a sleep."""
+    _open: list[None] = []  # for a lease that a failed copy or an interrupt has left unfinished
 
     def __init__(
         self, store: Store, kind: str, adopted: bool = False, permits: Permits | None = None
@@ -53,8 +58,13 @@ class Lease:
         self._handle = ""  # set once it is detached; it is a secret
         self._in_block = False  # A block of a Lock has acquired it.
         self._block: Block | None = None  # set inside a with statement on the lease itself
+        self._beginning: dict[int, Statement] = {}  # see claim
+        self._call_site: tuple[CodeType, int] | None = None  # of acquire
+        self._asked: dict[str, Session] = {}  # by ID, whatever the agent may have granted and not released
+        self._over = False  # Its block has ended, although the holds may go on.
+        self._user = object()
         self._open = [None]  # The one call that pops this item releases the lease.
-        store.use()
+        store.use(self._user)
 
     def _clear(self) -> None:
         self._holds: list[Hold] = []
@@ -67,8 +77,11 @@ class Lease:
         return f"<holdfast.Lease {holds}>"
 
     def __del__(self) -> None:
-        # The renewals go on, because a program may mean to keep the lock until it exits.
-        if self._open and self._holds and not sys.is_finalizing() and not self._loss():
+        if not self._open or not self._holds or sys.is_finalizing() or self._loss():
+            return
+        if self._call_site and result_begins_with(*self._call_site):  # An interrupt came before the block.
+            run_errand(lambda: self._abandon(None))
+        else:  # The renewals go on, because a program may mean to keep the lock until it exits.
             warn_once(_DROPPED % ", ".join(repr(hold.name) for hold in self._holds))
 
     @property
@@ -128,11 +141,19 @@ class Lease:
         timeout. asyncpg keeps at most about 150 of the fence's statements for each connection, and the
         other supported libraries keep none.
         """
-        Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
+        try:
+            Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
-        await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
+        try:
+            await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
+        except Error as error:
+            shorten(error)
+            raise error
 
     def fence_redis(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Run a command on one key through a client of redis-py, and return the reply as Redis sends it.
@@ -150,26 +171,51 @@ class Lease:
         semaphore's; nest a lock for each name, always in the same order. On a cluster, a key with "}" needs
         a hash tag, or its tokens would be in another slot.
         """
-        return FencedCommand(self, client, command, key, *args).run()
+        try:
+            return FencedCommand(self, client, command, key, *args).run()
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def fence_redis_async(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Like fence_redis, for a client of redis.asyncio."""
-        return await FencedCommand(self, client, command, key, *args).run_async()
+        try:
+            return await FencedCommand(self, client, command, key, *args).run_async()
+        except Error as error:
+            shorten(error)
+            raise error
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""
-        complete(self._release_explicitly(None))
+        try:
+            complete(self._release_explicitly(None))
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def release_async(self) -> None:
         """Like release, for a coroutine."""
-        await self._release_explicitly(asyncio.get_running_loop())
+        try:
+            await self._release_explicitly(asyncio.get_running_loop())
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def _release_explicitly(self, loop: Loop) -> None:
         if self._in_block:
             raise Error("this lease belongs to a block, whose end releases it", "invalid")
-        if self._block and self._open:
+        if not self._open or self._over:
+            return
+        if self._block:
             refuse_to_end_shared(self)
-        if self._open and (loss := await self._release(self._stop(), None, loop)):
+        try:
+            loss = await self._release(self._stop(), None, loop)
+        except asyncio.CancelledError:  # The release outlasts it.
+            raise
+        except BaseException:
+            run_errand(lambda: self._finish_release(None))
+            raise
+        if loss:
             raise loss
 
     def detach(self) -> str:
@@ -179,11 +225,19 @@ class Lease:
         with the code "invalid", the lease continues. After any other, the lock is released or expires.
         Whoever has the handle can take or release the lock.
         """
-        return complete(self._detach(None))
+        try:
+            return complete(self._detach(None))
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def detach_async(self) -> str:
         """Like detach, for a coroutine."""
-        return await self._detach(asyncio.get_running_loop())
+        try:
+            return await self._detach(asyncio.get_running_loop())
+        except Error as error:
+            shorten(error)
+            raise error
 
     async def _detach(self, loop: Loop) -> str:
         if self._handle:
@@ -203,6 +257,7 @@ class Lease:
             raise loss
         if not self._take():
             raise LostError(f"the lease on {hold.name!r} has ended: it was released", "released")
+        self._asked.clear()
         codes: dict[Hold, str] = {}
         try:
             reply = await session.ask(Call({"op": "detach", "id": hold.id}, _RELEASE_TIMEOUT), loop)
@@ -216,33 +271,78 @@ class Lease:
             session.withdraw(hold.id, loop, detaching=True)
             raise
         finally:
-            self._store.leave()
+            self._store.leave(self._user)
             self._emit_ends(codes)
+
+    def _expect(self, statement: Statement, frame: FrameType) -> None:
+        def abandon() -> None:
+            statement.close()
+            run_errand(lambda: self._abandon(None))
+
+        self._beginning[id(frame)] = statement
+        if not self._in_block and not self._block:
+            statement.watch(abandon)  # until the block has begun
 
     def __enter__(self) -> "Self":
         """Begin a block that releases the lease at its end, like a block of its lock."""
-        self._enter(None)
+        try:
+            self._enter(sys._getframe(1), None)
+        except BaseException as error:
+            shorten(error)
+            raise error
         return self
 
-    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        complete(self._exit(error, None))
+    @watched_exit
+    def __exit__(
+        self, kind: object, error: BaseException | None, traceback: object, statement: Statement | None = None
+    ) -> None:
+        block = self._block
+        try:
+            complete(self._exit(error, None))
+        except BaseException as failure:
+            if block:
+                block.finish_exit(error)
+            shorten(failure)
+            raise failure
 
     async def __aenter__(self) -> "Self":
-        self._enter(asyncio.get_running_loop())
+        try:
+            self._enter(sys._getframe(1), asyncio.get_running_loop())
+        except BaseException as error:
+            shorten(error)
+            raise error
         return self
 
-    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._exit(error, asyncio.get_running_loop())
-
-    def _enter(self, loop: Loop) -> None:
-        if self._in_block or self._block:
-            raise Error("this lease belongs to a block already", "invalid")
-        block = Block(self)
+    @watched_exit
+    async def __aexit__(
+        self, kind: object, error: BaseException | None, traceback: object, statement: Statement | None = None
+    ) -> None:
+        block = self._block
         try:
-            block.enter(loop)
+            await self._exit(error, asyncio.get_running_loop())
+        except asyncio.CancelledError:  # The release outlasts it.
+            raise
+        except BaseException as failure:
+            if block:
+                block.finish_exit(error)
+            shorten(failure)
+            raise failure
+
+    def _enter(self, frame: FrameType, loop: Loop) -> None:
+        if self._in_block or self._block:
+            if statement := claim(self._beginning, frame):
+                statement.close()
+            raise Error("this lease belongs to a block already", "invalid")
+        block = None
+        try:
+            block = Block(self, claim(self._beginning, frame))
+            block.enter(frame, loop)
             self._block = block
         except BaseException:
-            block.discard(loop)
+            if block:
+                block.discard(loop)
+            else:
+                self._abandon(loop)
             raise
 
     async def _exit(self, error: BaseException | None, loop: Loop) -> None:
@@ -268,6 +368,8 @@ class Lease:
         for hold in self._holds:
             if loss := hold.loss():
                 return loss
+        if self._over:
+            return LostError(f"the lease on {self._holds[0].name!r} has ended: it was released", "released")
         return None
 
     def _inherited(self) -> bool:
@@ -296,16 +398,47 @@ class Lease:
             return False
         return not self._inherited()
 
+    def _is_unreleased(self) -> bool:
+        if self._inherited():
+            return False
+        return bool(self._open or self._asked) or self._store.has(self._user)
+
+    def _end_for_program(self) -> None:
+        """Let the lease seem released, so that its work stops, but go on renewing the holds."""
+        self._over = True
+        self.ended.set()
+
+    def _withdraw(self, key: str, loop: Loop) -> None:
+        if session := self._asked.get(key):
+            session.withdraw(key, loop)
+            self._asked.pop(key, None)
+
     def _abandon(self, loop: Loop) -> None:
         """Give up a lease that no code has used."""
         self._stop()
-        if self._take():
-            try:
-                for session, hold in zip(self._sessions, self._holds, strict=False):
-                    session.withdraw(hold.id, loop)
-            finally:
-                self._store.leave()
+        taken = self._take()
+        if self._inherited():
+            return
+        try:
+            for key in list(self._asked):
+                self._withdraw(key, loop)
+        finally:
+            self._store.leave(self._user)
+            if taken:
                 self._emit_ends({})
+
+    def _finish_release(self, error: BaseException | None) -> None:
+        """Release the lease, or do what an interrupt has left of its release."""
+        if self._inherited():
+            return
+        try:
+            if self._open:
+                complete(self._release(self._stop(), error, None))
+            for key, session in self._asked.copy().items():
+                session.release_again(key, self._report(error), _RELEASE_TIMEOUT)
+                self._asked.pop(key, None)
+        finally:
+            self._store.leave(self._user)
 
     async def _release(
         self, loss: LostError | None, error: BaseException | None, loop: Loop
@@ -316,7 +449,7 @@ class Lease:
         try:
             return await self._release_holds(loss, error, loop)
         finally:
-            self._store.leave()
+            self._store.leave(self._user)
 
     async def _start_again(self, loop: Loop) -> None:
         """Release the holds of a lease that no code has seen, and make it new."""
@@ -344,9 +477,10 @@ class Lease:
                         loss = LostError(f"the lease on {hold.name!r} has ended: {failure}", failure.code)
                     elif not loss:  # The work is done, and an error might make the program repeat it.
                         log.warning(_UNRECORDED if self._kind == "once" else _UNCONFIRMED, hold.name, failure)
+                self._asked.pop(hold.id, None)
         finally:
-            for session, hold in left:
-                session.withdraw(hold.id, loop)
+            for _, hold in left:
+                self._withdraw(hold.id, loop)
             self._emit_ends(codes)
         return loss
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
 import inspect
 import math
@@ -24,15 +23,15 @@ from ._arguments import (
     check_spec,
     sorted_names,
 )
-from ._block import Block, InnerBlock, Permits, enclosing, refuse_nested, shareable_lease, within
+from ._block import Block, InnerBlock, enclosing
 from ._clock import now
-from ._errors import Error, HeldError
-from ._escape import warn_of_stream
-from ._generators import owning_generator
+from ._errors import Error, HeldError, shorten
+from ._escape import refuse_stream
 from ._lease import Lease
+from ._nested import Permits, prepare_wait, shareable_lease, within
 from ._own import LONG_WAIT, own_holds, remember
-from ._report import warn_once
-from ._session import Loop, complete, running_loop
+from ._session import Loop, complete
+from ._statement import Statement, claim, watched_exit
 from ._store import Store
 
 if TYPE_CHECKING:
@@ -56,8 +55,10 @@ class Lock:
     Any number of threads and tasks may use one object. A block that ends after its lease was lost raises
     LostError. ``async with`` also cancels the block.
 
-    A stream that a block or a decorated function returns runs after the release. The decorator warns of that
-    once, but a block cannot.
+    If a block cancels a wait for asyncio.to_thread or run_in_executor, the lock is released in the background
+    once that function has returned. The lease still ends with the block, which tells the function to stop.
+
+    The decorator refuses a result that would stream after the release. A block cannot see its result.
     """
 
     def __init__(
@@ -74,7 +75,9 @@ class Lock:
         self._reentrant = reentrant
         self._namer = name if callable(name) else None
         self._names = [] if self._namer else self._sorted(name)
-        self._frames: dict[FrameType, list[Block]] = {}  # the open blocks, by the code that has entered them
+        self._beginning: dict[int, Statement] = {}  # see claim
+        # These have the open blocks that no with statement has entered, and the code that has.
+        self._frames: dict[FrameType, list[Block]] = {}
         self._blocks: dict[Block, FrameType] = {}
 
     def _sorted(self, name: object) -> list[str]:
@@ -85,19 +88,43 @@ class Lock:
 
         The options replace those of the lock for this call. The lease is also a context manager.
         """
-        return complete(self._acquire(self._with(refused, options, self._known), None))
+        spec = self._with(refused, options, self._known)
+        lease = self._explicit_lease(sys._getframe().f_back)
+        try:
+            return complete(self._acquire(lease, spec, None))
+        except BaseException as error:
+            lease._abandon(None)
+            shorten(error)
+            raise error
 
     async def acquire_async(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
         """Like acquire, for a coroutine. A loss cancels only a block on the lease."""
-        return await self._acquire(self._with(refused, options, self._known), asyncio.get_running_loop())
+        spec, loop = self._with(refused, options, self._known), asyncio.get_running_loop()
+        lease = self._explicit_lease(sys._getframe().f_back)
+        try:
+            return await self._acquire(lease, spec, loop)
+        except BaseException as error:
+            lease._abandon(loop)
+            shorten(error)
+            raise error
 
     def try_acquire(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like acquire, but return None at once if the lock is held."""
-        return complete(self._try(options, None))
+        try:
+            return self.acquire(**self._trying(options))
+        except HeldError:
+            return None
 
     async def try_acquire_async(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like try_acquire, for a coroutine."""
-        return await self._try(options, asyncio.get_running_loop())
+        try:
+            return await self.acquire_async(**self._trying(options))
+        except HeldError:
+            return None
+
+    def _trying(self, options: Mapping[str, object]) -> dict[str, Any]:
+        check_options(options, LEASE_OPTIONS)
+        return {**options} if "handle" in self._spec else {**options, "wait": 0}
 
     def _with(
         self, refused: tuple[object, ...], options: Mapping[str, object], known: tuple[str, ...]
@@ -114,35 +141,57 @@ class Lock:
         """Refuse the habit of other libraries. Any number of callers share this object."""
         raise TypeError("call release on the lease that acquire has returned, and not on the lock")
 
-    def __enter__(self) -> Lease:
-        block = self._new_block()
-        try:
-            return complete(self._enter(block, sys._getframe(1), None))
-        except BaseException:  # An interrupt may come after the grant, and nothing would call __exit__.
-            self._discard(block, None)
-            raise
+    def _expect(self, statement: Statement, frame: FrameType) -> None:
+        self._beginning[id(frame)] = statement
 
-    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+    def __enter__(self) -> Lease:
+        frame, block = sys._getframe(1), None
+        try:
+            block = self._new_block(claim(self._beginning, frame))
+            return complete(self._enter(block, frame, None))
+        except BaseException as error:  # An interrupt may come after the grant.
+            self._discard(block, None)
+            shorten(error)
+            raise error
+
+    @watched_exit
+    def __exit__(
+        self, kind: object, error: BaseException | None, traceback: object, statement: Statement | None = None
+    ) -> None:
         block = None
         try:
-            block = self._ending_block(sys._getframe(1))
+            block = self._ending_block(statement, sys._getframe(1))
             complete(self._exit(block, error, None))
-        except BaseException:
-            if not block or block.lease._open:  # After an interrupt, the lease would be renewed forever.
-                with contextlib.suppress(Error):
-                    complete(self._exit(block or self._ending_block(sys._getframe(1)), error, None))
-            raise
+        except BaseException as failure:
+            if block or not isinstance(failure, Error):
+                self._finish_exit(block or self._ending_block(statement, sys._getframe(1)), error)
+            shorten(failure)
+            raise failure
 
     async def __aenter__(self) -> Lease:
-        block, loop = self._new_block(), asyncio.get_running_loop()
+        frame, block = sys._getframe(1), None
+        statement, loop = claim(self._beginning, frame), asyncio.get_running_loop()
         try:
-            return await self._enter(block, sys._getframe(1), loop)
-        except BaseException:
+            block = self._new_block(statement)
+            return await self._enter(block, frame, loop)
+        except BaseException as error:
             self._discard(block, loop)
-            raise
+            shorten(error)
+            raise error
 
-    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        await self._exit(self._ending_block(sys._getframe(1)), error, asyncio.get_running_loop())
+    @watched_exit
+    async def __aexit__(
+        self, kind: object, error: BaseException | None, traceback: object, statement: Statement | None = None
+    ) -> None:
+        block = self._ending_block(statement, sys._getframe(1))
+        try:
+            await self._exit(block, error, asyncio.get_running_loop())
+        except asyncio.CancelledError:  # The release outlasts it.
+            raise
+        except BaseException as failure:
+            self._finish_exit(block, error)
+            shorten(failure)
+            raise failure
 
     def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
         if not callable(function):  # as after @holdfast.lock without a name
@@ -150,7 +199,7 @@ class Lock:
         inner = inspect.unwrap(function)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
             raise TypeError(_RUNS_LATER)
-        self._warn_of_template(inner)
+        self._refuse_template(inner)
 
         def lock(args: Any, kwargs: Any) -> Lock:
             return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {}, self._reentrant)
@@ -172,20 +221,28 @@ class Lock:
         names = self._sorted(self._namer(*args, **kwargs)) if self._namer else self._names
         return names[0] if len(names) == 1 else names
 
-    def _warn_of_template(self, function: object) -> None:
+    def _refuse_template(self, function: object) -> None:
         if code := getattr(function, "__code__", None):
             parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
             for name in self._names:
                 if any(field in parameters for field in re.findall(r"\{(\w+)", name)):
-                    warn_once(
-                        f"all calls share the literal name {name!r}; pass a function that returns the name"
+                    raise TypeError(
+                        f"all calls would share the literal name {name!r}; "
+                        "pass a function that takes the same arguments and returns the name"
                     )
 
-    def _new_block(self) -> Block:
+    def _new_block(self, statement: Statement | None) -> Block:
         may_share = self._reentrant and not self._namer
         if may_share and (lease := shareable_lease(self._store(), self._names)):
-            return InnerBlock(lease)
-        return Block(self._new_lease())
+            return InnerBlock(lease, statement)
+        return Block(self._new_lease(), statement)
+
+    def _explicit_lease(self, caller: FrameType | None) -> Lease:
+        if self._spec["kind"] == "once":  # A release in a finally clause would report a failure as a success.
+            raise TypeError("tick and once need a with block or a decorator, to learn how the work has ended")
+        lease = self._new_lease()
+        lease._call_site = (caller.f_code, caller.f_lasti) if caller else None
+        return lease
 
     def _new_lease(self) -> Lease:
         if self._namer:
@@ -196,8 +253,8 @@ class Lock:
 
     async def _fill(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> None:
         check_spec(spec)
-        for name in self._names:  # A plain wait also stops the other tasks of this thread's event loop.
-            refuse_nested(lease, name, self._names, spec.get("wait") == 0, None if loop else running_loop())
+        for name in self._names:
+            prepare_wait(lease, name, self._names, spec.get("wait") == 0, loop)
         own = own_holds(lease._store, self._names)
         for hold in own:
             hold.warn_at = now() + LONG_WAIT
@@ -207,38 +264,25 @@ class Lock:
             for hold in own:
                 hold.warn_at = math.inf
 
-    async def _acquire(self, spec: dict[str, Any], loop: Loop) -> Lease:
-        if spec["kind"] == "once":  # A release in a finally clause would report failed work as a success.
-            raise TypeError("tick and once need a with block or a decorator, to learn how the work has ended")
-        lease = self._new_lease()
-        try:
-            await self._fill(lease, spec, loop)
-            remember(lease._store, lease._holds, loop)
-        except BaseException:
-            lease._abandon(loop)
-            raise
+    async def _acquire(self, lease: Lease, spec: dict[str, Any], loop: Loop) -> Lease:
+        await self._fill(lease, spec, loop)
+        remember(lease._store, lease._holds, loop)
         return lease
-
-    async def _try(self, options: Mapping[str, object], loop: Loop) -> Lease | None:
-        spec = self._with((), options, LEASE_OPTIONS)
-        try:
-            return await self._acquire(spec if "handle" in spec else spec | {"wait": 0}, loop)
-        except HeldError:
-            return None
 
     async def _enter(self, block: Block, frame: FrameType, loop: Loop) -> Lease:
         if not isinstance(block, InnerBlock):
             await self._fill(block.lease, self._spec, loop)
             block.lease._in_block = True
-            block.generator = owning_generator(frame)
-        block.enter(loop)
-        self._blocks[block] = frame
-        self._frames.setdefault(frame, []).append(block)
+        block.enter(frame, loop)
+        if not block.statement:
+            self._blocks[block] = frame
+            self._frames.setdefault(frame, []).append(block)
         return block.lease
 
-    def _discard(self, block: Block, loop: Loop) -> None:
-        self._forget(block)
-        block.discard(loop)
+    def _discard(self, block: Block | None, loop: Loop) -> None:
+        if block:
+            self._forget(block)
+            block.discard(loop)
 
     def _forget(self, block: Block) -> None:
         if frame := self._blocks.get(block):
@@ -248,15 +292,17 @@ class Lock:
                 self._frames.pop(frame, None)
             del self._blocks[block]
 
-    def _ending_block(self, frame: FrameType) -> Block:
-        """Return the block that is ending. A with statement enters and exits it from one frame."""
+    def _ending_block(self, statement: Statement | None, frame: FrameType) -> Block:
+        """Return the block that is ending."""
+        if statement and statement.block:
+            return cast(Block, statement.block)
         if entered := self._frames.get(frame):
             return entered[-1]
+        for block in enclosing():
+            if block in self._blocks or (block.statement and block.statement.owner is self):
+                return block
         if len(blocks := list(self._blocks)) == 1:
             return blocks[0]
-        for block in enclosing():
-            if block in self._blocks:
-                return block
         # A guess could release the lease of code that still runs.
         raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
 
@@ -264,9 +310,13 @@ class Lock:
         self._forget(block)
         await block.exit(error, loop)
 
+    def _finish_exit(self, block: Block, error: BaseException | None) -> None:
+        self._forget(block)
+        block.finish_exit(error)
+
 
 def _finished(function: object, result: _T, awaitable: bool) -> _T:
     if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(_RUNS_LATER)
-    warn_of_stream(function, result)
+    refuse_stream(function, result)
     return result

@@ -1,7 +1,6 @@
 """The renewal of all holds at one agent."""
 
 import _queue
-import _thread
 import contextlib
 import functools
 import math
@@ -11,7 +10,8 @@ from ._clock import now
 from ._hold import PERIOD, Hold
 from ._http import Connection
 from ._report import later, warn_once
-from ._threads import Alarm, Latch, exiting, locking, start_thread
+from ._statement import end_interrupted
+from ._threads import Alarm, Latch, Mutex, exiting, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
@@ -32,7 +32,7 @@ class Renewer:
         self._alarm = Alarm()
         self._rounds: _queue.SimpleQueue[tuple[list[Hold], float] | None] = _queue.SimpleQueue()
         self._connected = Latch()
-        self._mutex = _thread.RLock()  # guards the fields below
+        self._mutex = Mutex()  # guards the fields below
         self._holds: dict[str, Hold] = {}
         self._wake_at = math.inf
         self._watching = self._retired = False
@@ -110,6 +110,7 @@ class Renewer:
             self._seen = self._added
         if idle:
             return math.inf
+        end_interrupted()
         holds = []
         for hold in self.holds():
             if hold.loss():

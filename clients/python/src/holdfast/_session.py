@@ -8,7 +8,7 @@ import weakref
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
-from ._agent import Agent, NoReply
+from ._agent import Agent, NoReply, encode
 from ._call import Call
 from ._caller import Caller
 from ._fork import notice_fork
@@ -110,6 +110,11 @@ class Session:
             notice_fork()
             raise NoReply("this call belongs to the parent process", "no_agent")
         return call.fields()
+
+    def release_again(self, key: str, report: dict[str, str], timeout: float) -> None:
+        """Release a lease whose release may be under way. A Caller cannot have two calls with one ID."""
+        with contextlib.suppress(NoReply):  # The lease then expires.
+            self.agent.persist("DELETE", f"/v1/leases/{key}", encode(report), timeout, [key])
 
     def withdraw(self, key: str, loop: Loop, detaching: bool = False) -> None:
         """End a wait, or a hold that no code has used. The agent also ends those whose caller is silent."""

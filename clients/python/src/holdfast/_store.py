@@ -1,6 +1,5 @@
 """Which agent serves a call, and its start."""
 
-import _thread
 import contextlib
 import os
 import re
@@ -13,7 +12,7 @@ from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
 from ._private import PrivateAgent
 from ._session import Loop, Session, opened
-from ._threads import Task, in_background, locking
+from ._threads import Mutex, Task, in_background, locking
 
 _HELLO_TIMEOUT = 7.0
 
@@ -28,7 +27,7 @@ class Store:
         self._url, self._token, self._quiet = url, token, quiet
         self._folder: str | None = None
         self.max_wait: float | None = None  # set only for the store of a test
-        self._users = 0
+        self._users: set[object] = set()
         self._reset()
 
     def __reduce__(self) -> NoReturn:
@@ -40,21 +39,22 @@ class Store:
         )
 
     def _reset(self) -> None:
-        self._mutex = _thread.RLock()  # guards _users and the fields below
+        self._mutex = Mutex()  # guards _users and the fields below
         self.session: Session | None = None
         self._process: PrivateAgent | None = None
         self._checked: str | None = None  # the setting that the agent has accepted
         self._opening: Task[Session] | None = None
 
-    def use(self) -> None:
-        """Keep the agent until leave is called. Every call that needs the agent begins here."""
+    def use(self, user: object) -> None:
+        """Keep the agent until the user leaves. Every call that needs the agent begins here."""
         notice_fork()
         with locking(self._mutex):
-            self._users += 1
+            self._users.add(user)
 
-    def leave(self, wait: bool = False) -> None:
+    def leave(self, user: object, wait: bool = False) -> None:
+        """Undo use. It is safe to repeat after an interrupt."""
         with locking(self._mutex):
-            self._users -= 1
+            self._users.discard(user)
             if self._users or self._token is not None:
                 return
             self._folder = None
@@ -64,6 +64,9 @@ class Store:
         elif session:
             with contextlib.suppress(RuntimeError):  # Without a thread, the agent ends with the program.
                 in_background(lambda: _stop(session, process))
+
+    def has(self, user: object) -> bool:
+        return user in self._users
 
     def close(self) -> None:
         """Stop the agent although it has users, which ends their leases."""
@@ -101,12 +104,12 @@ class Store:
 
     def _begin_opening(self, setting: str) -> Task[Session]:
         def run() -> Session:
-            self.use()
+            self.use(run)
             try:
                 return self._open(setting)
             finally:
                 self._opening = None
-                self.leave()
+                self.leave(run)
 
         opening = Task(run)
         try:
@@ -204,7 +207,7 @@ def default_store() -> Store:
     if url := os.getenv("HOLDFAST_STORE", "").strip():
         if (store := store_at(url)) not in _defaults:
             _defaults.add(store)
-            store.use()  # Nothing closes the module's functions.
+            store.use(default_store)  # Nothing closes the module's functions.
         return store
     raise UnavailableError(
         "neither HOLDFAST_STORE nor HOLDFAST_AGENT is set; set HOLDFAST_STORE to a URL such as "

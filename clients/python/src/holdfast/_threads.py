@@ -32,6 +32,25 @@ def exiting() -> bool:
     return sys.is_finalizing() or _REFUSES_THREADS_EARLY and getattr(threading, "_SHUTTING_DOWN", False)
 
 
+if sys.version_info < (3, 14):
+    Mutex = _thread.RLock
+else:
+
+    class Mutex(_thread.RLock):  # type: ignore[misc]
+        """Python 3.14 runs signal handlers after a native __enter__, where an exception skips __exit__."""
+
+        __slots__ = ()
+
+        def __enter__(self) -> None:
+            depth = self._recursion_count()
+            try:
+                self.acquire()
+            except BaseException:
+                if self._recursion_count() > depth:
+                    self.release()
+                raise
+
+
 def locking(mutex: _thread.RLock) -> contextlib.AbstractContextManager[object]:
     """Return the mutex, unless the exit has stopped all other threads, one of which may own it."""
     return _thread.RLock() if sys.is_finalizing() else mutex

@@ -1,0 +1,117 @@
+"""Finds the calls in an executor that go on after their waits were canceled.
+
+Neither the function nor the executor nor the future is wrapped, so the program sees no difference.
+"""
+
+import asyncio
+import concurrent.futures
+import contextlib
+import sys
+import weakref
+from collections.abc import Callable, Iterable
+from types import FrameType
+from typing import Any, cast
+
+from ._green import Job
+
+Work = concurrent.futures.Future[Any]
+"""The executor's own future. Unlike the loop's, it is done only when the function has returned."""
+
+
+class ExecutorCalls:
+    """The unfinished calls of one block. Any thread may use it."""
+
+    def __init__(self) -> None:
+        self._waits: dict[Work, asyncio.Future[Any]] = {}
+        self._awaited: set[Work] = set()
+        self._ignored: weakref.WeakSet[Work] = weakref.WeakSet()
+        self._then: list[Job] = []  # The one thread that pops this item runs it.
+
+    def __contains__(self, work: Work | None) -> bool:
+        return work in self._waits
+
+    def add(self, work: Work, wait: "asyncio.Future[Any]") -> None:
+        self._waits[work] = wait
+        work.add_done_callback(self._forget)
+        if work in self._ignored:
+            self._forget(work)
+
+    def ignore(self, work: Work) -> None:
+        """Never wait for a call. Its thread may say so before add is called."""
+        self._ignored.add(work)
+        self._forget(work)
+
+    def _forget(self, work: Work) -> None:
+        self._waits.pop(work, None)
+        self._awaited.discard(work)
+        if not self._awaited and self._then:
+            self._run_then()
+
+    def canceled(self) -> list[Work]:
+        """Return the calls that go on although their waits were canceled."""
+        return [work for work, wait in self._waits.copy().items() if wait.cancelled() and not work.done()]
+
+    def after_canceled(self, job: Job) -> None:
+        """Run job once those calls have returned, on the thread that notices it."""
+        self._awaited = set(self.canceled())
+        self._then = [job]
+        for work in self._awaited.copy():
+            if work not in self:  # It has returned meanwhile.
+                self._awaited.discard(work)
+        if not self._awaited:
+            self._run_then()
+
+    def _run_then(self) -> None:
+        try:
+            job = self._then.pop()
+        except IndexError:
+            return
+        job()
+
+
+def observe(loop: asyncio.AbstractEventLoop, records: Callable[[], Iterable[ExecutorCalls]]) -> None:
+    """Add each later call of the loop's run_in_executor to its caller's records, if the loop allows that."""
+    if type(loop.run_in_executor) is not _Observer:
+        with contextlib.suppress(AttributeError, TypeError):
+            vars(loop)["run_in_executor"] = _Observer(loop, records)
+
+
+class _Observer:
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, records: Callable[[], Iterable[ExecutorCalls]]
+    ) -> None:
+        self._loop = weakref.ref(loop)  # A cycle would delay the end of a loop that the program drops.
+        self._replaced = vars(loop).get("run_in_executor")
+        self._records = records
+
+    def __call__(self, *arguments: Any, **options: Any) -> Any:
+        loop: Any = self._loop()
+        wait = (self._replaced or type(loop).run_in_executor.__get__(loop))(*arguments, **options)
+        caller = sys._getframe().f_back
+        if caller and caller.f_globals is vars(asyncio.base_events):
+            return wait  # The loop's own calls, such as the look-up of a host, change no data.
+        for record in self._records():
+            if work := _work_behind(wait):
+                record.add(work, wait)
+        return wait
+
+
+def _work_behind(wait: object) -> Work | None:
+    """Find the future to which asyncio.wrap_future passes on a cancellation."""
+    for callback, _ in getattr(wait, "_callbacks", None) or ():
+        for cell in getattr(callback, "__closure__", None) or ():
+            with contextlib.suppress(ValueError):  # The cell is empty.
+                if isinstance(work := cell.cell_contents, concurrent.futures.Future):
+                    return work
+    return None
+
+
+def current_work() -> Work | None:
+    """Return the call that this thread runs for a ThreadPoolExecutor."""
+    frame: FrameType | None = sys._getframe(1)
+    while frame:
+        if frame.f_globals.get("__name__") == "concurrent.futures.thread":
+            if work := getattr(frame.f_locals.get("self"), "future", None):
+                return cast(Work, work)
+        frame = frame.f_back
+    return None
