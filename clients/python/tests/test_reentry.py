@@ -201,6 +201,18 @@ class PlainBlocks(Case):
         with LOCK as outer:
             self.assertIs(contextvars.copy_context().run(LOCK(holdfast.current_lease)), outer)
 
+    def test_generator_that_only_its_context_keeps_frees_its_lock(self) -> None:
+        def rows() -> Iterator[None]:
+            with LOCK:
+                yield
+
+        def request() -> None:
+            contextvars.ContextVar("response").set(body := rows())
+            next(body)
+
+        contextvars.Context().run(request)
+        self.assert_free()
+
     def test_option_must_be_a_boolean(self) -> None:
         self.assertRaisesRegex(TypeError, "True or False", holdfast.lock, "k", reentrant="false")
 

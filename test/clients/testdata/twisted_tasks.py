@@ -37,6 +37,19 @@ class Tasks(unittest.TestCase):
 
         self.assertEqual(result_of(main()), [(["deadlock"], True)])
 
+    def test_inline_callbacks_keep_their_identity_when_they_resume(self):
+        @defer.inlineCallbacks
+        def main():
+            with LOCK as outer:
+                yield resumed
+                with LOCK as inner:
+                    return inner is outer
+
+        resumed = defer.Deferred()
+        results = result_of(main())
+        resumed.callback(None)
+        self.assertEqual(results, [True])
+
     def test_task_does_not_wait_for_its_sibling(self):
         first = result_of(hold(done := defer.Deferred()))
         self.assertEqual(result_of(hold(defer.succeed(None))), ["deadlock"])

@@ -157,7 +157,6 @@ class Block:
 
     def _stop_running(self) -> None:
         self.running, self.loop = False, None
-        self.origin.close()
         if statement := self.statement:
             statement.close()
             self.statement = None
@@ -165,9 +164,10 @@ class Block:
     def _unlist(self) -> None:
         with locking(_mutex):
             for key in self._keys:
-                _holders.get(key, set()).discard(self)
-                if not _holders.get(key):
-                    _holders.pop(key, None)
+                if (blocks := _holders.get(key)) is not None:
+                    blocks.discard(self)
+                    if not blocks:
+                        del _holders[key]
 
 
 class InnerBlock(Block):

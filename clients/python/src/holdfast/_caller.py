@@ -52,9 +52,8 @@ def flush() -> None:
 
 def _warn_while_waiting(reply: Reply) -> None:
     """Show the warnings of a call that goes on waiting, such as the report of a deadlock."""
-    if reply.status == 202:
-        for text in reply.body.get("warnings") or ():
-            later(functools.partial(warn_once, text))
+    for text in reply.body.get("warnings") or ():
+        later(functools.partial(warn_once, text))
 
 
 class Caller:
@@ -115,7 +114,7 @@ class Caller:
     def leave(self, call: Call) -> None:
         """Note that the call's code has stopped waiting for it."""
         self._asking.discard(call)
-        if isinstance(self._stream, LoopStream):
+        if self._stream and isinstance(self._stream, LoopStream):
             self._stream.drop(call)
 
     def resend(self, call: Call) -> None:
@@ -229,12 +228,14 @@ class Caller:
             self._guard(calls, functools.partial(self._send, calls, b""))
 
     def _send(self, calls: list[Call], linger: bytes) -> None:
-        sent, timeout = now(), min(max(call.timeout for call in calls), _BATCH_TIMEOUT)
+        sent, timeout, ids, texts = now(), 0.0, [], []
         for call in calls:
             call.sent, call.again = sent, False
+            timeout = max(timeout, call.timeout)
+            ids.append(call.id)
+            texts.append(call.text)
         try:
-            ids, texts = [call.id for call in calls], [call.text for call in calls]
-            replies = self._agent.batch(self._head + linger, ids, texts, timeout)
+            replies = self._agent.batch(self._head + linger, ids, texts, min(timeout, _BATCH_TIMEOUT))
         except NoReply as error:
             self._retry(calls, error)
             return
@@ -247,7 +248,8 @@ class Caller:
     def _receive(self, calls: list[Call], replies: list[Reply]) -> None:
         again = []
         for call, reply in zip(calls, replies, strict=True):
-            _warn_while_waiting(reply)
+            if reply.status == 202:
+                _warn_while_waiting(reply)
             if reply.status != 202 or not call.patient:
                 self._finish(call, reply)
             elif call.overdue() and call in self._accepted:  # The first 202 may only have been late.
@@ -332,7 +334,8 @@ class Caller:
             while call.result is None:
                 call.sent = now()
                 reply = send(method, path, body, call.timeout, ids=[call.id])
-                _warn_while_waiting(reply)
+                if reply.status == 202:
+                    _warn_while_waiting(reply)
                 # An agent that is still trying says so only after it has waited for the store.
                 recording = call.records and reply.status == 503 and now() > call.sent + 1
                 if reply.status != 202 and not recording:

@@ -1,10 +1,10 @@
 """The clock of all deadlines."""
 
+import functools
 import time
+from collections.abc import Callable
 
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))  # the second one on macOS
 
-
-def now() -> float:
-    """Return the seconds on a clock that counts the time in which the machine is suspended."""
-    return time.monotonic() if _CLOCK is None else time.clock_gettime(_CLOCK)
+now: Callable[[], float] = time.monotonic if _CLOCK is None else functools.partial(time.clock_gettime, _CLOCK)
+"""Return the seconds on a clock that counts the time in which the machine is suspended."""

@@ -82,6 +82,8 @@ def within(store: Store) -> list[str]:
     blocks = list(_waiting_blocks(store))
     if lingering and (work := current_work()):
         blocks += [block for block in lingering.copy() if _owns_lease(block, store) and block.runs(work)]
+    if not blocks:
+        return []
     ids = (hold.id for block in blocks for hold in block.lease._holds)
     return list(itertools.islice(ids, MAX_WITHIN))
 
