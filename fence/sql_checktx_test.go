@@ -237,6 +237,7 @@ func TestPgxOuterTransactionCommitsOnlyAfterTheNestedOneIsRolledBack(t *testing.
 		busy, rollsBack bool
 	}{{name: "careless"}, {name: "busy", busy: true}, {name: "careful", rollsBack: true}} {
 		outer := must(pool.Begin(ctx))
+		defer outer.Rollback(ctx)
 		must(outer.Exec(ctx, "INSERT INTO note VALUES (1)"))
 		nested := must(outer.Begin(ctx))
 		var rows pgx.Rows

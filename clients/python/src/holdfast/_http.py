@@ -107,7 +107,10 @@ class Connection:
         """Return the status and the headers of the final reply, which interim ones may precede."""
         while True:
             first, *lines = self._read_until(transport, b"\r\n\r\n").lower().split(b"\r\n")
-            headers = {key: value.strip() for key, _, value in (line.partition(b":") for line in lines)}
+            headers = {}
+            for line in lines:
+                key, _, value = line.partition(b":")
+                headers[key] = value.strip()
             status = _number(first[9:12] if first.startswith(b"http/1.") else b"", 10)
             if status >= 200 or status == 101:
                 return status, headers
@@ -156,13 +159,17 @@ class Connection:
 
 
 def _inode(transport: Transport) -> int:
-    with contextlib.suppress(OSError):
+    try:
         return 0 if sys.platform == "win32" else os.fstat(transport.socket.fileno()).st_ino
-    return 0
+    except OSError:
+        return 0
 
 
 def _number(text: bytes, base: int) -> int:
-    with contextlib.suppress(ValueError):
-        if 0 <= (number := int(text, base)) <= _MAX_BODY:
-            return number
-    raise Broken("the reply is not HTTP")
+    try:
+        number = int(text, base)
+    except ValueError:
+        number = -1
+    if not 0 <= number <= _MAX_BODY:
+        raise Broken("the reply is not HTTP")
+    return number

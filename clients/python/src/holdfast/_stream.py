@@ -5,7 +5,6 @@ nothing on an event loop that a child could inherit.
 """
 
 import _socket
-import _thread
 import abc
 import asyncio
 import contextlib
@@ -19,7 +18,7 @@ from ._call import Call
 from ._clock import now
 from ._fork import notice_fork
 from ._http import Connection, from_socket
-from ._threads import in_background
+from ._threads import Mutex, in_background
 from ._transport import CHUNK, Broken
 
 _SILENCE_LIMIT = 2.0
@@ -119,8 +118,8 @@ class ThreadStream(Stream):
     def __init__(self, connection: Connection, owner: Owner, first: Call) -> None:
         super().__init__(connection, owner)
         self._socket.settimeout(_SILENCE_LIMIT)
-        self._writer = _thread.RLock()  # keeps the socket open during a write
-        self._mutex = _thread.RLock()  # guards over, new lines and the fields below
+        self._writer = Mutex()  # keeps the socket open during a write
+        self._mutex = Mutex()  # guards over, new lines and the fields below
         self._unwritten: list[bytes] = []
         self._writing = False
         with self._mutex:  # The reader must not find the stream idle.
