@@ -47,7 +47,93 @@ var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: tru
 var define_FENCE_STATEMENTS_default;
 var init_define_FENCE_STATEMENTS = __esm({
   "<define:FENCE_STATEMENTS>"() {
-    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, $2)\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, $2)\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token" }, mysql: { counters: "SHOW SESSION STATUS WHERE Variable_name IN (\n  'wsrep_local_state',\n  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',\n  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'\n)", create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", enlist: "SELECT 1 FROM {table} WHERE 0 FOR UPDATE", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT GREATEST(token, read_token) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT token FROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)", session: "SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value FOR UPDATE" } };
+    define_FENCE_STATEMENTS_default = { postgres: { create: 'CREATE TABLE IF NOT EXISTS {table} (\n  name TEXT COLLATE "C" NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0\n);', namesake: "SELECT coalesce(min(nspname::text), '') FROM (\n  SELECT nspname, count(*) OVER () AS tables\n  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace\n  WHERE relname = '{name}' AND relkind IN ('r', 'p') AND relpersistence <> 't'\n) AS found\nWHERE nspname <> ALL (current_schemas(false)) OR tables > 1 AND nspname <> current_schema()", record: "INSERT INTO {table} AS f (name, token) VALUES ($1, CAST($2 AS bigint) + 0 * length(\n  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '50001ms'), true)\n))\nON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, excluded.token)\nRETURNING GREATEST(token, read_token) + 0 * length(\n  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '50001ms'), '0'), true)\n)", record_read: "INSERT INTO {table} AS f (name, token, read_token) VALUES ($1, 0, CAST($2 AS bigint) + 0 * length(\n  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '0'), '50001ms'), true)\n))\nON CONFLICT (name) DO UPDATE SET read_token = GREATEST(f.read_token, excluded.read_token)\nRETURNING token + 0 * length(\n  set_config('lock_timeout', COALESCE(NULLIF(current_setting('lock_timeout'), '50001ms'), '0'), true)\n)" }, mysql: { counters: "SHOW SESSION STATUS WHERE Variable_name IN (\n  'wsrep_local_state',\n  'Handler_savepoint', 'Com_show_status', 'Com_select', 'Com_begin', 'Com_commit', 'Com_rollback',\n  'Com_show_fields', 'Com_show_keys', 'Com_show_tables', 'Com_show_table_status'\n)", create: "CREATE TABLE IF NOT EXISTS {table} (\n  name VARBINARY(1024) NOT NULL PRIMARY KEY,\n  token BIGINT NOT NULL,\n  read_token BIGINT NOT NULL DEFAULT 0,\n  uses BIGINT NOT NULL DEFAULT 0\n) ENGINE=InnoDB ROW_FORMAT=DYNAMIC;", defect: "SELECT CASE\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.tables\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND engine = 'InnoDB'\n  ) THEN 'the InnoDB engine'\n  WHEN NOT EXISTS (\n    SELECT 1 FROM information_schema.statistics\n    WHERE table_schema = COALESCE(NULLIF('{schema}', ''), DATABASE()) AND table_name = '{name}' AND non_unique = 0\n    GROUP BY index_name HAVING COUNT(*) = SUM(column_name = 'name' AND sub_part IS NULL)\n  ) THEN 'a unique key on the column name alone'\n  ELSE ''\nEND\nLIMIT 1", enlist: "SELECT 1 FROM {table} WHERE 0 FOR UPDATE", isolation: "SHOW SESSION VARIABLES WHERE Variable_name IN ('transaction_isolation', 'tx_isolation')", lock: "INSERT INTO {table} (name, token) VALUES ($1, 0) ON DUPLICATE KEY UPDATE token = token", newest: "SELECT CONCAT(GREATEST(token, read_token), ' ', uses >> 30) FROM {table} WHERE name = $1 FOR UPDATE", newest_write: "SELECT CONCAT(token, ' ', IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2))))\nFROM {table} WHERE name = $1 FOR UPDATE", origin: "SELECT COALESCE(\n  MAX(IF(token = $2, uses >> 30, CRC32(CONCAT_WS(' ', token, uses, $2)))),\n  CRC32(CONCAT_WS(' ', 0, 0, $2))\n) FROM {table} WHERE name = $1", record: "INSERT INTO {table} (name, token, uses) VALUES ($1, $2, CRC32(CONCAT_WS(' ', 0, 0, $2)) << 30)\nON DUPLICATE KEY UPDATE\n  uses = IF(token < $2, CRC32(CONCAT_WS(' ', token, uses, $2)) << 30, uses + 1),\n  token = GREATEST(token, $2)", record_read: "INSERT INTO {table} (name, token, read_token) VALUES ($1, 0, $2)\nON DUPLICATE KEY UPDATE read_token = GREATEST(read_token, $2)", session: "SELECT CONCAT(CONNECTION_ID(), RIGHT(UUID(), 18)) AS value FOR UPDATE" } };
+  }
+});
+
+// <define:REDIS_GUARD>
+var define_REDIS_GUARD_default;
+var init_define_REDIS_GUARD = __esm({
+  "<define:REDIS_GUARD>"() {
+    define_REDIS_GUARD_default = { script: "local function run() -- Runs command ARGV[1] on KEYS[1] with the remaining arguments.\nreturn redis.pcall(ARGV[1], KEYS[1], unpack(ARGV, 2))\n\nend\n-- Checks a token and calls run, the user's script, which is defined before this text.\n-- KEYS: the user's keys, then the token hash of each.\n-- ARGV: the user's arguments, then the lock name, the token, and 'w' or 'r'.\n--\n-- In a token hash, field w:NAME is the greatest token of a writer of lock NAME, and r:NAME\n-- that of a reader.\nlocal form = table.remove(ARGV)\nlocal token = table.remove(ARGV)\nlocal name = table.remove(ARGV)\nlocal hashes = {}\nfor i = 1, #KEYS / 2 do\n  hashes[i] = table.remove(KEYS)\nend\n\n-- Tokens are compared as text, because Lua's numbers are exact only up to 2^53.\nlocal function below(seen)\n  return seen and (#token < #seen or (#token == #seen and token < seen))\nend\n\nlocal raised = {}\nfor _, hash in ipairs(hashes) do\n  local written, read = unpack(redis.call('HMGET', hash, 'w:' .. name, 'r:' .. name))\n  if below(written) then\n    return redis.error_reply('HFSTALE ' .. written)\n  elseif not below(read) then\n    table.insert(raised, hash)\n  elseif form == 'w' then\n    return redis.error_reply('HFSTALE ' .. read)\n  end\nend\nfor _, hash in ipairs(raised) do\n  redis.call('HSET', hash, form .. ':' .. name, token)\nend\nreturn run()\n", keyCheck: `-- Refuses a command that may use any key but KEYS[1]. This text precedes the guard, unless
+-- the command is in plain.txt. ARGV has the command, its further arguments, and three values
+-- for the guard.
+local command, key = string.upper(ARGV[1]), KEYS[1]
+local args = { unpack(ARGV, 2, #ARGV - 3) }
+
+local function isOneOf(names)
+  return string.find(' ' .. names .. ' ', ' ' .. command .. ' ', 1, true)
+end
+
+local function allAreKey(list, first, last, step)
+  for i = first, math.min(last, #list), step or 1 do
+    if list[i] ~= key then
+      return false
+    end
+  end
+  return true
+end
+
+-- In a pattern of SORT, only "*" selects other keys.
+local function optionsKeepToKey(first)
+  local i = first
+  while i < #args do
+    local option, value = string.upper(args[i]), args[i + 1]
+    local stores = option == 'STORE' or option == 'STOREDIST'
+    local looksUp = option == 'BY' or option == 'GET'
+    if stores and value ~= key then
+      return false
+    elseif looksUp and string.find(value, '*', 1, true) then
+      return false
+    end
+    i = i + ((stores or looksUp) and 2 or 1)
+  end
+  return true
+end
+
+-- keepsToKey returns nil for an unknown command. Asking the server about the others would need
+-- a permission, and it does not report patterns, other databases or some keys of modules.
+local function keepsToKey()
+  if isOneOf('DEL EXISTS MGET PFCOUNT PFMERGE TOUCH UNLINK')
+    or isOneOf('SDIFF SDIFFSTORE SINTER SINTERSTORE SUNION SUNIONSTORE') then
+    return allAreKey(args, 1, #args)
+  elseif isOneOf('BLMOVE BRPOPLPUSH GEOSEARCHSTORE LCS LMOVE RENAME RENAMENX RPOPLPUSH SMOVE')
+    or isOneOf('ZRANGESTORE TS.CREATERULE TS.DELETERULE') then
+    return allAreKey(args, 1, 1)
+  elseif isOneOf('BLPOP BRPOP BZPOPMAX BZPOPMIN JSON.MGET') then
+    return allAreKey(args, 1, #args - 1)
+  elseif isOneOf('MSET MSETNX') then
+    return allAreKey(args, 2, #args, 2)
+  elseif isOneOf('JSON.MSET TS.MADD') then
+    return allAreKey(args, 3, #args, 3)
+  elseif isOneOf('ZDIFFSTORE ZINTERSTORE ZUNIONSTORE CMS.MERGE TDIGEST.MERGE') then
+    return allAreKey(args, 2, 1 + (tonumber(args[1] or '') or #args))
+  elseif isOneOf('SORT SORT_RO') then
+    return optionsKeepToKey(1)
+  elseif isOneOf('GEORADIUS GEORADIUSBYMEMBER') then
+    return optionsKeepToKey(4)
+  elseif isOneOf('CLUSTERSCAN COPY MIGRATE MOVE') or string.sub(command, 1, 3) == 'FT.' then
+    return false
+  end
+end
+
+local function refuse(cause, remedy)
+  return redis.error_reply('HFKEYS ' .. cause .. '; ' .. remedy)
+end
+
+local keeps = keepsToKey()
+if keeps == nil then
+  local keys = redis.pcall('COMMAND', 'GETKEYS', command, key, unpack(args)) or {}
+  if not keys[1] then
+    return refuse('Redis does not name the keys of ' .. command .. ' (' .. (keys.err or 'it has none') .. ')',
+      'use a command whose first argument is its only key, and if this is one, allow +command|getkeys')
+  end
+  keeps = allAreKey(keys, 1, #keys)
+end
+if not keeps then
+  return refuse(command .. ' would use a key that is not fenced', 'fence a command for each key')
+end
+`, plainNames: "APPEND ARCOUNT ARDEL ARDELRANGE ARGET ARGETRANGE ARGREP ARINFO ARINSERT ARLASTITEMS ARLEN ARMGET\nARMSET ARNEXT AROP ARRING ARSCAN ARSEEK ARSET BITCOUNT BITFIELD BITFIELD_RO BITPOS DECR DECRBY DELEX\nDELIFEQ DIGEST DUMP EXPIRE EXPIREAT EXPIRETIME GEOADD GEODIST GEOHASH GEOPOS GEORADIUSBYMEMBER_RO\nGEORADIUS_RO GEOSEARCH GET GETBIT GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HEXPIRE HEXPIREAT\nHEXPIRETIME HGET HGETALL HGETDEL HGETEX HINCRBY HINCRBYFLOAT HKEYS HLEN HMGET HMSET HPERSIST\nHPEXPIRE HPEXPIREAT HPEXPIRETIME HPTTL HRANDFIELD HSCAN HSET HSETEX HSETNX HSTRLEN HTTL HVALS INCR\nINCRBY INCRBYFLOAT INCREX LINDEX LINSERT LLEN LPOP LPOS LPUSH LPUSHX LRANGE LREM LSET LTRIM PERSIST\nPEXPIRE PEXPIREAT PEXPIRETIME PFADD PSETEX PTTL PUBLISH RESTORE RESTORE-ASKING RPOP RPUSH RPUSHX\nSADD SCARD SET SETBIT SETEX SETNX SETRANGE SISMEMBER SMEMBERS SMISMEMBER SPOP SPUBLISH SRANDMEMBER\nSREM SSCAN STRLEN SUBSTR TTL TYPE VADD VCARD VDIM VEMB VGETATTR VINFO VISMEMBER VLINKS VRANDMEMBER\nVRANGE VREM VSETATTR VSIM XACK XACKDEL XADD XAUTOCLAIM XCFGSET XCLAIM XDEL XDELEX XIDMPRECORD XLEN\nXNACK XPENDING XRANGE XREVRANGE XSETID XTRIM ZADD ZCARD ZCOUNT ZINCRBY ZLEXCOUNT ZMSCORE ZPOPMAX\nZPOPMIN ZRANDMEMBER ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYLEX ZREMRANGEBYRANK\nZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYLEX ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE\n\nBF.ADD BF.CARD BF.EXISTS BF.INFO BF.INSERT BF.LOAD BF.LOADCHUNK BF.MADD BF.MEXISTS BF.RESERVE\nBF.SCANDUMP CF.ADD CF.ADDNX CF.COUNT CF.DEL CF.EXISTS CF.INFO CF.INSERT CF.INSERTNX CF.LOADCHUNK\nCF.MEXISTS CF.RESERVE CF.SCANDUMP CMS.INCRBY CMS.INFO CMS.INITBYDIM CMS.INITBYPROB CMS.QUERY\nFT.SUGADD FT.SUGDEL FT.SUGGET FT.SUGLEN JSON.ARRAPPEND JSON.ARRINDEX JSON.ARRINSERT JSON.ARRLEN\nJSON.ARRPOP JSON.ARRTRIM JSON.CLEAR JSON.DEL JSON.FORGET JSON.GET JSON.MERGE JSON.NUMINCRBY\nJSON.NUMMULTBY JSON.NUMPOWBY JSON.OBJKEYS JSON.OBJLEN JSON.RESP JSON.SET JSON.STRAPPEND JSON.STRLEN\nJSON.TOGGLE JSON.TYPE TDIGEST.ADD TDIGEST.BYRANK TDIGEST.BYREVRANK TDIGEST.CDF TDIGEST.CREATE\nTDIGEST.INFO TDIGEST.MAX TDIGEST.MIN TDIGEST.QUANTILE TDIGEST.RANK TDIGEST.RESET TDIGEST.REVRANK\nTDIGEST.TRIMMED_MEAN TOPK.ADD TOPK.COUNT TOPK.INCRBY TOPK.INFO TOPK.LIST TOPK.QUERY TOPK.RESERVE\nTS.ADD TS.ALTER TS.CREATE TS.DECRBY TS.DEL TS.GET TS.INCRBY TS.INFO TS.RANGE TS.READ TS.REVRANGE" };
   }
 });
 
@@ -55,6 +141,7 @@ var init_define_FENCE_STATEMENTS = __esm({
 var require_node_fs = __commonJS({
   "builtin:node:fs"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:fs") ?? require("node:fs");
   }
 });
@@ -63,6 +150,7 @@ var require_node_fs = __commonJS({
 var require_node_os = __commonJS({
   "builtin:node:os"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:os") ?? require("node:os");
   }
 });
@@ -71,6 +159,7 @@ var require_node_os = __commonJS({
 var require_node_timers = __commonJS({
   "builtin:node:timers"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:timers") ?? require("node:timers");
   }
 });
@@ -79,6 +168,7 @@ var require_node_timers = __commonJS({
 var require_node_crypto = __commonJS({
   "builtin:node:crypto"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:crypto") ?? require("node:crypto");
   }
 });
@@ -87,6 +177,7 @@ var require_node_crypto = __commonJS({
 var require_node_path = __commonJS({
   "builtin:node:path"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:path") ?? require("node:path");
   }
 });
@@ -95,6 +186,7 @@ var require_node_path = __commonJS({
 var require_node_net = __commonJS({
   "builtin:node:net"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:net") ?? require("node:net");
   }
 });
@@ -103,6 +195,7 @@ var require_node_net = __commonJS({
 var require_node_tls = __commonJS({
   "builtin:node:tls"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:tls") ?? require("node:tls");
   }
 });
@@ -111,6 +204,7 @@ var require_node_tls = __commonJS({
 var require_node_child_process = __commonJS({
   "builtin:node:child_process"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:child_process") ?? require("node:child_process");
   }
 });
@@ -119,6 +213,7 @@ var require_node_child_process = __commonJS({
 var require_node_module = __commonJS({
   "builtin:node:module"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:module") ?? require("node:module");
   }
 });
@@ -127,6 +222,7 @@ var require_node_module = __commonJS({
 var require_node_worker_threads = __commonJS({
   "builtin:node:worker_threads"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
   }
 });
@@ -135,6 +231,7 @@ var require_node_worker_threads = __commonJS({
 var require_node_async_hooks = __commonJS({
   "builtin:node:async_hooks"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:async_hooks") ?? require("node:async_hooks");
   }
 });
@@ -143,6 +240,7 @@ var require_node_async_hooks = __commonJS({
 var require_node_util = __commonJS({
   "builtin:node:util"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:util") ?? require("node:util");
   }
 });
@@ -151,6 +249,7 @@ var require_node_util = __commonJS({
 var require_node_stream = __commonJS({
   "builtin:node:stream"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
     module2.exports = process.getBuiltinModule?.("node:stream") ?? require("node:stream");
   }
 });
@@ -189,15 +288,19 @@ __export(index_exports, {
 });
 module.exports = __toCommonJS(index_exports);
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/locks.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/arguments.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/errors.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var HoldfastError = class extends Error {
   static {
     this.prototype.name = "HoldfastError";
@@ -238,6 +341,7 @@ var UnavailableError = class extends HoldfastError {
 
 // src/warnings.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var maxRemembered = 1e3;
 var shown = /* @__PURE__ */ new Set();
 function warnOnce(text) {
@@ -335,8 +439,18 @@ function classOf(value) {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
+// src/private.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var import_node_fs4 = __toESM(require_node_fs());
+
+// src/abort.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+
 // src/clock.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_fs = __toESM(require_node_fs());
 var import_node_os = __toESM(require_node_os());
 var timers = __toESM(require_node_timers());
@@ -389,12 +503,7 @@ function timeLimit(seconds2, action, keepAlive = false) {
   return () => clearTimeout(timer);
 }
 
-// src/private.ts
-init_define_FENCE_STATEMENTS();
-var import_node_fs4 = __toESM(require_node_fs());
-
 // src/abort.ts
-init_define_FENCE_STATEMENTS();
 var watches = /* @__PURE__ */ new WeakMap();
 function watchOf(signal) {
   let watch = watches.get(signal);
@@ -441,13 +550,16 @@ function awaitShared(promise, signal) {
 
 // src/agent.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/batcher.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_crypto = __toESM(require_node_crypto());
 
 // src/program.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_path = __toESM(require_node_path());
 function program() {
   return { program: (0, import_node_path.basename)(process.argv[1] ?? process.argv0), pid: process.pid };
@@ -455,6 +567,7 @@ function program() {
 
 // src/protocol.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var longestWait = 25;
 var patience = 3;
 var retryDelay = 0.05;
@@ -472,6 +585,7 @@ function hasCode(error, ...codes) {
 
 // src/stream.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var maxOpen = 1e3;
 var maxLength = 1e4;
 var checkInterval = 2;
@@ -688,6 +802,7 @@ var Batcher = class {
     if (!this.#isPending(entry)) return;
     entry.failingSince = void 0;
     if (reply.status !== 202 || entry.once) return entry.resolve(reply);
+    reply.body?.warnings?.forEach(warnOnce);
     if (entry.overdue) return entry.reject(unconfirmedError());
     if (entry.operation.op === "release" && !entry.patient) {
       entry.limit ??= after(releaseLimit, () => {
@@ -731,9 +846,11 @@ var Batcher = class {
 
 // src/connections.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/http.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_net = __toESM(require_node_net());
 var tls = __toESM(require_node_tls());
 var statusesWithoutBody = [101, 204, 304];
@@ -855,11 +972,11 @@ var Connections = class {
     signal?.throwIfAborted();
     const sent = now();
     const connection = this.#take();
-    const giveUp2 = () => {
+    const giveUp = () => {
       connection.close(new Error("timed out"));
       this.closeIdle();
     };
-    const stopTimer = timeLimit(timeout2, giveUp2, !background);
+    const stopTimer = timeLimit(timeout2, giveUp, !background);
     const stopWatching = onAbort(signal, () => connection.close());
     try {
       const { status, text, reusable: reusable2 } = await connection.exchange(this.#format(request));
@@ -1037,16 +1154,19 @@ function withoutSecrets(store = "") {
 
 // src/child.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_child_process = __toESM(require_node_child_process());
 
 // src/command.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_fs3 = __toESM(require_node_fs());
 var import_node_module = __toESM(require_node_module());
 var import_node_path2 = __toESM(require_node_path());
 
 // src/next.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_fs2 = __toESM(require_node_fs());
 var pathsInNextBuild = [besideTheClient, abovePnpmsFolder, inTheProject, inWebpacksOutput, inPnpmsFolder];
 function besideTheClient(system2, extension2) {
@@ -1121,6 +1241,7 @@ function executable(path) {
 
 // src/crash.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var word = /[\p{L}\p{N}]+/gu;
 var maxReason = 200;
 function reasonIn(errorOutput, store) {
@@ -1197,13 +1318,16 @@ function addressIn(line, command) {
 
 // src/renewal.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_worker_threads = __toESM(require_node_worker_threads());
 
 // src/renewer.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/deadline.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var [fine, coarse, final, ended] = [0, 1, 2, 3];
 var Deadline = class {
   constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
@@ -1495,6 +1619,7 @@ function closedError() {
 
 // src/queries.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 async function leader(source, name, options2) {
   const query = new URLSearchParams({ name: lenientNameFrom(name) });
   const { after: after2, signal } = lenientOptions(options2, ["after", "signal"]);
@@ -1533,15 +1658,18 @@ async function get(source, path, field, signal) {
 
 // src/run.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_async_hooks2 = __toESM(require_node_async_hooks());
 var import_node_util = __toESM(require_node_util());
 
 // src/acquire.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_crypto2 = __toESM(require_node_crypto());
 
 // src/events.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var hooks = /* @__PURE__ */ new Set();
 function onEvent(hook, ...extra) {
   if (typeof hook !== "function") throw new TypeError("the hook must be a function of one event");
@@ -1563,12 +1691,15 @@ function toJSON() {
 
 // src/fence.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/fence_mysql.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/fence_sql.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var statements = define_FENCE_STATEMENTS_default;
 var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 function render(dialect, template, table, lock2 = "", token = 0n) {
@@ -1593,6 +1724,7 @@ function invalid2(message, cause) {
 
 // src/transaction.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var noTransaction = ["25P01", "3B001", "1305"];
 var notPreparable = "1295";
 var engineWithoutSavepoints = "1178";
@@ -1714,10 +1846,6 @@ var Transaction = class {
     });
   }
   async #abort() {
-    if (this.connection) {
-      await this.run("ROLLBACK");
-      return;
-    }
     if (!(this.#open ?? await this.isOpen())) return;
     if (this.#dialect === "postgres") {
       await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");
@@ -1803,41 +1931,72 @@ function mysql2(given) {
 // src/fence_mysql.ts
 var maxSessions = 1e4;
 var denied = ["1142"];
-var noSavepoint = "this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma";
+var late = "the fence follows another statement, so the transaction could read old data; begin the transaction with all its fences, or set the session to READ COMMITTED";
+var noSavepoint = "fence cannot detect an old snapshot, because this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma, or set the session to READ COMMITTED";
+var tooFewRows = "fence cannot detect an old snapshot with this function; return all rows";
 var leak = "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; call query in place of execute, or pass the connection";
 var engineClause = /^\).*? ENGINE=(\w+)/m;
 var keyClause = /^ *(PRIMARY|UNIQUE) KEY .*\([`"]?name[`"]?( DESC)?\)/im;
+var transactionCounters = ["Com_begin", "Com_commit", "Com_rollback"];
 var sessions = /* @__PURE__ */ new Map();
 var tried = /* @__PURE__ */ new Set();
 var Probe = class {
-  constructor(transaction, table) {
+  constructor(transaction, table, tokens) {
     this.transaction = transaction;
     this.table = table;
+    this.tokens = tokens;
   }
   transaction;
   table;
-  #session = "";
+  tokens;
+  #id = "";
   #galera = false;
-  #counters = { savepoints: 0, readings: 0, activity: 0 };
-  /** Call this after isOpen, and before the fence uses its table. */
-  async ask() {
+  #counters = { savepoints: 0, readings: 0, transactions: 0, selects: 0 };
+  #late = false;
+  #origins = /* @__PURE__ */ new Map();
+  /** Why the transaction may have a snapshot. */
+  #doubt = late;
+  /** Refuses a late fence that could hide commits. Call this after isOpen, and before the fence uses its table. */
+  async admit() {
+    const state = await this.#ask();
+    this.#late = state === "used";
+    if (!this.#late || this.#isImitation()) return state;
+    if ([...this.tokens.keys()].every((name) => this.#origins.has(this.#key(name)))) return "repeated";
+    const levels = await this.transaction.rows(statements.mysql.isolation);
+    if (levels.some(([, level]) => level === "REPEATABLE-READ")) throw invalid2(this.#doubt);
+    return state;
+  }
+  /** Notes a row's origin, and reports whether another holder has written since this lease's first fence. */
+  isOvertaken(name, origin) {
+    const first = this.#origins.get(this.#key(name)) ?? origin;
+    this.#origins.set(this.#key(name), origin);
+    return this.#late && origin !== first;
+  }
+  #key(name) {
+    return `${this.table} ${this.tokens.get(name)} ${name}`;
+  }
+  #isImitation() {
+    return this.#counters.readings === 0;
+  }
+  async #ask() {
     const { transaction } = this;
-    if (transaction.usedOtherEngine) return "used";
-    const saved = transaction.sentSavepoint || await transaction.savepoint();
-    if (!saved) return giveUp(noSavepoint);
+    const saved = !transaction.usedOtherEngine && (transaction.sentSavepoint || await transaction.savepoint());
     const session = await transaction.rows(statements.mysql.session);
-    if (session.length === 0) return giveUp("its function does not return all rows");
-    this.#session = String(session[0][0]);
-    let last = sessions.get(this.#session);
-    sessions.delete(this.#session);
+    if (session.length === 0) throw invalid2(tooFewRows);
+    this.#id = String(session[0][0]);
+    let last = sessions.get(this.#id);
+    sessions.delete(this.#id);
     await this.#read();
+    if (this.#isImitation()) return "used";
     const now2 = this.#counters;
-    if (now2.readings === 0) return "used";
-    if (last && now2.readings !== last.readings + 1) last = void 0;
-    if (now2.savepoints === (last?.savepoints ?? 0)) return "unused";
-    if (now2.activity === last?.activity) return "fenced";
-    const engines = await this.#countEngines();
-    if (engines === void 0) return giveUp(noSavepoint);
+    const sameTransaction = now2.transactions === last?.counters.transactions;
+    if (last && sameTransaction) this.#origins = last.origins;
+    if (last && now2.readings !== last.counters.readings + 1) last = void 0;
+    if (saved && now2.savepoints === (last?.counters.savepoints ?? 0)) return "unused";
+    if (last && sameTransaction && now2.selects === last.counters.selects) return last.late ? "used" : "fenced";
+    if (transaction.usedOtherEngine) return "used";
+    const engines = saved ? await this.#countEngines() : void 0;
+    if (engines === void 0) this.#doubt = noSavepoint;
     if (this.#galera && engines === 1) {
       await transaction.rows(render("mysql", statements.mysql.enlist, this.table));
       return await this.#countEngines() === 2 ? "unused" : "used";
@@ -1854,7 +2013,7 @@ var Probe = class {
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
   async warnOfLeak() {
     const { source } = this.transaction;
-    if (source === void 0 || tried.has(source)) return;
+    if (source === void 0 || tried.has(source) || this.#isImitation()) return;
     tried.add(source);
     try {
       const before = await this.#countPrepared("'Com_stmt_prepare', 'Com_stmt_close'");
@@ -1868,27 +2027,25 @@ var Probe = class {
     const rows = await this.transaction.rows(`SHOW SESSION STATUS WHERE Variable_name IN (${names})`);
     return rows.reduce((sum, [name, value]) => sum + (name === "Com_stmt_close" ? -Number(value) : Number(value)), 0);
   }
-  /** Tells the session's next fence that this one, which has ended, has left no snapshot. */
+  /** Informs the session's next fence, when this one has passed. */
   remember() {
-    const activity = this.#counters.activity + this.transaction.selects;
-    sessions.set(this.#session, { ...this.#counters, activity });
+    if (this.#isImitation()) return;
+    const counters = { ...this.#counters, selects: this.#counters.selects + this.transaction.selects };
+    sessions.set(this.#id, { counters, late: this.#late, origins: this.#origins });
     if (sessions.size > maxSessions) sessions.delete(sessions.keys().next().value);
   }
   async #read() {
     const rows = await this.transaction.rows(statements.mysql.counters);
-    this.#counters = { savepoints: 0, readings: 0, activity: -this.transaction.selects };
+    this.#counters = { savepoints: 0, readings: 0, transactions: 0, selects: -this.transaction.selects };
     for (const [name, value] of rows) {
       if (name === "Handler_savepoint") this.#counters.savepoints = Number(value);
       else if (name === "Com_show_status") this.#counters.readings = Number(value);
       else if (name === "wsrep_local_state") this.#galera = true;
-      else this.#counters.activity += Number(value);
+      else if (transactionCounters.includes(String(name))) this.#counters.transactions += Number(value);
+      else this.#counters.selects += Number(value);
     }
   }
 };
-function giveUp(cause) {
-  warnOnce(`fence cannot detect an old snapshot, because ${cause}`);
-  return "unknown";
-}
 async function tableDefect(transaction, table, state) {
   const rows = await transaction.rows(render("mysql", "SHOW CREATE TABLE {table}", table)).catch((error) => {
     if (!hasSQLCode(error, denied)) throw error;
@@ -1910,6 +2067,7 @@ async function tableDefect(transaction, table, state) {
 
 // src/fence_postgres.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var transactionID = "concat(pg_backend_pid(), '-', (date_part('epoch', CURRENT_TIMESTAMP) * float8 '1e6')::bigint)";
 async function survey(transaction, namesake = "''") {
   const id = `CASE WHEN clock_timestamp() > CURRENT_TIMESTAMP THEN ${transactionID} END`;
@@ -1919,11 +2077,12 @@ async function survey(transaction, namesake = "''") {
   return { id: match[1], schema: match[2] };
 }
 function onlyIn(id, insert) {
-  return insert.replace(/VALUES \((.*)\)$/m, `SELECT $1 WHERE ${transactionID} = '${id}'`);
+  return insert.replace(/VALUES \(([^]*)\)(?=\nON CONFLICT)/, `SELECT $1 WHERE ${transactionID} = '${id}'`);
 }
 
 // src/stale.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var epochShift = 53n;
 function staleError(name, token, newest, record = "the table") {
   const epoch = newest >> epochShift;
@@ -1934,7 +2093,10 @@ function staleError(name, token, newest, record = "the table") {
 // src/fence.ts
 var defaultTable = "holdfast_fence";
 var badTableCodes = ["42P01", "42703", "42P10", "1146", "1054"];
+var lockTimeout = ["55P03"];
+var blockedRemedy = "another holder's transaction is still open; if that holder is paused, end its session, and limit idle transactions with idle_in_transaction_session_timeout";
 var examined = /* @__PURE__ */ new WeakMap();
+var latest = /* @__PURE__ */ new WeakMap();
 var unfencedAdopters = /* @__PURE__ */ new WeakSet();
 function fenceSchema(dialect, table = defaultTable) {
   if (!Object.hasOwn(statements, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
@@ -1942,6 +2104,13 @@ function fenceSchema(dialect, table = defaultTable) {
 }
 async function fence(target, kind, lease, options2 = {}) {
   const transaction = transactionOn(target);
+  if (transaction.source !== void 0) return fenceIn(transaction, kind, lease, options2);
+  const run2 = () => fenceIn(transaction, kind, lease, options2);
+  const done = latest.get(target)?.then(run2, run2) ?? run2();
+  latest.set(target, done);
+  return done;
+}
+async function fenceIn(transaction, kind, lease, options2) {
   let table = defaultTable;
   try {
     if (typeof options2 !== "object" || options2 === null || Object.keys(options2).some((key) => key !== "table")) {
@@ -1953,9 +2122,16 @@ async function fence(target, kind, lease, options2 = {}) {
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
     await transaction.fail();
+    if (error instanceof Error && hasSQLCode(error, lockTimeout)) addRemedy(error, blockedRemedy);
     if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid2(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
+}
+function addRemedy(error, remedy2) {
+  const { message, stack } = error;
+  const explained = `${message.trimEnd()}: ${remedy2}`;
+  Reflect.set(error, "message", explained);
+  Reflect.set(error, "stack", stack?.replace(message, () => explained));
 }
 var Check = class {
   constructor(transaction, table, reader, lease) {
@@ -2009,22 +2185,24 @@ var Check = class {
   }
   async runOnMySQL(names) {
     await this.requireTransaction();
-    const probe = new Probe(this.transaction, this.table);
-    const state = await probe.ask();
+    const probe = new Probe(this.transaction, this.table, this.lease.tokens);
+    const state = await probe.admit();
     await probe.warnOfLeak();
-    const outdated = state === "used" ? await this.outdatedName(names) : void 0;
+    let outdated = state === "used" ? await this.outdatedName(names) : void 0;
     await this.examine(state);
-    const [record, newest] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
+    const [record, read] = this.reader ? ["record_read", "newest_write"] : ["record", "newest"];
     for (const name of names) {
       await this.transaction.run(this.statement(record, name));
-      this.compare(name, await this.integer(this.statement(newest, name)));
+      const [newest, origin] = String(await this.transaction.query(this.asText(this.statement(read, name)))).split(" ");
+      this.compare(name, this.parse(newest));
+      if (probe.isOvertaken(name, origin)) outdated ??= name;
     }
     this.lease.check();
     if (outdated !== void 0) {
       const remedy2 = "begin the transaction under the lock, and call fence first";
       throw new HoldfastError(`another holder of ${JSON.stringify(outdated)} has written since this transaction's snapshot; ${remedy2}`, "old_snapshot");
     }
-    if (state === "unused" || state === "fenced") probe.remember();
+    probe.remember();
     unfencedAdopters.delete(this.lease);
   }
   statement(key, name = "") {
@@ -2037,7 +2215,7 @@ var Check = class {
   /** Makes a statement return its one column as text, because a number would round a large token. */
   asText(statement) {
     const type = this.transaction.dialect === "mysql" ? "CHAR" : "text";
-    return statement.replace(/(RETURNING|^SELECT) ([^]+?)( FROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
+    return statement.replace(/(RETURNING|^SELECT) ([^]+?)(\sFROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
   }
   parse(value) {
     if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid2(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
@@ -2080,13 +2258,16 @@ var Check = class {
 
 // src/lease.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_async_hooks = __toESM(require_node_async_hooks());
 
 // src/redis.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/redis_libraries.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 function redisOn(client) {
   const has = (...methods) => methods.every((name) => typeof client?.[name] === "function");
   if (has("evalBuffer", "connect")) return ioredis(client);
@@ -2127,6 +2308,7 @@ function nodeRedis4Cluster(client) {
 }
 
 // src/redis.ts
+var plainCommands = new Set(define_REDIS_GUARD_default.plainNames.split(/\s+/));
 var fencerOf = /* @__PURE__ */ Symbol.for("holdfast.fencer");
 async function fenceRedis(lease, client, command, key, ...args) {
   const fencer = lease?.[fencerOf]?.();
@@ -2144,11 +2326,18 @@ async function fenceRedis(lease, client, command, key, ...args) {
   const rest = [...args.map(encode), name, String(token), fencer.kind === "read" ? "r" : "w"];
   fencer.lease.check();
   try {
-    return exact(command, await redis.eval("local function run() -- Runs command ARGV[1] on KEYS[1] with the remaining arguments.\nreturn redis.pcall(ARGV[1], KEYS[1], unpack(ARGV, 2))\n\nend\n-- Checks a token and calls run, the user's script, which is defined before this text.\n-- KEYS: the user's keys, then the token hash of each.\n-- ARGV: the user's arguments, then the lock name, the token, and 'w' or 'r'.\n--\n-- In a token hash, field w:NAME is the greatest token of a writer of lock NAME, and r:NAME\n-- that of a reader.\nlocal form = table.remove(ARGV)\nlocal token = table.remove(ARGV)\nlocal name = table.remove(ARGV)\nlocal hashes = {}\nfor i = 1, #KEYS / 2 do\n  hashes[i] = table.remove(KEYS)\nend\n\n-- Tokens are compared as text, because Lua's numbers are exact only up to 2^53.\nlocal function below(seen)\n  return seen and (#token < #seen or (#token == #seen and token < seen))\nend\n\nlocal raised = {}\nfor _, hash in ipairs(hashes) do\n  local written, read = unpack(redis.call('HMGET', hash, 'w:' .. name, 'r:' .. name))\n  if below(written) then\n    return redis.error_reply('HFSTALE ' .. written)\n  elseif not below(read) then\n    table.insert(raised, hash)\n  elseif form == 'w' then\n    return redis.error_reply('HFSTALE ' .. read)\n  end\nend\nfor _, hash in ipairs(raised) do\n  redis.call('HSET', hash, form .. ':' .. name, token)\nend\nreturn run()\n", keys, command, rest));
+    return exact(command, await redis.eval(scriptFor(command), keys, command, rest));
   } catch (error) {
-    const newest = /^HFSTALE (\d+)/.exec(String(error?.message))?.[1];
+    const message = String(error?.message);
+    const otherKeys = /^HFKEYS (.+)/.exec(message)?.[1];
+    if (otherKeys) throw invalid2(otherKeys);
+    const newest = /^HFSTALE (\d+)/.exec(message)?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
+}
+function scriptFor(command) {
+  const name = command.replace(/Buffer$/, "").toUpperCase();
+  return plainCommands.has(name) ? define_REDIS_GUARD_default.script : define_REDIS_GUARD_default.keyCheck + define_REDIS_GUARD_default.script;
 }
 function exact(command, reply) {
   const counts = /^(INCR|INCRBY|DECR|DECRBY|HINCRBY|BITFIELD|BITFIELD_RO)(Buffer)?$/i.test(command);
@@ -2175,6 +2364,7 @@ function withoutPrefix(hash, prefix) {
 
 // src/release.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var timeout = patience + 2;
 var briefly = { timeout: 1, once: true };
 async function release(agent, id, report) {
@@ -2387,6 +2577,7 @@ function replaceSignal(value) {
 
 // src/nested.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var sharingRemedy = "; pass the lease to an inner function that does not lock";
 var backgroundRemedy = "; start a task that the function does not await through an AsyncLocalStorage.snapshot() from outside any lock";
 function refuseNested(wanted, source, enclosing) {
@@ -2414,6 +2605,7 @@ function conflictOf(wanted, held) {
 
 // src/stuck.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var longWait = 10;
 var acquiredAt = /* @__PURE__ */ new WeakMap();
 var dropped = new FinalizationRegistry((lease) => {
@@ -2527,13 +2719,14 @@ async function freshGrant(agent, operation, limits) {
 
 // src/escape.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var import_node_stream = __toESM(require_node_stream());
-var warned = false;
-function warnOfStream(name, result) {
-  if (warned || typeof result !== "object" || result === null || !runsLater(result)) return;
-  warned = true;
-  warnOnce(
-    `a function under ${JSON.stringify(name)} returned a stream that will run without the lock; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer`
+function isLazyStream(result) {
+  return typeof result === "object" && result !== null && runsLater(result);
+}
+function streamError() {
+  return new TypeError(
+    "the function returned a stream, which would run after the release; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer"
   );
 }
 function runsLater(result) {
@@ -2553,7 +2746,8 @@ function hasLazyBody(prototype) {
   return Object.hasOwn(prototype, "body") && !Object.hasOwn(prototype, Symbol.toStringTag);
 }
 function isUnread(stream) {
-  return stream.readable && !stream.readableDidRead;
+  const complete = stream._readableState?.ended;
+  return stream.readable && !stream.readableDidRead && !complete;
 }
 function ownBody(response) {
   return response.url ? null : response.body;
@@ -2573,6 +2767,7 @@ function isByteStream(stream) {
 
 // src/multi.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 async function acquireAll(names, spec, call) {
   const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   const start = now();
@@ -2655,9 +2850,11 @@ var LeaseSet = class {
 
 // src/target.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 
 // src/options.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var options = {
   ttlMs: { field: "ttl", read: milliseconds(1, 36e5) },
   waitMs: { field: "wait", read: milliseconds(0, 1e12) },
@@ -2801,6 +2998,11 @@ function take(target, options2, held, keepAlive) {
   const call = { source: target.source(), releaseAtExit: target.releaseAtExit, held, signal, keepAlive, handle };
   return names ? acquireAll(names, spec, call) : acquire(spec, call);
 }
+function withCallersStack(error) {
+  const isOfWait = error instanceof HoldfastError && !(error instanceof LostError) && error.code !== "deadlock";
+  if (isOfWait) Error.captureStackTrace(error, withCallersStack);
+  return error;
+}
 async function abandon(lease, error) {
   const loss = await lease.settle(false, nameOf(error));
   throw loss && !(error instanceof StaleError) ? new LostError(loss.message, loss.code, { cause: error }) : error;
@@ -2816,7 +3018,13 @@ async function release2(lease) {
 async function run(target, work, ...options2) {
   if (typeof work !== "function" || import_node_util.types.isGeneratorFunction(work)) throw new TypeError(usage2);
   const outer = enclosingLeases();
-  const lease = await take(target, options2, outer, true);
+  const taking = take(target, options2, outer, true);
+  let lease;
+  try {
+    lease = await taking;
+  } catch (error) {
+    throw withCallersStack(error);
+  }
   let result;
   try {
     lease.check();
@@ -2824,7 +3032,7 @@ async function run(target, work, ...options2) {
     if (import_node_util.types.isGeneratorObject(result)) {
       throw new TypeError("the function returned a generator, which would run after the release; loop over it inside the function");
     }
-    warnOfStream(leasesOf(lease)[0].name, result);
+    if (isLazyStream(result) && lease.remaining() > 0) throw streamError();
   } catch (error) {
     return abandon(lease, error);
   }
@@ -2832,7 +3040,12 @@ async function run(target, work, ...options2) {
   return result;
 }
 async function hold(target, ...options2) {
-  return explicit(await take(target, options2, enclosingLeases(), false));
+  const taking = take(target, options2, enclosingLeases(), false);
+  try {
+    return explicit(await taking);
+  } catch (error) {
+    throw withCallersStack(error);
+  }
 }
 async function holdAsOther(target, options2) {
   return explicit(await take(target, [options2], [], false), false);
@@ -2879,22 +3092,19 @@ function locksOn(source, releaseAtExit = false) {
   });
 }
 var takesNoLock = "this call returns a lock object, and takes no lock; use that object's run or acquire, or call withLock(name, fn) or acquire(name, { ttlMs })";
+var awaited = `a lock object was awaited: ${takesNoLock}; to return the object from an async function, wrap it, as in { lock }`;
 function reusable(target, options2) {
   if (options2 !== void 0 && typeof options2 !== "object") throw new TypeError(takesNoLock);
   wishOf(target, [options2]);
-  let used = false;
   const lock2 = countingArguments({
-    run(work, more) {
-      used = true;
-      return run(target, work, options2, more);
-    },
-    acquire(more) {
-      used = true;
-      return hold(target, options2, more);
-    }
+    run: (work, more) => run(target, work, options2, more),
+    acquire: (more) => hold(target, options2, more)
   });
-  const warnUnlessUsed = () => void after(0, () => used || warnOnce(`a lock object was awaited: ${takesNoLock}`));
-  return Object.defineProperty(lock2, "then", { get: warnUnlessUsed });
+  return Object.defineProperty(lock2, "then", { get: refuseAwait });
+}
+function refuseAwait() {
+  const error = new TypeError(awaited);
+  return (onValue, onError) => Promise.reject(error).then(onValue, onError);
 }
 function connect2(url, options2, ...extra) {
   warnOfExtra("connect", extra);
@@ -2915,6 +3125,7 @@ function connect2(url, options2, ...extra) {
 
 // src/source.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var remedy = "start this program with: holdfast agent -- node app.js";
 var SharedAgent = class {
   leases = /* @__PURE__ */ new Set();
@@ -2966,6 +3177,7 @@ function sourceInEnvironment() {
 
 // src/testing.ts
 init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 function testStore(options2, ...extra) {
   warnOfExtra("testStore", extra);
   const store = new PrivateStore("memory:", true);

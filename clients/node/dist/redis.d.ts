@@ -4,6 +4,7 @@ import type { Hold } from "./types";
  * Runs a command on one key through a client of ioredis or node-redis, and returns the reply as Redis
  * sends it. Use it for reads too, and only for reads with a read lease. Instead of running the command,
  * it throws LostError if the lease has ended, or StaleError if a later holder has used the key.
+ * A command that would use another key or database, such as RENAME or MOVE, is "invalid".
  *
  * The reply is that of a script: HGETALL gives a flat list, and SET gives OK. An integer is exact only
  * below 2^53; beyond that, the call fails with the code "inexact" after the command has run. The command

@@ -26,16 +26,15 @@ export interface Hold {
    * Records the token in a transaction, as its first statement. Commit even if it only reads. Pass the
    * transaction of Prisma, Drizzle or Knex, a pg client, a mysql2 connection, or a function that runs a
    * statement and returns its rows. It throws StaleError if a later holder has been there, and else
-   * LostError if the lease has ended. After any error, write nothing more, and roll back.
+   * LostError if the lease has ended.
    *
-   * If you catch an error and write on, nothing commits with the transaction of an ORM or query builder,
-   * or with a function. With a pg client or a mysql2 connection, the earlier writes are rolled back, but
-   * the later ones can commit. With something that is in no transaction, or that the fence does not
-   * accept, all writes can commit. On MySQL, the client warns of a function that prepares its statements.
+   * After any error, nothing of the transaction commits, so roll back. On PostgreSQL, a rollback to a
+   * savepoint from before the fence lets the rest commit. On MySQL, the library may instead report that
+   * its savepoint is gone.
    *
-   * A failure in a savepoint or a nested block may undo only that part. On MySQL, the library may instead
-   * report that its savepoint is gone. The code "invalid" means that there is no transaction or no table,
-   * that the lease is a semaphore's, or that a MySQL server refuses savepoints.
+   * The code "invalid" means that there is no transaction or no table, or that the lease is a
+   * semaphore's. On MySQL, it can also mean that the fence cannot set a savepoint, or that it follows
+   * another statement. A lease may repeat its own fence anywhere in the transaction.
    *
    * Fenced readers run one at a time. A read lease is checked only against writers, but locks the row
    * too. On PostgreSQL above READ COMMITTED, and with MariaDB's innodb_snapshot_isolation, any concurrent

@@ -116,17 +116,16 @@ class Lease:
 
         Pass a Session or Connection of SQLAlchemy, a DB-API cursor, or a function that runs a statement
         and returns its rows. This raises StaleError if a later holder has been there, and else LostError
-        if the lease has ended. After any error, write nothing more, and roll back.
-        The table must exist; see fence_schema.
+        if the lease has ended. The table must exist; see fence_schema.
 
-        If you catch an error and write on, nothing commits with an ORM's transaction, a function, a
-        connection given to fence_async, or a cursor inside Django's atomic or psycopg's transaction. With
-        any other cursor, the earlier writes are rolled back, but the later ones can commit. With something
-        that is in no transaction, or that the fence does not accept, all writes can commit.
+        After any error, nothing of the transaction commits, so roll back. On PostgreSQL and under Django,
+        a rollback to a savepoint from before the fence lets the rest commit. On MySQL, the library may
+        instead report that its savepoint is gone. A cursor of sqlite3 is only rolled back, so a later write
+        begins a new transaction.
 
-        A failure in a savepoint or a nested block may undo only that part. On MySQL, the library may
-        instead report that its savepoint is gone. The code "invalid" means that there is no transaction or
-        no table, that the lease is a semaphore's, or that a MySQL server refuses savepoints.
+        The code "invalid" means that there is no transaction or no table, or that the lease is a
+        semaphore's. On MySQL, it can also mean that the server refuses savepoints, or that the fence
+        follows another statement. A lease may repeat its own fence anywhere in the transaction.
 
         Fenced readers run one at a time. A read lease is checked only against writers, but locks the row
         too. On PostgreSQL above READ COMMITTED, and with MariaDB's innodb_snapshot_isolation, any
