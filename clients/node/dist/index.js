@@ -1932,7 +1932,7 @@ function mysql2(given) {
 var maxSessions = 1e4;
 var denied = ["1142"];
 var late = "the fence follows another statement, so the transaction could read old data; begin the transaction with all its fences, or set the session to READ COMMITTED";
-var noSavepoint = "fence cannot detect an old snapshot, because this server cannot prepare a savepoint; pass the connection, or the innermost transaction of a current Prisma, or set the session to READ COMMITTED";
+var noSavepoint = "fence cannot detect an old snapshot, because this server cannot prepare a savepoint; call query in place of execute, or pass the connection or the innermost transaction of a current Prisma";
 var tooFewRows = "fence cannot detect an old snapshot with this function; return all rows";
 var leak = "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; call query in place of execute, or pass the connection";
 var engineClause = /^\).*? ENGINE=(\w+)/m;

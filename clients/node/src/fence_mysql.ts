@@ -33,7 +33,7 @@ const late =
   "begin the transaction with all its fences, or set the session to READ COMMITTED";
 const noSavepoint =
   "fence cannot detect an old snapshot, because this server cannot prepare a savepoint; " +
-  "pass the connection, or the innermost transaction of a current Prisma, or set the session to READ COMMITTED";
+  "call query in place of execute, or pass the connection or the innermost transaction of a current Prisma";
 const tooFewRows = "fence cannot detect an old snapshot with this function; return all rows";
 const leak =
   "the function for fence leaves its statements prepared, which can use up the server's max_prepared_stmt_count; " +

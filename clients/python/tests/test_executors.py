@@ -64,6 +64,20 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
     async def abandon_work(self) -> None:
         await time_out(asyncio.to_thread(self.work), self.work.started)
 
+    async def test_programs_mocks_keep_working(self) -> None:
+        loop = asyncio.get_running_loop()
+        with mock.patch.object(loop, "run_in_executor", mock.AsyncMock()):
+            async with holdfast.lock("k"):
+                await loop.run_in_executor(None, int)
+            loop.run_in_executor.assert_awaited_once()
+        with (
+            mock.patch.object(holdfast.Lock, "__enter__", autospec=True),
+            mock.patch.object(holdfast.Lock, "__exit__", autospec=True) as leave,
+            holdfast.lock("k"),
+        ):
+            pass
+        leave.assert_called_once()
+
     async def test_timeout_is_raised_at_once_and_the_next_call_waits(self) -> None:
         with self.assertRaises(asyncio.TimeoutError):
             async with holdfast.lock("k") as lease:

@@ -181,7 +181,7 @@ class PlainBlocks(Case):
                 with self.assertRaises(holdfast.Error) as caught, LOCK:
                     pass
                 self.assertEqual(caught.exception.code, "deadlock")
-                self.assertNotIn("reentrant", str(caught.exception))
+                self.assertIn("a suspended generator cannot share", str(caught.exception))
                 self.assertTrue(next(suspended))
         with wrapped() as outer, LOCK as inner:
             self.assertIs(inner, outer)

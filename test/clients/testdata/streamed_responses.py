@@ -45,6 +45,18 @@ class StreamedResponses(unittest.TestCase):
         self.assertIn("hold the lock while the response is sent", message)
         self.assertNotIn("inside the generator", message)
 
+    def test_stream_may_adopt_a_detached_lock(self):
+        @self.locked
+        def view():
+            def body(handle):
+                with holdfast.adopt(handle):
+                    yield b"a"
+
+            return flask.Response(body(holdfast.current_lease().detach()))
+
+        self.assertEqual(view().get_data(), b"a")
+        self.assertEqual(holdfast.holders("k"), [])
+
     def test_unstarted_generator_is_refused(self):
         for response in (
             starlette.responses.StreamingResponse(rows()),

@@ -84,9 +84,15 @@ class _Observer:
         self._replaced = vars(loop).get("run_in_executor")
         self._records = records
 
-    def __call__(self, *arguments: Any, **options: Any) -> Any:
+    def _original(self) -> Any:
         loop: Any = self._loop()
-        wait = (self._replaced or type(loop).run_in_executor.__get__(loop))(*arguments, **options)
+        return self._replaced or type(loop).run_in_executor.__get__(loop)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._original(), name)  # The program may have put a mock there.
+
+    def __call__(self, *arguments: Any, **options: Any) -> Any:
+        wait = self._original()(*arguments, **options)
         caller = sys._getframe().f_back
         if caller and caller.f_globals is vars(asyncio.base_events):
             return wait  # The loop's own calls, such as the look-up of a host, change no data.

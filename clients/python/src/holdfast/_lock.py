@@ -205,14 +205,14 @@ class Lock:
             return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {}, self._reentrant)
 
         async def locked_coroutine(*args: _P.args, **kwargs: _P.kwargs) -> Any:
-            async with lock(args, kwargs):
+            async with lock(args, kwargs) as lease:
                 result = await cast(Any, function(*args, **kwargs))
-                return _finished(function, result, inspect.iscoroutine(result))
+                return _finished(function, lease, result, inspect.iscoroutine(result))
 
         def locked(*args: _P.args, **kwargs: _P.kwargs) -> _T:
-            with lock(args, kwargs):
+            with lock(args, kwargs) as lease:
                 result = function(*args, **kwargs)
-                return _finished(function, result, inspect.isawaitable(result))
+                return _finished(function, lease, result, inspect.isawaitable(result))
 
         wrapper = locked_coroutine if inspect.iscoroutinefunction(function) else locked
         return cast(Callable[_P, _T], functools.wraps(function)(wrapper))
@@ -315,8 +315,9 @@ class Lock:
         block.finish_exit(error)
 
 
-def _finished(function: object, result: _T, awaitable: bool) -> _T:
+def _finished(function: object, lease: Lease, result: _T, awaitable: bool) -> _T:
     if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(_RUNS_LATER)
-    refuse_stream(function, result)
+    if not lease._handle:  # A stream may adopt a detached lock.
+        refuse_stream(function, result)
     return result

@@ -21,6 +21,7 @@ _THREAD_REMEDY = (
     "; another thread cannot share the lease, so pass the lease to it, or move the outer block into it"
 )
 _TASK_REMEDY = "; another task cannot share the lease, so pass the lease to it"
+_GENERATOR_REMEDY = "; a suspended generator cannot share the lease, so let it yield the lease"
 _BACKGROUND_REMEDY = (
     ", or if the block does not await it, start it with "
     "contextvars.Context().run(asyncio.create_task, work())"
@@ -46,10 +47,13 @@ def shareable_lease(store: Store, names: list[str]) -> "Lease | None":
             continue
         exclusive = lease._kind not in ("read", "permit")
         if exclusive and lease.tokens.keys() >= set(names) and block.origin.is_this_task():
-            # While a generator is suspended, its thread may do unrelated work, such as a pool's next job.
-            suspended = block.generator is not None and not is_running(block.generator)
-            return None if suspended else lease
+            return None if _is_suspended(block) else lease
     return None
+
+
+def _is_suspended(block: Block) -> bool:
+    """While a generator is suspended, its thread may do unrelated work, such as a pool's next job."""
+    return block.generator is not None and not is_running(block.generator)
 
 
 def refuse_to_end_shared(lease: "Lease") -> None:
@@ -132,6 +136,8 @@ def _stop_holding_for_this_thread(holders: Iterable[Block]) -> None:
 
 
 def _remedy(lease: "Lease", names: list[str], holder: Block) -> str:
+    if _is_suspended(holder):
+        return _GENERATOR_REMEDY
     if holder.origin.is_this_task():
         return _REENTRY_REMEDY if lease._kind == "mutex" and shareable_lease(lease._store, names) else ""
     if not holder.origin.is_this_thread():

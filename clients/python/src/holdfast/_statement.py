@@ -100,6 +100,10 @@ class _Exit:
         self._method = method
         self._call = self._begin_awaited if inspect.iscoroutinefunction(method) else method
 
+    def __call__(self, *arguments: object) -> object:
+        """Tools that find this in the class, such as a mock's autospec, take it for the method."""
+        return self._method(*arguments)
+
     def __get__(self, owner: Any, kind: object = None) -> object:
         if owner is None:
             return self._method
