@@ -89,8 +89,12 @@ class Renewer:
             if not self._senders:
                 self._add_sender()
             while True:
-                self._wake_at = math.inf  # A hold that is added meanwhile rings the alarm.
-                self._wake_at = self._step()
+                # While holds come and go, the next step comes soon enough that they need not ring the alarm.
+                seen, soon = self._seen, now() + PERIOD / 2
+                self._wake_at = soon
+                due = self._step()
+                with locking(self._mutex):
+                    self._wake_at = due if self._added == seen else min(due, soon)
                 if self._retired and not self._holds:
                     return
                 self._alarm.wait(None if self._wake_at == math.inf else max(self._wake_at - now(), 0))
