@@ -13,8 +13,7 @@ import (
 // caller. In any doubt, the call goes on.
 func (m *Mutex) checkEnclosingRuns(ctx context.Context) error {
 	for _, outer := range m.client.enclosing {
-		compatible := m.kind == driver.Permit || m.kind == driver.Read && outer.Shared
-		if outer.Name != m.name || compatible || outer.Absent.Load() {
+		if !m.waitsFor(outer) || outer.Absent.Load() {
 			continue
 		}
 		if h, ok := m.client.findEnclosing(ctx, outer); ok && m.client.isAwaitedBy(ctx, h) {
@@ -26,6 +25,19 @@ func (m *Mutex) checkEnclosingRuns(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// waitsFor reports whether a call for m would wait while the enclosing lock is held.
+func (m *Mutex) waitsFor(outer *enclosing.Lock) bool {
+	switch {
+	case outer.Name != m.name:
+		return false
+	case m.kind == driver.Permit: // The store refuses a permit beside another kind.
+		return false
+	case m.kind == driver.Read:
+		return !outer.Shared
+	}
+	return true
 }
 
 // findEnclosing returns the hold of an enclosing run, unless that is about to end.

@@ -65,8 +65,12 @@ func Awaits(run, pid int) bool {
 	if run <= 0 || pid <= 0 {
 		return false
 	}
-	session := sessionOf(run)
-	return session > 0 && session == sessionOf(pid)
+	ofRun, ok := sessionOf(run)
+	if !ok {
+		return false
+	}
+	ofProcess, ok := sessionOf(pid)
+	return ok && ofProcess == ofRun
 }
 
 type callerKey struct{}

@@ -3,6 +3,9 @@ package enclosing_test
 import (
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
 	"testing"
 	"time"
 
@@ -57,5 +60,18 @@ func TestOnlyACallThatWouldWaitForItsRunIsRefused(t *testing.T) {
 	}
 	if n := len(net.Calls(drivertest.Inspect)); n != 1 {
 		t.Errorf("a stale variable has cost %d requests, want 1", n)
+	}
+}
+
+// A session has the ID 0 in a PID namespace that its leader is not in.
+func TestCallIsRefusedInAContainerWhoseSessionBeganOutside(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestOnlyACallThatWouldWaitForItsRunIsRefused$")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWPID}
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		t.Skipf("cannot create a PID namespace: %v", err)
+	}
+	if err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -2,11 +2,8 @@ package enclosing
 
 import "syscall"
 
-// sessionOf returns 0 if the session is unknown.
-func sessionOf(pid int) int {
+// sessionOf returns the ID of a process's session, which is 0 if its leader is in another PID namespace.
+func sessionOf(pid int) (session int, ok bool) {
 	id, _, errno := syscall.RawSyscall(syscall.SYS_GETSID, uintptr(pid), 0, 0)
-	if errno != 0 {
-		return 0
-	}
-	return int(id)
+	return int(id), errno == 0
 }

@@ -3,4 +3,4 @@
 package enclosing
 
 // sessionOf knows no session, because only on Linux does a run wait for all of its job's processes.
-func sessionOf(int) int { return 0 }
+func sessionOf(int) (session int, ok bool) { return 0, false }
