@@ -78,7 +78,7 @@ paths:
             schema: { $ref: "#/components/schemas/Adoption" }
       responses:
         "200": { $ref: "#/components/responses/Grant" }
-        "202": { description: Repeat the request. An agent up to v0.6.0 waits only 3 s for that. }
+        "202": { description: Repeat the request. }
         default: { $ref: "#/components/responses/Problem" }
   /v1/leader:
     get:
@@ -97,7 +97,7 @@ paths:
   /v1/holders:
     get:
       operationId: holders
-      summary: Look up the holders of a lock. This and the following requests are missing in v0.4.0.
+      summary: Look up the holders of a lock
       parameters:
         - { name: name, in: query, required: true, schema: { type: string } }
       responses:
@@ -194,7 +194,7 @@ components:
         | 400 | The request is wrong, and has changed nothing. | `invalid` |
         | 401 | The token is missing or wrong. | `unauthorized` |
         | 404 | There is no such method and path. | `not_found` |
-        | 409 | The lease cannot be granted. | `held`, `deadlock` (a call without a limit would wait for the `holdfast run` that started its program), `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (an agent up to v0.9.0 does not use the program's store) |
+        | 409 | The lease cannot be granted. | `held`, `deadlock` (a call without a limit would wait for the `holdfast run` that started its program), `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (an agent of v0.9.0 does not use the program's store) |
         | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `detached`, `unknown`, or the code with which its PUT failed |
         | 413 | The body is too large. | `too_large` |
         | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
@@ -301,10 +301,10 @@ components:
         store: { type: string, description: "The program's HOLDFAST_STORE if it starts with sqlite, and otherwise only its scheme, as in redis:" }
     HelloReply:
       type: object
-      required: [version, warnings]
+      required: [version, features, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit, stream] }, description: Agents up to v0.5.0 have none. }
+        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit, stream] } }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object
@@ -331,9 +331,9 @@ components:
         replies: { type: array, items: { $ref: "#/components/schemas/Result" } }
     Result:
       type: object
-      required: [status]
+      required: [id, status]
       properties:
-        id: { type: string, description: The ID of the request. Agents up to v0.5.0 send none. }
+        id: { type: string, description: The ID of the request }
         status: { type: integer, description: That of the single request. After 202 a poll says when to repeat it. }
         body: { type: object, description: "A Grant, a Detached or a Problem. It is a Warnings for an acquisition that waits in a deadlock, and for a release whose outcome was not recorded." }
     Stream:

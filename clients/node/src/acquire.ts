@@ -14,7 +14,6 @@ import { withdraw } from "./release";
 import { startWorker } from "./renewal";
 import type { Source } from "./source";
 import { watchWait } from "./stuck";
-import { warnOnce } from "./warnings";
 
 const maxWithin = 100;
 const maxReplacements = 2; // of a private agent that has died during one call
@@ -65,7 +64,7 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
   for (let wait = spec.wait; ; wait = spec.wait && Math.max(0, spec.wait - since(start))) {
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
-    const [id, batches] = [randomUUID(), agent.batches];
+    const id = randomUUID();
     const operation = operationFor(agent, id, { ...spec, wait }, call);
     try {
       if (spec.kind !== "election") startWorker();
@@ -80,7 +79,6 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
       }
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
-      if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue; // An older agent has taken over.
       // An adoption cannot start again, because it has used up its handle.
       if (!(error instanceof LostError) || operation.op === "adopt") throw error;
       if (!hasCode(error, "abandoned", "expired")) {
@@ -91,16 +89,10 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
   }
 }
 
-/** Throws if the agent is too old for the call. */
 function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
   const { held, earlier = [], handle } = call;
-  const atExit = call.releaseAtExit && agent.features.includes("release_at_exit") ? true : undefined;
-  if (call.releaseAtExit && !atExit) warnOnce("releaseAtExit has no effect, because it needs an agent newer than v0.5.0; upgrade the holdfast command");
-  if (handle !== undefined) {
-    agent.demand("handles", "adopt");
-    return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
-  }
-  if (spec.every !== undefined) agent.demand("every", "withOnce");
+  const atExit = call.releaseAtExit || undefined;
+  if (handle !== undefined) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
   return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };

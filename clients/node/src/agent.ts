@@ -5,14 +5,12 @@ import { Batcher } from "./batcher";
 import { type Instant, now, since, sleep } from "./clock";
 import { type Address, Connections, type Request } from "./connections";
 import { HoldfastError } from "./errors";
-import { errorOf, type Feature, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
+import { errorOf, type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, retryDelay } from "./protocol";
 import { warnOnce } from "./warnings";
 
 export class Agent {
-  /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
-  batches = true;
-  /** This is known after greet, too. */
-  features: Feature[] = [];
+  /** This is known after greet. */
+  features: string[] = [];
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
   /** The program has stopped waiting for the record of a run, which the agent may still be writing. */
@@ -50,37 +48,20 @@ export class Agent {
 
   async #hello(store: string | undefined, timeout: number): Promise<void> {
     const body = JSON.stringify({ store: withoutSecrets(store) });
-    try {
-      const reply = await this.#persist<{ features: Feature[] }>({ method: "POST", path: "/v1/hello", body, timeout, background: true }, "version");
-      this.batches = true;
-      this.features = reply.body?.features ?? [];
-    } catch (error) {
+    const request = { method: "POST", path: "/v1/hello", body, timeout, background: true };
+    const reply = await this.#persist<{ features: string[] }>(request, "version").catch((error: unknown) => {
       if (!hasCode(error, "not_found")) throw error;
-      this.batches = false;
-      this.features = [];
-    }
-  }
-
-  /** Throws unless the agent has a feature that the given call needs. */
-  demand(feature: Feature, call: string): void {
-    if (this.features.includes(feature)) return;
-    this.#greeting = undefined; // It may be upgraded before the next call.
-    throw new HoldfastError(`${call} needs an agent newer than v0.5.0; upgrade the holdfast command`, "invalid");
+    });
+    if (!reply?.body?.features) throw new HoldfastError("the agent is too old for this client; upgrade the holdfast command", "invalid");
+    this.features = reply.body.features;
   }
 
   /** Returns the final reply to an operation, or throws its problem. */
   async perform(operation: Operation, limits: Limits): Promise<Reply<Grant & { handle: string }>> {
     try {
-      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
-      const method = operation.op === "acquire" ? "PUT" : "DELETE";
-      const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ids: [operation.id], ...limits };
-      for (;;) {
-        const reply = await this.#persist<Grant>(request, "token");
-        if (reply.status !== 202) return reply;
-      }
+      return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
     } catch (error) {
-      // Another agent may take this address, or has done so.
-      if (hasCode(error, "no_agent", "not_found")) this.#greeting = undefined;
+      if (hasCode(error, "no_agent")) this.#greeting = undefined; // Another agent may take this address.
       throw error;
     }
   }
@@ -91,14 +72,14 @@ export class Agent {
   }
 
   /** Repeats a request without a reply for a while. */
-  async #persist<T>(request: Request & Limits, field: string): Promise<Reply<T>> {
+  async #persist<T>(request: Request, field: string): Promise<Reply<T>> {
     for (let failingSince: Instant | undefined; ; await sleep(retryDelay, request.background)) {
       try {
         return this.#accept(await this.#connections.send<T>(request), field);
       } catch (error) {
         request.signal?.throwIfAborted();
         failingSince ??= now();
-        if (!hasCode(error, "no_agent") || request.once || this.gone || since(failingSince) >= patience) throw error;
+        if (!hasCode(error, "no_agent") || this.gone || since(failingSince) >= patience) throw error;
       }
     }
   }
@@ -112,7 +93,7 @@ export class Agent {
   }
 }
 
-/** Only the URL of the embedded store has no password. */
+/** An agent of v0.9.0 compares the result with its own store. Only the URL of the embedded store has no password. */
 function withoutSecrets(store = ""): string | undefined {
   const url = store.trim();
   if (!url) return undefined;

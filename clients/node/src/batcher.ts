@@ -7,7 +7,7 @@ import { abortable } from "./abort";
 import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
 import type { Connections } from "./connections";
 import { program } from "./program";
-import { errorOf, type Feature, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
+import { errorOf, type Grant, hasCode, type Limits, type Operation, patience, type Reply, retryDelay, unconfirmedError } from "./protocol";
 import { Stream } from "./stream";
 import { warnOnce } from "./warnings";
 
@@ -22,7 +22,7 @@ const upgradeInterval = 10;
 /** What is known of the agent. It changes after the batcher was made. */
 interface AgentState {
   readonly gone: boolean;
-  readonly features: Feature[];
+  readonly features: string[];
 }
 
 interface Entry extends Limits {

@@ -14,7 +14,6 @@ import type { Problem } from "./protocol";
 const startLimit = 30;
 const stopLimit = 10;
 const maxLine = 1 << 20;
-const usageExitCode = 64;
 
 export interface Child {
   address: Address;
@@ -43,7 +42,6 @@ export async function startChild(store: string, cwd: string | undefined): Promis
         if (errorOutput.length < maxLine) errorOutput += chunk;
       });
       child.on("close", (code, signal) => {
-        if (code === usageExitCode) return fail("it is too old; install the command of this package's version");
         const reason = reasonIn(errorOutput, store);
         fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
       });

@@ -18,7 +18,7 @@ export interface Request {
   method: string;
   path: string;
   body?: string;
-  /** The leases that it is about, in order. A reply that names another one is not accepted. */
+  /** The leases that a batch is about, in order. A reply that names another one is not accepted. */
   ids?: string[];
   timeout: number;
   signal?: AbortSignal;
@@ -118,10 +118,9 @@ export class Connections {
   }
 }
 
-// Agents up to v0.5.0 name no lease.
 function namesOthers(body: unknown, ids: string[]): boolean {
-  const { id, replies = [{ id }] } = (body ?? {}) as { id?: string; replies?: { id?: string }[] };
-  return replies.some((reply, i) => reply.id !== undefined && reply.id !== ids[i]);
+  const { replies = [] } = (body ?? {}) as { replies?: { id?: string }[] };
+  return replies.some((reply, i) => reply.id !== ids[i]);
 }
 
 function parse<T>(text: string): T | undefined {

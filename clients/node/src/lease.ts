@@ -58,8 +58,7 @@ export class RenewedLease implements Lease {
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
     this.attempt = grant.attempt;
     this.#deadline.extend(grant, sent);
-    const { address, batches } = agent;
-    const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
+    const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
     // A leader that hangs must make way for another.
     startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
@@ -101,7 +100,7 @@ export class RenewedLease implements Lease {
   readonly detach = async (): Promise<string> => {
     if (this.#handle) return this.#handle;
     if (!this.#detachable) {
-      throw new HoldfastError("this lease cannot be detached; that needs a mutex, an agent newer than v0.5.0, and neither ZooKeeper nor Redlock", "invalid");
+      throw new HoldfastError("this lease cannot be detached; that needs a mutex, and neither ZooKeeper nor Redlock", "invalid");
     }
     this.check();
     // The signal's listeners may already release the lease, and the request must follow its end.

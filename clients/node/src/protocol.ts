@@ -40,9 +40,6 @@ export interface Reply<T = object> {
   sent: Instant;
 }
 
-/** What agents have gained since v0.5.0. */
-export type Feature = "every" | "handles" | "release_at_exit" | "stream";
-
 /** A request for one lease, as a batch has it. */
 export interface Operation {
   op: "acquire" | "adopt" | "release" | "detach";

@@ -1,7 +1,6 @@
 // The calls that only read.
 
 import { invalid, lenientNameFrom, lenientOptions, signalFrom } from "./arguments";
-import { HoldfastError } from "./errors";
 import { hasCode, longestWait } from "./protocol";
 import type { Source } from "./source";
 import type { Holder, Leader, Locks } from "./types";
@@ -25,11 +24,7 @@ function tokenFrom(after: bigint | number): string {
 export async function holders(source: () => Source, name: string, options: Parameters<Locks["holders"]>[1]): Promise<Holder[]> {
   const query = new URLSearchParams({ name: lenientNameFrom(name) });
   const { signal } = lenientOptions(options, ["signal"]);
-  try {
-    return (await get<{ holders: Holder[] }>(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
-  } catch (error) {
-    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
-  }
+  return (await get<{ holders: Holder[] }>(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
 }
 
 async function get<T>(source: Source, path: string, field: keyof T & string, signal?: AbortSignal): Promise<T> {

@@ -1,8 +1,7 @@
 // Tells the agent that a lease is over.
 
 import type { Agent } from "./agent";
-import { sleep } from "./clock";
-import { hasCode, type Operation, patience, type Report, retryDelay, unconfirmedError } from "./protocol";
+import { hasCode, type Operation, patience, type Report, unconfirmedError } from "./protocol";
 
 const timeout = patience + 2;
 const briefly = { timeout: 1, once: true };
@@ -34,20 +33,14 @@ export async function recordOutcome(agent: Agent, id: string, report: Report, si
 }
 
 async function awaitRecord(agent: Agent, operation: Operation, signal?: AbortSignal): Promise<void> {
-  while (!signal?.aborted) {
-    try {
-      await agent.perform(operation, { timeout, signal, patient: true });
-      return;
-    } catch (error) {
-      if (signal?.aborted) break;
-      // Without batches, this is how the agent says that it is still trying.
-      if (!hasCode(error, "unavailable")) throw error;
-    }
-    await sleep(retryDelay);
+  try {
+    await agent.perform(operation, { timeout, signal, patient: true });
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+    // The abort may have come before the request was sent.
+    const { status } = await agent.perform(operation, briefly);
+    if (status === 202) throw unconfirmedError();
   }
-  // The abort may have come before the request was sent.
-  const { status } = await agent.perform(operation, briefly);
-  if (status === 202) throw unconfirmedError();
 }
 
 /** Ends a lease but keeps its lock, and returns the handle. After an error, the lock is released or left to expire. */

@@ -6,7 +6,7 @@ import { Deadline } from "./deadline";
 import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
 
 // Renewals do not reach the store, and they bring the news of a loss, so a batch is sent often.
-const longestInterval = { batch: 1, single: 10 };
+const longestInterval = 1;
 const maxOpen = 4;
 const maxBatch = 10_000;
 
@@ -15,7 +15,6 @@ export interface Order {
   id: string;
   token: string;
   address: Address;
-  batches: boolean;
   /** For how long its grant was valid, and when that was requested, by the fine clock. */
   valid: number;
   sent: number;
@@ -40,18 +39,18 @@ export class Renewer {
     this.#report = report;
   }
 
-  add({ id, token, address, batches, valid, sent, deadline }: Order): void {
-    const key = batches ? `${address.url} ${address.token}` : id;
+  add({ id, token, address, valid, sent, deadline }: Order): void {
+    const key = `${address.url} ${address.token}`;
     let group = this.#groups.get(key);
     if (!group) {
-      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
+      group = new Group(address, this.#report, () => this.#groups.delete(key));
       this.#groups.set(key, group);
     }
     group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
   }
 }
 
-/** The leases that one request renews. That is a single lease if the agent has no batches. */
+/** The leases at one agent, which one request renews. */
 class Group {
   #members: Member[] = [];
   #open: AbortController[] = []; // the requests without a reply, oldest first
@@ -61,7 +60,6 @@ class Group {
 
   constructor(
     private readonly address: Address,
-    private readonly batches: boolean,
     private readonly report: (loss: Loss) => void,
     private readonly onEmpty: () => void,
   ) {}
@@ -72,7 +70,7 @@ class Group {
   }
 
   #interval(valid: number): number {
-    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
+    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);
   }
 
   #renewBy(due: number): void {
@@ -133,15 +131,9 @@ class Group {
 
   async #send(members: Member[], timeout: number, signal: AbortSignal): Promise<Reply<Grant>[] | undefined> {
     const connections = (this.#connections ??= new Connections(this.address, 1));
-    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };
-    if (!this.batches) {
-      const reply = await connections.send<Grant>({ ...request, path: `/v1/leases/${members[0].id}/renew` });
-      if (reply.status !== 200 && reply.status !== 410) return undefined;
-      connections.close(); // Each lease would keep an idle connection.
-      return [reply];
-    }
+    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };
     const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
-    const reply = await connections.send<{ replies: Reply<Grant>[] }>({ ...request, path: "/v1/batch", body });
+    const reply = await connections.send<{ replies: Reply<Grant>[] }>({ ...request, body });
     return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
   }
 }

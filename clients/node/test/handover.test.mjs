@@ -3,8 +3,6 @@
 import assert from "node:assert/strict";
 import { AsyncResource } from "node:async_hooks";
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { resolve } from "node:path";
 import { test } from "node:test";
 import { inspect } from "node:util";
 
@@ -106,29 +104,4 @@ test("no lease, event, warning or error shows a handle", async (t) => {
   assert.ok(!text.includes(handle.slice(4, 24)));
   const events = shown.filter(({ type }) => type).map(({ type, code }) => [type, code]);
   assert.deepEqual(events.slice(0, 3), [["acquired", undefined], ["released", "detached"], ["acquired", undefined]]);
-});
-
-test("releaseAtExit warns once under an agent that lacks it", async (t) => {
-  // The agent of this test stands in for a private one.
-  const answer = JSON.stringify({ url: process.env.HOLDFAST_AGENT, token: process.env.HOLDFAST_AGENT_TOKEN });
-  writeFileSync("older", `#!/bin/sh\necho '${answer}'; cat >/dev/null`, { mode: 0o755 });
-  process.env.HOLDFAST_COMMAND = resolve("older");
-  const [locks, warnings] = [holdfast.connect("sqlite:unused", { releaseAtExit: true }), warningsOf(t)];
-  t.after(locks.close);
-  for (const name of ["a", "b"]) await locks.withLock(name, () => {});
-  assert.match(warnings(), /^releaseAtExit has no effect[^\n]*$/);
-  assert.throws(() => holdfast.connect("sqlite:unused", { releaseAtExit: "false" }), /true or false/);
-});
-
-test("what an older agent lacks is refused with the remedy", async (t) => {
-  await relay(t, async ({ forward }) => {
-    const reply = await forward();
-    delete reply.body.features;
-    delete reply.body.replies?.[0].body?.detachable;
-    return reply;
-  });
-  const refusal = { code: "invalid", message: /newer than v0\.5\.0/ };
-  await assert.rejects(holdfast.withLock("old", detach), refusal);
-  await assert.rejects(holdfast.adopt("hf1_a"), refusal);
-  await assert.rejects(holdfast.withOnce("old", 60_000, assert.fail), refusal);
 });

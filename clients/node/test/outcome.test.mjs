@@ -31,17 +31,6 @@ test("a signal that was aborted during the work does not cost the outcome", asyn
   assert.doesNotMatch(warnings(), /again/);
 });
 
-test("an outcome is awaited under an agent without batches", async (t) => {
-  let releases = 0;
-  await relay(t, ({ path, body }) => {
-    if (path === "/v1/hello") return { status: 404, body: { code: "not_found", error: "unknown request" } };
-    if (!body.outcome) return { status: 200, body: { token: "7", valid: 60 } };
-    return ++releases < 3 ? { status: 503, body: { code: "unavailable", error: "not yet" } } : { status: 204 };
-  });
-  await holdfast.withTick("old", yearly, () => {});
-  assert.equal(releases, 3);
-});
-
 test("a lost outcome says that the tick may run again", async (t) => {
   const warnings = warningsOf(t);
   const replies = [

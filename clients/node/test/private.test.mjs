@@ -92,10 +92,7 @@ test("a failed start says why, and is tried again", async (t) => {
   await assert.rejects(holdfast.connect("nonsense://:secret@127.0.0.1").withLock("k", token), (error) => error.code === "invalid" && !/secret/.test(error.message));
   const locks = holdfast.connect(storeIn("retried"));
   t.after(locks.close);
-  writeFileSync("old", "#!/bin/sh\nexit 64\n", { mode: 0o755 });
-  setEnv(t, "HOLDFAST_COMMAND", resolve("old"));
-  await assert.rejects(locks.withLock("k", token), /too old/);
-  process.env.HOLDFAST_COMMAND = resolve("missing");
+  setEnv(t, "HOLDFAST_COMMAND", resolve("missing"));
   await assert.rejects(locks.withLock("k", token), /missing did not start: ENOENT/);
   process.env.HOLDFAST_COMMAND = "";
   setEnv(t, "PATH", "");
@@ -108,9 +105,9 @@ test("close neither waits for nor kills an agent that may be recording an outcom
   // This agent confirms no release, and outlives its input.
   writeFileSync("recording.cjs", `#!${process.execPath}
     const server = require("http").createServer(async (request, response) => {
-      const acquires = (await require("stream/consumers").text(request)).includes('"acquire"');
-      const reply = acquires ? { status: 200, body: { token: "7", valid: 60 } } : { status: 202 };
-      response.end(JSON.stringify({ version: "v", replies: [reply] }));
+      const { requests } = await require("stream/consumers").json(request);
+      const replyTo = ({ id, op }) => (op === "acquire" ? { id, status: 200, body: { token: "7", valid: 60 } } : { id, status: 202 });
+      response.end(JSON.stringify({ version: "v", features: [], replies: requests?.map(replyTo) }));
     }).listen(0, "127.0.0.1", () => console.log(JSON.stringify({ url: "http://127.0.0.1:" + server.address().port, token: "t" })));
     setTimeout(process.exit, 60_000);`, { mode: 0o755 });
   setEnv(t, "HOLDFAST_COMMAND", resolve("recording.cjs"));

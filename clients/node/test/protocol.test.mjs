@@ -20,7 +20,7 @@ test("a free lock takes two exchanges, after one greeting", async (t) => {
   await relay(t, ({ path, body }) => {
     if (!has({ body }, "renew")) paths.push(path);
     const reply = has({ body }, "release") ? { status: 204 } : { status: 200, body: { token: "7", valid: 30 } };
-    return { status: 200, body: { version: "v", replies: [reply] } };
+    return { status: 200, body: { version: "v", features: [], replies: [reply] } };
   });
   for (const name of ["a", "b"]) assert.equal(await holdfast.withLock(name, token), 7n);
   assert.deepEqual(paths, ["/v1/hello", ...Array(4).fill("/v1/batch")]);
@@ -112,6 +112,21 @@ test("the greeting has no secret, and is repeated when HOLDFAST_STORE changes", 
   assert.deepEqual(stores, ["redis:", "unknown:", " SQLite:/a", undefined]);
 });
 
+for (const [lack, hello] of Object.entries({
+  hello: { status: 404, body: { code: "not_found", error: "unknown request" } },
+  features: { status: 200, body: { version: "v" } },
+})) {
+  test(`an agent without ${lack} is refused until it is upgraded`, async (t) => {
+    let upgraded = false;
+    await relay(t, ({ forward }) => (upgraded ? forward() : hello));
+    const refusal = { code: "invalid", message: /too old.*upgrade/ };
+    await assert.rejects(holdfast.withLock("k", assert.fail), refusal);
+    await assert.rejects(holdfast.holders("k"), refusal);
+    upgraded = true;
+    assert.ok(await holdfast.withLock("k", token));
+  });
+}
+
 test("each of the agent's warnings is shown once", async (t) => {
   const shown = t.mock.method(process, "emitWarning", () => {});
   await relay(t, async ({ forward }) => {
@@ -149,7 +164,7 @@ test("a test library that forbids HTTP requests does not affect locks", async (t
 });
 
 test("a reply may arrive in pieces, end with its connection, or follow interim ones", async (t) => {
-  const json = Buffer.from('{"version":"v","holders":["ä"]}');
+  const json = Buffer.from('{"version":"v","features":[],"holders":["ä"]}');
   const chunk = (bytes) => `${bytes.length.toString(16)}\r\n${bytes.toString("latin1")}\r\n`;
   let answer;
   const server = createServer({ noDelay: true }, (socket) =>
@@ -173,18 +188,19 @@ test("a reply may arrive in pieces, end with its connection, or follow interim o
   }
 });
 
-test("a grant for another request is not taken, and its connection is dropped", async (t) => {
-  let acquisitions = 0;
-  const connections = await relay(t, ({ body }) => {
-    const id = body.requests?.[0].id;
-    const crossed = has({ body }, "acquire") && ++acquisitions === 1;
-    const grant = { id: crossed ? "another" : id, status: 200, body: { token: "7", valid: 30 } };
-    const refusal = { id, status: 409, body: { code: "held", error: "held" } };
-    return { status: 200, body: { version: "v", replies: [crossed ? grant : refusal] } };
+for (const id of ["another", undefined]) {
+  test(`a grant with the ID ${id} is not taken, and its connection is dropped`, async (t) => {
+    let acquisitions = 0;
+    const connections = await relay(t, ({ body }) => {
+      const crossed = has({ body }, "acquire") && ++acquisitions === 1;
+      const grant = { id, status: 200, body: { token: "7", valid: 30 } };
+      const refusal = { status: 409, body: { code: "held", error: "held" } };
+      return { status: 200, body: { version: "v", features: [], replies: [crossed ? grant : refusal] } };
+    });
+    await assert.rejects(holdfast.withLock("k", token), holdfast.HeldError);
+    assert.equal(connections.total, 2);
   });
-  await assert.rejects(holdfast.withLock("k", token), holdfast.HeldError);
-  assert.equal(connections.total, 2);
-});
+}
 
 test("a renewal or a loss of another lease is not taken", async (t) => {
   const crossed = [{ status: 200, body: { token: "7", valid: 600 } }, { status: 410, body: { code: "lost", error: "lost" } }];
@@ -192,7 +208,7 @@ test("a renewal or a loss of another lease is not taken", async (t) => {
   await relay(t, ({ body }) => {
     let reply = has({ body }, "release") ? { status: 204 } : { status: 200, body: { token: "7", valid: 30 } };
     if (has({ body }, "renew")) reply = { id: "another", ...crossed[renewals++ % 2] };
-    return { status: 200, body: { version: "v", replies: [reply] } };
+    return { status: 200, body: { version: "v", features: [], replies: [reply] } };
   });
   await holdfast.withLock("k", async (lease) => {
     while (renewals < 3) await sleep(10, lease.check());

@@ -4,6 +4,7 @@ import { text } from "node:stream/consumers";
 
 // relay puts a server between the client and its agent until the test ends. handle gets each request as
 // { path, body, forward }, and returns { status, body }, or nothing to break the connection.
+// A reply in a batch gets the ID of its request, unless it has that key.
 export async function relay(t, handle = ({ forward }) => forward()) {
   const agent = process.env.HOLDFAST_AGENT;
   const server = createServer(async (request, response) => {
@@ -15,6 +16,8 @@ export async function relay(t, handle = ({ forward }) => forward()) {
         return { status: reply.status, body: await reply.json() };
       };
       const reply = await handle({ path: request.url, body: JSON.parse(body), forward });
+      const { requests } = JSON.parse(body);
+      reply.body?.replies?.forEach((each, i) => (reply.body.replies[i] = { id: requests?.[i].id, ...each }));
       response.writeHead(reply.status).end(JSON.stringify(reply.body));
     } catch {
       response.destroy();

@@ -10,7 +10,7 @@ from unittest import mock
 
 import holdfast
 import holdfast.testing
-from holdfast._agent import Agent, NoReply
+from holdfast._agent import Agent, NoReply, Reply
 from holdfast._http import Connection
 
 
@@ -82,8 +82,14 @@ class Batches(unittest.TestCase):
             self.assertGreater(second.token, lease.token)
 
     def test_grant_for_another_request_is_not_believed(self):
+        self.assert_not_believed(b'"id": "another", ')
+
+    def test_grant_without_an_id_is_not_believed(self):
+        self.assert_not_believed(b"")
+
+    def assert_not_believed(self, field):
         crossed, exchange = [], Connection.exchange
-        grant = b'{"replies": [{"id": "another", "status": 200, "body": {"token": "7", "valid": 30}}]}'
+        grant = b'{"replies": [{%s"status": 200, "body": {"token": "7", "valid": 30}}]}' % field
 
         def cross_the_first(connection, request, timeout):
             reply = exchange(connection, request, timeout)
@@ -118,6 +124,14 @@ class Batches(unittest.TestCase):
 
 
 class Hello(unittest.TestCase):
+    def test_agent_without_hello_or_features_is_refused_until_it_is_upgraded(self):
+        for hello in (Reply(404, {"code": "not_found", "error": "unknown"}), Reply(200, {"version": "v"})):
+            with self.subTest(hello.status), holdfast.testing.store():
+                with mock.patch.object(Agent, "persist", return_value=hello):
+                    self.assertRaisesRegex(holdfast.Error, "too old.*upgrade", holdfast.lock("k").acquire)
+                    self.assertRaisesRegex(holdfast.Error, "too old.*upgrade", holdfast.holders, "k")
+                holdfast.lock("k").acquire().release()
+
     def test_agent_is_told_of_a_new_store_but_not_of_its_password(self):
         holdfast.lock("hello").acquire().release()
         with mock.patch.object(Agent, "persist", autospec=True, side_effect=Agent.persist) as persist:

@@ -159,18 +159,9 @@ class Blocks(unittest.TestCase):
         with holdfast.tick("stopped", YEARLY, attempts=2) as lease:
             self.assertEqual(lease.attempt, 2)
 
-    def test_newer_calls_work_or_blame_the_agent(self):
-        with holdfast.lock("newer") as lease:
-            if "handles" in lease._sessions[0].agent.features:
-                self.assertIsInstance(elsewhere(holdfast.once("period", 600)), int)
-                return
-            for call in (lease.detach, holdfast.once("period", 600)(print), holdfast.adopt("hf1_x").acquire):
-                self.assertRaisesRegex(holdfast.Error, "agent .* v0.5.0", call)
-
-    def test_agent_that_cannot_release_at_exit_still_locks(self):
-        shared = holdfast.Client(None, release_at_exit=True)
-        with self.assertLogs("holdfast") as logs, shared.lock("exit"):
-            self.assertIn("release_at_exit", logs.output[-1])
+    def test_period_has_one_run(self):
+        self.assertIsInstance(elsewhere(holdfast.once("period", 600)), int)
+        self.assertRaises(holdfast.NotDueError, holdfast.once("period", 600)(print))
 
     def test_mistakes_are_named(self):
         for variable, value, message in [

@@ -35,7 +35,7 @@ class Outcomes(unittest.TestCase):
             if b'"release"' in body or method == "DELETE":
                 releases.append(body)
                 if result := answer(len(releases)):
-                    return Reply(200, {"replies": [result]}) if agent.batches else Reply(**result)
+                    return Reply(200, {"replies": [result]}) if path == "/v1/batch" else Reply(**result)
             return send(agent, method, path, body, *rest, **options)
 
         self.stack.enter_context(mock.patch.object(Agent, "send", intercept))
@@ -59,7 +59,7 @@ class Outcomes(unittest.TestCase):
             pass
         self.assertEqual((len(releases), self.warnings("not confirmed")), (2, 0))
 
-    def test_outcome_is_awaited_on_the_routes_for_single_leases(self):
+    def test_outcome_is_awaited_at_exit(self):
         clock = mock.Mock(return_value=0)
 
         def answer(number):
@@ -67,8 +67,8 @@ class Outcomes(unittest.TestCase):
             return {"status": 503, "body": {"code": "unavailable", "error": "trying"}} if number < 3 else None
 
         releases = self.answer_releases(answer)
-        with self.locks.tick("job", YEARLY) as lease:
-            lease._sessions[0].agent.batches = False
+        with self.locks.tick("job", YEARLY):
+            self.stack.enter_context(mock.patch("holdfast._caller.exiting", return_value=True))
             self.stack.enter_context(mock.patch("holdfast._caller.now", clock))
         self.assertEqual((len(releases), self.warnings("not confirmed")), (3, 0))
 

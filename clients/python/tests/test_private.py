@@ -115,12 +115,8 @@ class PrivateAgents(unittest.TestCase):
                 locks.lock("k").acquire()
         self.assertEqual(caught.exception.code, "invalid")
         self.assertNotIn("secret", str(caught.exception))
-        old = self.folder / "old"
-        old.write_text("#!/bin/sh\nexit 64\n")
-        old.chmod(0o700)
         with holdfast.connect("memory:") as locks:
             for variables, message in [
-                ({"HOLDFAST_COMMAND": str(old)}, "too old"),
                 ({"HOLDFAST_COMMAND": str(self.folder / "none")}, "from HOLDFAST_COMMAND"),
                 ({"HOLDFAST_COMMAND": "", "PATH": str(self.folder)}, "HOLDFAST_COMMAND.*bin/holdfast.*PATH"),
             ]:

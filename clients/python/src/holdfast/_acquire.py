@@ -93,7 +93,7 @@ async def _acquire(
     until, restarts = lease._ended.latch if lease._holds else None, 0
     while True:
         session = await lease._store.open(loop)
-        request = _request(session, spec, start, within)
+        request = _request(spec, start, within)
         key = request["id"]
         lease._asked[key] = session
         try:
@@ -109,23 +109,18 @@ async def _acquire(
             if not session.agent.gone() or (restarts := restarts + 1) > _MAX_RESTARTS:
                 lease._withdraw(key, loop)
                 raise
-        except Error as error:
+        except Error:
             if lease._loss():  # That has ended the wait, and the agent has not refused.
                 lease._withdraw(key, loop)
                 raise
             del lease._asked[key]
-            if error.code in ("invalid", "not_found"):
-                _blame_old_agent(session, spec)
             raise
         del lease._asked[key]
 
 
-def _request(session: Session, spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
+def _request(spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
     body = dict(spec)
     request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
-    if "release_at_exit" in body and "release_at_exit" not in session.agent.features:
-        warn_once("release_at_exit needs an agent newer than v0.5.0, so locks will expire instead")
-        del body["release_at_exit"]
     if "handle" in body:
         del body["name"], body["kind"]
         return request | {"op": "adopt"}
@@ -134,12 +129,6 @@ def _request(session: Session, spec: dict[str, Any], start: float, within: list[
     if within:
         request["within"] = within
     return request
-
-
-def _blame_old_agent(session: Session, spec: dict[str, Any]) -> None:
-    for field, feature, call in (("every", "every", "once"), ("handle", "handles", "adopt")):
-        if field in spec and feature not in session.agent.features:
-            raise Error(f"{call} needs an agent newer than v0.5.0; upgrade it", "invalid") from None
 
 
 async def _collect(session: Session, request: dict[str, Any], loop: Loop, until: Latch | None) -> Hold:

@@ -63,14 +63,14 @@ def _decode(text: bytes) -> object:
 
 
 def _answers(body: dict[str, Any], path: str, ids: Sequence[str]) -> bool:
-    """Report whether a reply can be the one for these leases. Agents up to v0.5.0 name none."""
+    """Report whether a reply can be the one for these leases. Of the single replies, only a grant names one."""
     if path != _BATCH:
         return not ids or body.get("id", ids[0]) == ids[0]
     results = body.get("replies")
     if not isinstance(results, list) or len(results) != len(ids):
         return False
     for result, key in zip(results, ids, strict=True):
-        if not isinstance(result, dict) or result.get("id", key) != key:
+        if not isinstance(result, dict) or result.get("id") != key:
             return False
     return True
 
@@ -110,8 +110,7 @@ class Agent:
         self._exited, self._closed = exited, False
         self._idle: list[Connection] = []
         self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
-        self.batches = True  # An agent of v0.4.0 has only the routes for single leases.
-        self.features: list[str] = []  # what the agent can do beyond v0.5.0
+        self.features: list[str] = []  # from the reply to hello
         self._streams: list[Connection] = []  # the idle ones
         self._next_upgrade = math.inf if self._tls else 0.0  # A reader and a writer cannot share TLS.
 
@@ -232,13 +231,10 @@ class Agent:
         requests: Sequence[bytes],
         timeout: float,
         on: Connection | None = None,
-    ) -> list[Reply] | None:
-        """Return a reply for each request, or None if the agent lacks this route. head has further fields."""
+    ) -> list[Reply]:
+        """Return a reply for each request. head has further fields."""
         body = b'{%s"requests": [%s]}' % (head, b",".join(requests))
         reply = self.send("POST", _BATCH, body, timeout, on, ids)
-        if reply.status == 404:
-            self.batches = False
-            return None
         if reply.status >= 300:
             return [reply] * len(requests)
         if reply.status != 200:

@@ -140,7 +140,7 @@ class Caller:
             self._calls[call.id] = call
         if call.releases:
             _unsent[call] = self
-        if not self._agent.batches or exiting():
+        if exiting():
             return lambda: self._send_alone(call)
         within_limit = not call.acquires or self._begin_asking(call)
         if within_limit and call.patient and fits(call) and self._send_line(call, loop):
@@ -238,10 +238,6 @@ class Caller:
             replies = self._agent.batch(self._head + linger, ids, texts, min(timeout, _BATCH_TIMEOUT))
         except NoReply as error:
             self._retry(calls, error)
-            return
-        if replies is None:
-            for call in calls:
-                self._spawn(call, functools.partial(self._send_alone, call))
         else:
             self._receive(calls, replies)
 
@@ -325,7 +321,7 @@ class Caller:
         self._start_poll()
 
     def _send_alone(self, call: Call) -> None:
-        """Use the routes for single leases, on which a call occupies a connection but needs no poll."""
+        """Serve a call at exit, when no thread can poll. The routes for single leases need no poll."""
         method, suffix = _ROUTES[call.request["op"]]
         path = f"/v1/leases/{call.id}{suffix}"
         body = encode(call.request["body"]) if "body" in call.request else b""

@@ -182,12 +182,7 @@ class Client:
 
     def holders(self, name: str) -> list[Holder]:
         """Return who holds a lock, for display. That can change at once, so use try_acquire to act on it."""
-        try:
-            found = self._get("/v1/holders", {"name": queried_name(name)})["holders"]
-        except Error as error:
-            if error.code == "not_found":
-                raise Error("holders needs an agent newer than v0.4.0; upgrade it", error.code) from None
-            raise
+        found = self._get("/v1/holders", {"name": queried_name(name)})["holders"]
         return [Holder(h["kind"], h["host"], h["pid"], h["program"], h["label"]) for h in found]
 
     def _lock(self, name: Names, spec: dict[str, Any], options: Mapping[str, object]) -> Lock:

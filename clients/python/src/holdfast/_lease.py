@@ -247,10 +247,7 @@ class Lease:
         if self._kind != "mutex" or len(self._holds) > 1:
             raise Error("only the lease of a mutex with one name can be detached", "invalid")
         if not hold.grant.get("detachable"):
-            cause = (
-                "this store cannot" if "handles" in session.agent.features else "an agent up to v0.5.0 cannot"
-            )
-            raise Error(f"{cause} detach a lock", "invalid")
+            raise Error("this store cannot detach a lock", "invalid")
         # Once the request is sent, another process may own the lock, so the lease must end first.
         if loss := self._stop("detached"):
             raise loss

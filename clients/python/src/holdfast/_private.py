@@ -21,7 +21,6 @@ _START_LIMIT = 60.0
 _EXIT_LIMIT = 5.0
 _MAX_OUTPUT = 1 << 20
 _MAX_REASON = 200
-_USAGE = 64  # the exit code for an unknown flag
 
 
 def find_command() -> str:
@@ -105,9 +104,7 @@ class PrivateAgent:
                 answer["error"], answer["code"]
             )
         code = self._wait(_EXIT_LIMIT)
-        if code == _USAGE:
-            problem = "is too old to be a private agent; use a version after v0.4.0"
-        elif not code:
+        if not code:
             problem = "did not answer as an agent; set HOLDFAST_COMMAND to Holdfast's command"
         else:
             problem = f"has exited with code {code} before it was ready{_reason(other, url)}"

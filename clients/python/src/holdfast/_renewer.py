@@ -159,7 +159,8 @@ class Renewer:
             holds, timeout = task
             try:
                 while holds:
-                    holds = holds[self._send(holds[:_MAX_REQUESTS], timeout, connection) :]
+                    self._send(holds[:_MAX_REQUESTS], timeout, connection)
+                    holds = holds[_MAX_REQUESTS:]
             except Exception:  # Whatever has failed, the holds end at their deadlines.
                 for hold in holds:
                     _retry_soon(hold)
@@ -168,19 +169,13 @@ class Renewer:
             self._alarm.ring()
         connection.close()
 
-    def _send(self, holds: list[Hold], timeout: float, connection: Connection) -> int:
-        """Renew some of the first holds, and return their number."""
+    def _send(self, holds: list[Hold], timeout: float, connection: Connection) -> None:
         sent = now()
-        if self._agent.batches:
-            ids = [hold.id for hold in holds]
-            requests = [b'{"op": "renew", "id": "%s"}' % key.encode() for key in ids]
-            replies = self._agent.batch(b"", ids, requests, timeout, connection) or []
-        else:
-            key = holds[0].id
-            replies = [self._agent.send("POST", f"/v1/leases/{key}/renew", b"", timeout, connection, [key])]
-        for hold, reply in zip(holds, replies, strict=False):
+        ids = [hold.id for hold in holds]
+        requests = [b'{"op": "renew", "id": "%s"}' % key.encode() for key in ids]
+        replies = self._agent.batch(b"", ids, requests, timeout, connection)
+        for hold, reply in zip(holds, replies, strict=True):
             _apply(hold, reply, sent)
-        return len(replies)
 
 
 def _apply(hold: Hold, reply: Reply, sent: float) -> None:

@@ -136,12 +136,13 @@ class Store:
             session = self.session = Session(agent)
         body = encode({"store": setting} if setting else {})
         reply = session.agent.persist("POST", "/v1/hello", body, _HELLO_TIMEOUT)
-        session.agent.batches = reply.status != 404
         if self._quiet:
             reply.body.pop("warnings", None)
-        if session.agent.batches and "version" not in reply.fields():
+        if reply.status != 404 and "version" not in reply.fields():
             raise session.agent.stranger(reply.status)
-        session.agent.features = reply.body.get("features") or []
+        if "features" not in reply.body:
+            raise Error("the agent is too old for this client; upgrade the holdfast command", "invalid")
+        session.agent.features = reply.body["features"]
         session.renewer.prepare()
         self._checked = setting
         return session
@@ -175,7 +176,7 @@ def _working_folder() -> str | None:
 
 
 def _own_store() -> str:
-    """Return as much of HOLDFAST_STORE as an agent needs to compare it with its own, and no secret."""
+    """Return as much of HOLDFAST_STORE as an agent of v0.9.0 compares with its own, and no secret."""
     url = os.getenv("HOLDFAST_STORE", "").strip()
     if not url or url.lower().startswith("sqlite"):
         return url

@@ -5,7 +5,7 @@ import (
 )
 
 // A helloRequest has the program's own HOLDFAST_STORE, or only its scheme if it may have secrets.
-// Only an older agent, which can start without a store, has a use for it.
+// Clients send it for an agent of v0.9.0, which can start without a store. This agent ignores it.
 type helloRequest struct {
 	Store string `json:"store"`
 }
@@ -18,7 +18,7 @@ type helloReply struct {
 	Features []string `json:"features"`
 }
 
-// features returns what the agent has gained since v0.5.0, which refuses unknown fields.
+// features returns what clients may ask for. Those of v0.9.0 look for each of these names.
 func (a *Agent) features() []string {
 	list := []string{"every", "handles", "stream"}
 	if a.config.Private {
