@@ -30,7 +30,7 @@ export class Deadline {
     Atomics.store(this.#cells, ended, 1n);
   }
 
-  /** Reports whether this is the deadline of maxHold. */
+  /** Reports whether this is the deadline of maxHoldMs. */
   isFinal(): boolean {
     return this.#read(final) !== 0;
   }

@@ -15,7 +15,7 @@ export class HoldfastError extends Error {
   }
 }
 
-/** Another owner held the lock for the whole of `wait`. */
+/** Another owner held the lock for the whole of `waitMs`. */
 export class HeldError extends HoldfastError {
   static {
     this.prototype.name = "HeldError";

@@ -1,14 +1,11 @@
-import { warnOfExtra } from "./arguments";
 import type { LockEvent } from "./types";
 import { warnOnce } from "./warnings";
 
 const hooks = new Set<(event: LockEvent) => unknown>();
 
 /** Calls hook with each event of this thread's locks. Returns a function that removes the hook. */
-export function onEvent(hook: (event: LockEvent) => unknown): () => void;
-export function onEvent(hook: (event: LockEvent) => unknown, ...extra: unknown[]): () => void {
+export function onEvent(hook: (event: LockEvent) => unknown): () => void {
   if (typeof hook !== "function") throw new TypeError("the hook must be a function of one event");
-  warnOfExtra("onEvent", extra);
   const entry = (event: LockEvent): unknown => hook(event);
   hooks.add(entry);
   return () => void hooks.delete(entry);

@@ -83,7 +83,7 @@ export class RenewedLease implements Lease {
     const left = this.#deadline.left();
     if (left > 0 || this.#end) return left;
     collectLosses();
-    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
+    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
     else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
     return 0;
   };

@@ -1,6 +1,6 @@
 // The calls that the module, connect and the store for tests have in common.
 
-import { countingArguments, flagFrom, lenientOptions, warnOfExtra, withoutCallback } from "./arguments";
+import { flagFrom, optionsFrom } from "./arguments";
 import { HoldfastError } from "./errors";
 import { closedError, PrivateStore } from "./private";
 import type { Kind } from "./protocol";
@@ -18,7 +18,7 @@ export function locksOn(source: () => Source, releaseAtExit = false): Locks {
   type Name = string | readonly string[];
   type Work = (lease: never) => never;
   const target = (name: Name, kind: Kind, fields?: Target["fields"]): Target => ({ source, releaseAtExit, name, kind, fields });
-  return countingArguments<Locks>({
+  return {
     withLock: (name: Name, work: Work, options?: Options) => run(target(name, "mutex"), work, options),
     withReadLock: (name: Name, work: Work, options?: Options) => run(target(name, "read"), work, options),
     withWriteLock: (name: Name, work: Work, options?: Options) => run(target(name, "write"), work, options),
@@ -36,7 +36,7 @@ export function locksOn(source: () => Source, releaseAtExit = false): Locks {
     election: (name, value, options) => reusable(target(name, "election", { value }), options),
     leader: (name, options) => leader(source, name, options),
     holders: (name, options) => holders(source, name, options),
-  });
+  };
 }
 
 // In other libraries, a call named lock takes the lock. Code that expects that must not go on in silence.
@@ -47,10 +47,10 @@ const awaited = `a lock object was awaited: ${takesNoLock}; to return the object
 function reusable(target: Target, options: Options | undefined): Lock<never> {
   if (options !== undefined && typeof options !== "object") throw new TypeError(takesNoLock);
   wishOf(target, [options]);
-  const lock = countingArguments<Lock<never>>({
+  const lock: Lock<never> = {
     run: (work, more) => run(target, work, options, more),
     acquire: (more) => hold(target, options, more) as never,
-  });
+  };
   return Object.defineProperty(lock, "then", { get: refuseAwait });
 }
 
@@ -64,10 +64,8 @@ function refuseAwait(): Promise<never>["then"] {
  * Returns the locks in the store with the given URL, such as "redis://localhost" or "sqlite:". The first
  * call starts an agent, which all clients of that URL share, and which ends with the program.
  */
-export function connect(url: string | URL, options?: ConnectOptions): Client;
-export function connect(url: string | URL, options?: ConnectOptions, ...extra: unknown[]): Client {
-  warnOfExtra("connect", extra);
-  const releaseAtExit = flagFrom("releaseAtExit", lenientOptions(options, ["releaseAtExit"]).releaseAtExit ?? false);
+export function connect(url: string | URL, options?: ConnectOptions): Client {
+  const releaseAtExit = flagFrom("releaseAtExit", optionsFrom(options, ["releaseAtExit"]).releaseAtExit ?? false);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -79,5 +77,5 @@ export function connect(url: string | URL, options?: ConnectOptions, ...extra: u
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source, releaseAtExit), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+  return { ...locksOn(source, releaseAtExit), close, [Symbol.asyncDispose]: close };
 }

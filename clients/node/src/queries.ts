@@ -1,14 +1,14 @@
 // The calls that only read.
 
-import { invalid, lenientNameFrom, lenientOptions, signalFrom } from "./arguments";
+import { invalid, nameFrom, optionsFrom, signalFrom } from "./arguments";
 import { hasCode, longestWait } from "./protocol";
 import type { Source } from "./source";
 import type { Holder, Leader, Locks } from "./types";
 import { warnOnce } from "./warnings";
 
 export async function leader(source: () => Source, name: string, options: Parameters<Locks["leader"]>[1]): Promise<Leader | undefined> {
-  const query = new URLSearchParams({ name: lenientNameFrom(name) });
-  const { after, signal } = lenientOptions(options, ["after", "signal"]);
+  const query = new URLSearchParams({ name: nameFrom(name) });
+  const { after, signal } = optionsFrom(options, ["after", "signal"]);
   if (after !== undefined) query.set("token", tokenFrom(after));
   const { token, value } = await get<{ token: string; value: string }>(source(), `/v1/leader?${query.toString()}`, "token", signalFrom(signal));
   return token === "0" ? undefined : { value, token: BigInt(token) };
@@ -22,8 +22,8 @@ function tokenFrom(after: bigint | number): string {
 }
 
 export async function holders(source: () => Source, name: string, options: Parameters<Locks["holders"]>[1]): Promise<Holder[]> {
-  const query = new URLSearchParams({ name: lenientNameFrom(name) });
-  const { signal } = lenientOptions(options, ["signal"]);
+  const query = new URLSearchParams({ name: nameFrom(name) });
+  const { signal } = optionsFrom(options, ["signal"]);
   return (await get<{ holders: Holder[] }>(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
 }
 

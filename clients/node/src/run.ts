@@ -4,7 +4,6 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { types } from "node:util";
 
 import { acquire } from "./acquire";
-import { withoutCallback } from "./arguments";
 import { HoldfastError, LostError, StaleError } from "./errors";
 import { isLazyStream, streamError } from "./escape";
 import type { RenewedLease } from "./lease";
@@ -102,7 +101,7 @@ async function explicit(lease: Held, watched = true): Promise<Releasable> {
   let released: Promise<void> | undefined;
   const releaseOnce = (): Promise<void> => (released ??= release(lease));
   if (watched) watchExplicit(leasesOf(lease), releaseOnce);
-  const additions = { tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  const additions = { tokens: lease.tokens, release: releaseOnce, [Symbol.asyncDispose]: releaseOnce };
   const copy = Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(lease)), additions); // A spread would make the signal.
   return lease instanceof LeaseSet ? Object.defineProperty(copy, "token", { get: () => lease.token }) : copy;
 }

@@ -51,25 +51,22 @@ export function wishOf(target: Target | Adoption, optionLists: unknown[]): Wish 
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec: Spec & { signal?: AbortSignal } = { name: names?.[0] ?? nameFrom(name), kind };
   for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
-  const fixed = Object.keys(spec);
   const known = [...commonOptions, ...(kindsOptions[kind] ?? [])];
-  for (const options of optionLists) Object.assign(spec, parseOptions(options, known, fixed));
+  for (const options of optionLists) Object.assign(spec, parseOptions(options, known));
   const { signal, ...rest } = spec;
   return { spec: rest, names, signal };
 }
 
 function adoptionOf(handle: unknown, options: unknown): Wish {
   if (typeof handle !== "string") throw invalid(`the handle is ${typeOf(handle)}; pass the string that await lease.detach() returns`);
-  const { signal, ...settings } = parseOptions(options, ["ttlMs", "maxHoldMs", "signal"], []);
+  const { signal, ...settings } = parseOptions(options, ["ttlMs", "maxHoldMs", "signal"]);
   return { spec: { ...settings, name: "", kind: "mutex" }, signal, handle };
 }
 
 function valueFrom(given: unknown): string | undefined {
   const value = plain(given) ?? undefined;
   if (value === undefined || typeof value === "string") return value;
-  if (typeof value !== "function" && typeof value !== "symbol") throw invalid("an election's value must be a string, such as the leader's address");
-  warnOnce("an election's value is ignored, because it is no string");
-  return undefined;
+  throw invalid("an election's value must be a string, such as the leader's address");
 }
 
 function scheduleFrom(given: unknown): string {

@@ -1,6 +1,6 @@
 // Tests without a server.
 
-import { countingArguments, lenientOptions, nameFrom, warnIgnored, warnOfExtra, withoutCallback } from "./arguments";
+import { invalid, nameFrom, optionsFrom } from "./arguments";
 import { HoldfastError } from "./errors";
 import { locksOn, standIns } from "./locks";
 import { milliseconds } from "./options";
@@ -15,13 +15,9 @@ import type { Releasable, TestStore, TestStoreOptions } from "./types";
  * A test on a real server must release its locks. All clients of one URL share an agent, so a forgotten lease
  * can make the next test wait, even after FLUSHDB and a new connect.
  */
-export function testStore(): TestStore;
-/** The same with options. */
-export function testStore(options?: TestStoreOptions): TestStore;
-export function testStore(options?: TestStoreOptions, ...extra: unknown[]): TestStore {
-  warnOfExtra("testStore", extra);
+export function testStore(options?: TestStoreOptions): TestStore {
   const store = new PrivateStore("memory:", true); // A test needs no warning about other processes.
-  const { maxWaitMs } = lenientOptions(options, ["maxWaitMs"]);
+  const { maxWaitMs } = optionsFrom(options, ["maxWaitMs"]);
   if (maxWaitMs !== undefined) store.maxWait = milliseconds(0, 1e12)("maxWaitMs", maxWaitMs);
   standIns.push(store);
   let closing: Promise<void> | undefined;
@@ -31,19 +27,21 @@ export function testStore(options?: TestStoreOptions, ...extra: unknown[]): Test
     await Promise.all([store.stop(), ...losses]);
   };
   const close = (): Promise<void> => (closing ??= shutDown());
-  const controls = countingArguments<Pick<TestStore, "busy" | "lose">>({
+  return {
+    ...locksOn(() => store),
     busy: (name, options) => busy(store, name, options),
     lose: (name) => lose(store, name),
-  });
-  return { ...locksOn(() => store), ...controls, close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+    close,
+    [Symbol.asyncDispose]: close,
+  };
 }
 
 async function busy(store: PrivateStore, name: string, options: Parameters<TestStore["busy"]>[1]): Promise<Releasable> {
-  const { limit, kind } = lenientOptions(options, ["limit", "kind"]);
+  const { limit, kind } = optionsFrom(options, ["limit", "kind"]);
   const source = (): PrivateStore => store;
-  if (limit === undefined) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { wait: 0 });
-  if (kind !== undefined) warnIgnored("kind", "a name with a limit is a semaphore");
-  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { wait: 0, permits: limit });
+  if (limit === undefined) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { waitMs: 0 });
+  if (kind !== undefined) throw invalid("both limit and kind are given; for a semaphore, give only limit");
+  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { waitMs: 0, permits: limit });
 }
 
 async function lose(store: PrivateStore, given: string): Promise<void> {

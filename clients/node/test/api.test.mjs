@@ -128,12 +128,10 @@ test("each lease has two events, whatever another hook does", async (store, t) =
   assert.equal(warnings.mock.callCount(), 1);
 });
 
-test("seconds that look like milliseconds get a warning", async (_, t) => {
-  const warnings = t.mock.method(process, "emitWarning", () => {});
-  await holdfast.withLock("k", token, { ttl: 1800, wait: 86_400, maxHoldMs: 60_000 });
-  assert.ok((await holdfast.withLock("k", (lease) => lease.remaining(), { ttl: 3000, wait: 5000, maxHold: 60_000 })) > 2000);
-  assert.deepEqual(warnings.mock.calls.map((call) => call.arguments[0].split(" ").at(-1)), ["ttlMs", "waitMs", "maxHoldMs"]);
-  await assert.rejects(holdfast.withLock("k", token, { ttl: 3, ttlMs: 3000 }), TypeError);
+test("times are only in milliseconds", async () => {
+  for (const option of ["ttl", "wait", "maxHold"]) {
+    await assert.rejects(holdfast.withLock("k", assert.fail, { [option]: 5 }), { code: "invalid", message: new RegExp(`"${option}".*${option}Ms`) });
+  }
   await assert.rejects(holdfast.withLock("k", token, { ttlMs: 7_200_000 }), /ttlMs must be/);
   await assert.rejects(holdfast.withLock("k", token, { waitMs: "5" }), /waitMs must be/);
 });

@@ -29,8 +29,8 @@ test("a call that could lock nothing, or the wrong thing, is refused with the re
     [() => acquire(new Array(2)), /name must be a string/],
     [() => lock("k").acquire(5000), /ttlMs/],
     [() => withLock("k", nothing, { signal: new AbortController() }), /must be an AbortSignal/],
-    [() => withLock("k", nothing, { ttl: "5" }), /ttl must be a number/],
-    [() => withLock("k", nothing, { ttl: 5n }), /ttl must be a number/],
+    [() => withLock("k", nothing, { ttlMs: "5" }), /ttlMs must be a number/],
+    [() => withLock("k", nothing, { ttlMs: 5n }), /ttlMs must be a number/],
     [() => withLock("k", nothing, { fair: "false" }), /fair must be true or false/],
     [() => withReadLock("k", nothing, { fair: true }), /"fair".*this call has/],
     [() => withSemaphore(["a", "b"], 2, nothing), /name must be a string/],
@@ -45,38 +45,39 @@ test("a call that could lock nothing, or the wrong thing, is refused with the re
   }
 });
 
-test("a call that works without one of its arguments warns", async (t) => {
-  const warnings = warningsOf(t);
+test("an argument that would have no effect is refused", async () => {
   for (const [call, message] of [
-    [() => withLock("k", nothing, { onLockLost() {} }), /"onLockLost".*lease\.signal/],
-    [() => withLock("k", nothing, { waitMs: 0, ttl: () => 5 }), /"ttl" is ignored/],
-    [() => withLock("k", nothing, { kind: "read" }), /"kind" is ignored/],
-    [() => withSemaphore("s", 2, nothing, { limit: 5 }), /"limit" is ignored/],
-    [() => withLock("k", nothing, { maxHold: 0 }), /"maxHold" is ignored/],
-    [() => withLock("k", nothing, AbortSignal.abort()), /AbortSignal as the options is ignored/],
-    [() => withLock("k", nothing, new Map([["waitMs", 0]])), /Map as the options is ignored/],
-    [() => withLock("k", nothing, Object.create({ waitMs: 0 })), /"waitMs" is ignored/],
-    [() => withLock("k", nothing, {}, { waitMs: 0 }), /withLock ignores/],
-    [() => lock("k").run(nothing, {}, 5), /run ignores/],
-    [() => withElection("e", () => "value", nothing), /value is ignored/],
-    [() => withLock(["k\ud800", "k\ud801"], nothing), /half of a surrogate pair/],
-    [async () => assert.equal(await withLock("k", seconds, { TTL: 200 }), 200), /write.*"TTL" as ttl/],
-    [async () => assert.equal(await withLock("k", seconds, { ttl: 600, max_hold: 200 }), 200), /"max_hold" as maxHold/],
-    [async () => (await acquire("k")).release(nothing), /release calls no function/],
-    [() => holdfast.connect("sqlite:unused").close(nothing), /close calls no function/],
-    [() => holders(42), /a name should be a string/],
-    [() => holders("k", { waitMs: 5 }), /"waitMs" is ignored/],
-    [() => leader("k", 5n), /bigint as the options is ignored/],
-    [() => holdfast.connect("sqlite:unused", { password: "secret" }).close(), /^(?!.*secret).*"password" is ignored/],
-    [() => holdfast.testStore({}, "redis://localhost").close(), /testStore ignores/],
-    [() => holdfast.testStore("redis://localhost").close(), /ignore/],
-    [() => holdfast.onEvent(nothing, "lost")(), /onEvent ignores/],
-    [async () => (await store.busy("b", { permits: 2 })).release(), /"permits" is ignored/],
-    [async () => (await store.busy("b2", { limit: 2, kind: "read" })).release(), /"kind" is ignored/],
+    [() => withLock("k", nothing, { onLockLost() {} }), /unknown option "onLockLost".*signal/],
+    [() => withLock("k", nothing, { ttlMs: () => 5 }), /ttlMs must be a number/],
+    [() => withLock("k", nothing, { kind: "read" }), /unknown option "kind"/],
+    [() => withLock("k", nothing, { max_hold: 200 }), /unknown option "max_hold".*maxHoldMs/],
+    [() => withSemaphore("s", 2, nothing, { limit: 5 }), /unknown option "limit"/],
+    [() => withSemaphore("s", 2, nothing, { fair: false }), /unknown option "fair"/],
+    [() => withTick("t", "* * * * *", nothing, { attempts: 0 }), /attempts must be a whole number/],
+    [() => withLock("k", nothing, AbortSignal.abort()), /options are an AbortSignal; pass a plain object/],
+    [() => withLock("k", nothing, new Map([["waitMs", 0]])), /options are a Map/],
+    [() => withElection("e", () => "value", nothing), /value must be a string/],
+    [() => holders(42), /name must be a string/],
+    [() => holders("k", { waitMs: 5 }), /unknown option "waitMs"/],
+    [() => leader("k", 5n), /options are a bigint.*after/],
+    [() => holdfast.connect("sqlite:unused", { password: "secret" }), /^(?!.*secret)unknown option "password"/],
+    [() => holdfast.connect("sqlite:unused", { releaseAtExit: "false" }), /true or false/],
+    [() => holdfast.testStore("redis://:secret@localhost"), /^(?!.*secret)the options are a string/],
+    [() => store.busy("b", { permits: 2 }), /unknown option "permits"/],
+    [() => store.busy("b", { limit: 2, kind: "read" }), /give only limit/],
   ]) {
-    await call();
-    assert.match(warnings(), message, String(call));
+    await assert.rejects(async () => call(), { message }, String(call));
   }
+});
+
+test("an inherited option counts", async () => {
+  assert.equal(await withLock("k", seconds, Object.create({ ttlMs: 200_000 })), 200);
+});
+
+test("a name that is cut inside a character works, with a warning", async (t) => {
+  const warnings = warningsOf(t);
+  await withLock(["k\ud800", "k\ud801"], nothing);
+  assert.match(warnings(), /half of a surrogate pair/);
 });
 
 test("to await a lock object is an error, and leaves the object usable", async () => {
@@ -102,12 +103,11 @@ test("the stack of a refusal begins near the program's call", async () => {
 test("arguments that mean what they say get no warning", async (t) => {
   const warnings = warningsOf(t);
   const id = { toJSON: () => "id" };
-  assert.equal(await withLock(id, (lease) => lease.name, { ttlMs: undefined, wait: null, other: undefined, signal: null }), "id");
-  await withSemaphore("s", 2, nothing, { fair: false });
+  assert.equal(await withLock(id, (lease) => lease.name, { ttlMs: undefined, waitMs: null, other: undefined, signal: null }), "id");
   await (await acquire("k", null)).release();
   await holdfast.writeLock("rw").run(nothing);
-  assert.equal(await lock("k", { ttl: 600 }).run(seconds, { ttlMs: 200_000 }), 200);
-  assert.equal(await lock("k", { ttl: 600 }).run(seconds, { ttl: null }), 100);
+  assert.equal(await lock("k", { ttlMs: 600_000 }).run(seconds, { ttlMs: 200_000 }), 200);
+  assert.equal(await lock("k", { ttlMs: 600_000 }).run(seconds, { ttlMs: null }), 100);
   await sleep(5);
   assert.equal(warnings(), "");
 });

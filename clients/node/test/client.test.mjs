@@ -10,7 +10,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as holdfast from "../dist/index.js";
 
 const token = (lease) => lease.token;
-const noWait = { wait: 0 };
+const noWait = { waitMs: 0 };
 const fail = () => Promise.reject(new RangeError());
 
 // elsewhere calls a function as an unrelated caller.
@@ -34,7 +34,7 @@ test("a loss aborts the signal and is thrown", async () => {
     return sleep(60_000, undefined, { signal });
   };
   await assert.rejects(
-    holdfast.withLock("revoked", work, { ttl: 6 }),
+    holdfast.withLock("revoked", work, { ttlMs: 6000 }),
     (error) => error instanceof holdfast.LostError && error.cause.name === "AbortError",
   );
 });
@@ -47,8 +47,8 @@ test("a blocked event loop keeps a mutex, but loses an election to a leader with
     const next = BigInt(execFileSync(process.execPath, ["--input-type=module", "--eval", campaign]).toString());
     seen = [next > lease.token, lease.signal.aborted, lease.remaining(), lease.signal.aborted];
   };
-  const work = () => assert.rejects(holdfast.withElection("blocked", "first", lead, { ttl: 4 }), holdfast.LostError);
-  await holdfast.withLock("busy", work, { ttl: 4 });
+  const work = () => assert.rejects(holdfast.withElection("blocked", "first", lead, { ttlMs: 4000 }), holdfast.LostError);
+  await holdfast.withLock("busy", work, { ttlMs: 4000 });
   assert.deepEqual(seen, [true, false, 0, true]);
 });
 
@@ -56,7 +56,7 @@ test("an aborted wait leaves nothing", async () => {
   await holdfast.withLock("left", () =>
     assert.rejects(elsewhere(holdfast.withLock, "left", fail, { signal: AbortSignal.timeout(200) }), { name: "TimeoutError" }),
   );
-  assert.ok(await holdfast.withLock("left", token, { wait: 15 }));
+  assert.ok(await holdfast.withLock("left", token, { waitMs: 15_000 }));
 });
 
 test("readers and permits are shared", async () => {
@@ -66,7 +66,7 @@ test("readers and permits are shared", async () => {
   });
   await holdfast.withSemaphore("sem", 2, async () => {
     await elsewhere(holdfast.withSemaphore, "sem", 2, token, noWait);
-    await assert.rejects(elsewhere(holdfast.withSemaphore, "sem", 2, token, { wait: 0, permits: 2 }), holdfast.HeldError);
+    await assert.rejects(elsewhere(holdfast.withSemaphore, "sem", 2, token, { waitMs: 0, permits: 2 }), holdfast.HeldError);
   });
 });
 
@@ -84,11 +84,11 @@ test("a tick is repeated only after a failure or an interruption", async () => {
 });
 
 test("mistakes are named", async () => {
-  await assert.rejects(holdfast.withLock("k", token, { ttl: 30_000 }), /in seconds/);
+  await assert.rejects(holdfast.withLock("k", token, { ttlMs: 7_200_000 }), /ttlMs must be/);
   await assert.rejects(holdfast.withLock("k", token, { timeout: 1 }), /timeout/);
   await assert.rejects(holdfast.withLock("k", noWait, token), /options after it/);
   await assert.rejects(holdfast.withLock("k", token, 10), TypeError);
-  await assert.rejects(holdfast.withLock("k", token, { ttl: Infinity }), TypeError);
+  await assert.rejects(holdfast.withLock("k", token, { ttlMs: Infinity }), /ttlMs must be/);
   await assert.rejects(holdfast.withLock("k", () => (async function* () {})()), /loop over it inside/);
   delete process.env.HOLDFAST_AGENT;
   delete process.env.HOLDFAST_STORE;

@@ -66,7 +66,7 @@ test("a name in one store is not held in another", async (t) => {
 test("a killed agent is replaced, and its lease still excludes others", async (t) => {
   const [locks, folder] = [holdfast.connect(storeIn("killed")), process.cwd()];
   t.after(() => (process.chdir(folder), locks.close()));
-  const lease = await locks.acquire("k", { ttl: 600 });
+  const lease = await locks.acquire("k", { ttlMs: 600_000 });
   mkdirSync("other");
   process.chdir("other");
   process.kill(agents()[0], "SIGKILL");
@@ -80,7 +80,7 @@ test("a store in memory is not replaced while it has leases", async (t) => {
   const locks = holdfast.connect("memory:");
   t.after(locks.close);
   t.mock.method(process, "emitWarning", () => {});
-  const lease = await locks.acquire("k", { ttl: 600 });
+  const lease = await locks.acquire("k", { ttlMs: 600_000 });
   process.kill(agents()[0], "SIGKILL");
   await assert.rejects(locks.acquire("k"), /when its leases have ended/);
   await lease.release();
@@ -162,7 +162,7 @@ test("a program that may not start threads renews on its event loop", async () =
   const program = `require(${JSON.stringify(root)}).withLock("k", async (lease) => {
     const deadline = () => process.uptime() + lease.remaining();
     for (const first = deadline(); deadline() < first + 0.5; lease.check()) await new Promise((resolve) => setTimeout(resolve, 50));
-  }, { ttl: 4 });`;
+  }, { ttlMs: 4000 });`;
   const { stderr } = await node([permission, ...network, "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
   assert.match(stderr, /do not block the event loop/);
 });

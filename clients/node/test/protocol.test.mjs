@@ -95,7 +95,7 @@ test("a call that has to wait for a connection keeps its program alive", async (
 test("a call names the leases around it, and several names share one wait", async (t) => {
   const calls = [];
   await relay(t, ({ body, forward }) => (calls.push(...(body.requests ?? []).filter(({ op }) => op === "acquire")), forward()));
-  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], () => {}, { wait: 60 }));
+  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], () => {}, { waitMs: 60_000 }));
   const [outer, first, second] = ["outer", "first", "second"].map((name) => calls.findLast(({ body }) => body.name === name));
   assert.deepEqual([outer.within, first.within, second.within], [[], [outer.id], [outer.id, first.id]]);
   assert.ok(second.body.wait < 60);
@@ -138,10 +138,10 @@ test("each of the agent's warnings is shown once", async (t) => {
   assert.deepEqual(shown.mock.calls.map((call) => call.arguments[0]), ["other", "grant"]);
 });
 
-test("a lease that reaches maxHold says so", async () => {
+test("a lease that reaches maxHoldMs says so", async () => {
   let code;
   const work = ({ signal }) => once(signal, "abort").then(() => (code = signal.reason.code));
-  await assert.rejects(holdfast.withLock("limited", work, { maxHold: 4 }), { code: "max_hold" });
+  await assert.rejects(holdfast.withLock("limited", work, { maxHoldMs: 4000 }), { code: "max_hold" });
   assert.equal(code, "max_hold");
 });
 

@@ -20,7 +20,7 @@ test("leases outlast replies that take 5 s", async (t) => {
 test("a lease outlasts connections that never reply", async (t) => {
   let renewals = 0;
   await relay(t, (request) => (has(request, "renew") && ++renewals <= 6 ? never : request.forward()));
-  await holdfast.withLock("silent", work(20), { ttl: 15 });
+  await holdfast.withLock("silent", work(20), { ttlMs: 15_000 });
 });
 
 test("a reply after the deadline revives nothing", async (t) => {
@@ -38,7 +38,7 @@ test("a reply after the deadline revives nothing", async (t) => {
     await sleep(500);
     seen = [lease.signal.reason.code, lease.remaining()];
   };
-  await assert.rejects(holdfast.withLock("late", outlive, { ttl: 3 }), holdfast.LostError);
+  await assert.rejects(holdfast.withLock("late", outlive, { ttlMs: 3000 }), holdfast.LostError);
   assert.deepEqual(seen, ["expired", 0]);
 });
 

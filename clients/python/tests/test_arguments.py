@@ -87,6 +87,9 @@ class Arguments(unittest.TestCase):
             ("seconds", lambda: lock.acquire(wait=datetime.timedelta(1))),
             ("one string", lambda: holdfast.holders(["a", "b"])),
             ("one string", lambda: holdfast.leader(None)),
+            ("one string", lambda: holdfast.holders(42)),
+            ("one string", lambda: holdfast.leader(b"k")),
+            ("list of names", lambda: holdfast.lock({"name": "k"})),
             ("connect", lambda: holdfast.Client("redis://localhost")),
         ]:
             self.assertRaisesRegex(TypeError, remedy, call)
@@ -95,6 +98,7 @@ class Arguments(unittest.TestCase):
         self.stack.enter_context(mock.patch.object(Agent, "send", side_effect=AssertionError))
         for message, lock in [
             ("wait must be a number", holdfast.lock("k", wait=False)),
+            ("wait must be a number", holdfast.lock("k", wait=True)),
             ("wait is negative", holdfast.lock("k", wait=-1)),
             ("fair must be True or False", holdfast.lock("k", fair="no")),
             ("limit must be", holdfast.semaphore("k", "3")),
@@ -111,9 +115,7 @@ class Arguments(unittest.TestCase):
         for message, call in [
             ("no limit", holdfast.lock("k", max_hold=0)(int)),
             ("the default", holdfast.tick("k", "* * * * *", attempts=0)(int)),
-            ("its keys", lambda: holdfast.lock({"name": "k"})(int)()),
             ("not valid Unicode", lambda: holdfast.lock("k\udcff")(int)()),
-            ("type int", lambda: holdfast.holders(42)),
             ("never run", lambda: holdfast.on_event(hook)()),
         ]:
             with self.subTest(message), self.assertLogs("holdfast") as logs:

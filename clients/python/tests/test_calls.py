@@ -122,10 +122,9 @@ class Calls(unittest.TestCase):
         self.assertRaises(holdfast.UnavailableError, holdfast.lock(["a", "b"], wait=0).acquire)
         self.assertTrue(free("a"))
 
-    def test_wait_of_true_is_accepted_with_a_warning(self):
-        with self.assertLogs("holdfast") as logs, holdfast.lock("k", wait=True) as lease:
+    def test_event_of_a_lease_shows_its_state(self):
+        with holdfast.lock("k") as lease:
             self.assertIn("unset", repr(lease.ended))
-        self.assertIn("one second", logs.output[0])
 
     def test_decorator_takes_its_name_from_the_arguments(self):
         @holdfast.lock(lambda number: f"invoice:{number}")

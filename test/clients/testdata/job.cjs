@@ -6,7 +6,7 @@ const { setTimeout: sleep } = require("node:timers/promises");
 const holdfast = require(`${process.env.ROOT}/clients/node`);
 
 const [kind, machine, outage] = process.argv.slice(2);
-const options = { attempts: 2, wait: 90 };
+const options = { attempts: 2, waitMs: 90_000 };
 
 async function work(lease) {
   fs.appendFileSync("runs", `attempt ${lease.attempt}\n`);

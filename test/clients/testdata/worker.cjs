@@ -26,7 +26,7 @@ async function claim(lease, seconds) {
 async function main(mode, n) {
   for (let i = 0; mode === "add" && i < n; i++) await holdfast.withLock("k", add);
   for (; mode === "claim"; await sleep(50)) {
-    await holdfast.withLock("k", (lease) => claim(lease, n), { ttl: 3 }).catch((error) => {
+    await holdfast.withLock("k", (lease) => claim(lease, n), { ttlMs: 3000 }).catch((error) => {
       if (!(error instanceof holdfast.HoldfastError)) throw error;
     });
   }

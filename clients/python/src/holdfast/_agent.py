@@ -63,7 +63,7 @@ def _decode(text: bytes) -> object:
 
 
 def _answers(body: dict[str, Any], path: str, ids: Sequence[str]) -> bool:
-    """Report whether a reply can be the one for these leases. Of the single replies, only a grant names one."""
+    """Report whether a reply can be the one for these leases. Outside a batch, only a grant names one."""
     if path != _BATCH:
         return not ids or body.get("id", ids[0]) == ids[0]
     results = body.get("replies")

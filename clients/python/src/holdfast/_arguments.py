@@ -58,9 +58,6 @@ def check_spec(spec: Mapping[str, Any]) -> None:
     for key, value in spec.items():
         if value is None or key not in _TYPES:
             continue
-        if key == "wait" and value is True:
-            warn_once("wait=True means one second; give None for no limit")
-            continue
         types, description = _TYPES[key]
         if not isinstance(value, types) or isinstance(value, bool) != (types is bool):
             raise Error(f"{key} must be {description}, but has the type {type(value).__name__}", "invalid")
@@ -77,6 +74,8 @@ def sorted_names(name: object, several: bool) -> list[str]:
     if isinstance(name, str):
         _warn_of_surrogates("the name", name)
         return [name]
+    if isinstance(name, Mapping):
+        raise TypeError("the name is a mapping; pass a string or a list of names")
     if not isinstance(name, Collection) or not all(isinstance(each, str) for each in name):
         raise TypeError(NAME_NEEDED)
     if not several:
@@ -84,10 +83,6 @@ def sorted_names(name: object, several: bool) -> list[str]:
     if not name:
         raise Error("the list of names is empty", "invalid")
     names = sorted(set(name))
-    if isinstance(name, Mapping):
-        warn_once(
-            f"the name is a mapping, so its keys are locked, such as {names[0]!r}; pass a list of names"
-        )
     for each in names:
         _warn_of_surrogates("the name", each)
     return names
@@ -95,12 +90,9 @@ def sorted_names(name: object, several: bool) -> list[str]:
 
 def queried_name(name: object) -> bytes:
     """Return the one name that a query is about."""
-    if isinstance(name, str):
-        return name.encode()  # For a member of an enumeration, str would give its identifier.
-    if name is None or callable(name) or isinstance(name, Collection) and not isinstance(name, bytes):
+    if not isinstance(name, str):
         raise TypeError('the name must be one string, as in holdfast.holders("report")')
-    warn_once(f"the name has the type {type(name).__name__}, which no lock accepts; pass a string")
-    return name if isinstance(name, bytes) else str(name).encode()
+    return name.encode()  # For a member of an enumeration, str would give its identifier.
 
 
 def _warn_of_surrogates(what: str, text: str) -> None:

@@ -37,7 +37,7 @@ async function add(lease) {
 }
 
 while (added < Number(count)) {
-  await withLock(key, add, { ttl: pauses.length > 0 ? 2 : 30 }).catch((error) => {
+  await withLock(key, add, { ttlMs: pauses.length > 0 ? 2000 : 30_000 }).catch((error) => {
     if (!(error instanceof LostError)) throw error;
   });
 }

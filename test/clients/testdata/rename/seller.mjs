@@ -6,7 +6,7 @@ import { fenceBoth, takeItem, withBoth } from "./page.mjs";
 const [step, url] = [Number(process.argv[2]), process.env.DATA_URL];
 const input = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 // No renewal tells a paused seller that the test has expired its locks.
-const locks = { withLock: (name, work) => withLock(name, work, { ttl: 3600 }) };
+const locks = { withLock: (name, work) => withLock(name, work, { ttlMs: 3_600_000 }) };
 const db = await connect();
 
 function pause() {
