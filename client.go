@@ -51,9 +51,7 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	c.records = record.NewStore(c.engine, s)
 	info := c.info()
 	c.setUpDeadlocks(info)
-	if host, ok := s.(driver.Host); ok {
-		host.Attach(info, c.engine.Notify)
-	}
+	s.Attach(info, c.engine.Notify)
 	if c.waits != nil && opts.Agent.hasCalls() {
 		c.engine.GoUntilClose(func(ctx context.Context) { c.waits.RecordCalls(ctx, c.id[:8], c.agentCalls) })
 	}
@@ -166,12 +164,8 @@ func (c *Client) Ping(ctx context.Context) error {
 	if c.engine.Closing() {
 		return wrap(op, "", ErrClosed)
 	}
-	s, ok := c.store.(driver.Pinger)
-	if !ok {
-		return nil
-	}
 	start := time.Now()
-	if err := c.engine.RequestLimit().RetryAny(ctx, s.Ping); err != nil {
+	if err := c.engine.RequestLimit().RetryAny(ctx, c.store.Ping); err != nil {
 		return wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()

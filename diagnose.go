@@ -41,13 +41,10 @@ func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
 		return nil, wrap("diagnose", "", err)
 	}
 	op := "diagnose the " + c.profile.Name + " store"
-	findings := []Finding{{Check: "settings", Severity: Fine, Found: "the " + c.profile.Name + " store has no settings that could lose locks"}}
-	if doctor, ok := c.store.(driver.Doctor); ok {
-		var err error
-		start := time.Now()
-		if findings, err = doctor.Diagnose(ctx); err != nil {
-			return nil, wrapContext(ctx, op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
-		}
+	start := time.Now()
+	findings, err := c.store.Diagnose(ctx)
+	if err != nil {
+		return nil, wrapContext(ctx, op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	if !slices.ContainsFunc(findings, func(f Finding) bool { return f.Check == driver.ProbeCheck }) {
 		slowest, err := c.runProbe(ctx)

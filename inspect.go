@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -74,16 +73,10 @@ func (c *Client) inspectName(ctx context.Context, name string) ([]driver.Holding
 	return c.inspect(ctx, name)
 }
 
-var errNoInspector = fmt.Errorf("%w: this store cannot show who holds a lock", ErrRefused)
-
 // inspect returns the holds of the named lock, or of all locks if name is empty.
 func (c *Client) inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	inspector, ok := c.store.(driver.Inspector)
-	if !ok {
-		return nil, errNoInspector
-	}
 	return query(ctx, c, func(ctx context.Context) ([]driver.Holding, error) {
-		return inspector.Inspect(ctx, name)
+		return c.store.Inspect(ctx, name)
 	})
 }
 
@@ -217,12 +210,8 @@ func (c *Client) waiters(ctx context.Context, name string) ([]Waiter, error) {
 	if err := c.checkName(name); err != nil {
 		return nil, err
 	}
-	inspector, ok := c.store.(driver.QueueInspector)
-	if !ok {
-		return nil, fmt.Errorf("%w: this store cannot show who waits for a lock", ErrRefused)
-	}
 	tickets, err := query(ctx, c, func(ctx context.Context) ([]driver.Ticket, error) {
-		return inspector.Tickets(ctx, name)
+		return c.store.Tickets(ctx, name)
 	})
 	if err != nil {
 		return nil, err

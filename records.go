@@ -195,9 +195,6 @@ func (c *Client) holdOf(ctx context.Context, r record.Record, patience time.Dura
 	if r.Token == 0 {
 		return h, false, nil
 	}
-	if _, ok := c.store.(driver.Inspector); !ok {
-		return h, false, errNoInspector
-	}
 	holds, err := c.holdsOf(ctx, r.Name, patience)
 	for _, h := range holds {
 		if h.Token == r.Token {
@@ -215,14 +212,10 @@ func (c *Client) confirmHold(ctx context.Context, h *engine.Handle, patience tim
 	return slices.ContainsFunc(holds, func(x driver.Holding) bool { return x.Owner == own.Owner && !x.Unsure }), err
 }
 
-// holdsOf returns the holds of the named lock, or none if the store cannot be inspected.
+// holdsOf returns the holds of the named lock.
 func (c *Client) holdsOf(ctx context.Context, name string, patience time.Duration) ([]driver.Holding, error) {
-	inspector, ok := c.store.(driver.Inspector)
-	if !ok {
-		return nil, nil
-	}
 	return engine.Read(ctx, c.engine, patience, func(ctx context.Context) ([]driver.Holding, error) {
-		return inspector.Inspect(ctx, name)
+		return c.store.Inspect(ctx, name)
 	})
 }
 

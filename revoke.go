@@ -49,7 +49,7 @@ func (c *Client) Revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 }
 
 func (c *Client) revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
-	if err := c.checkBreaker(); err != nil {
+	if err := c.checkOpened(); err != nil {
 		return err
 	}
 	held, err := c.findHold(ctx, h)
@@ -66,7 +66,7 @@ func (c *Client) revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 // up each name once, and sends one request for each hold. It skips holds that have ended,
 // and stops at the first error. It returns the holders that it revoked, even with an error.
 func (c *Client) RevokeAll(ctx context.Context, holders []Holder, o *RevokeOptions) (revoked []Holder, err error) {
-	if err := c.checkBreaker(); err != nil {
+	if err := c.checkOpened(); err != nil {
 		return nil, wrap("revoke", "", err)
 	}
 	o = cmp.Or(o, new(RevokeOptions))
@@ -103,16 +103,6 @@ type holdID struct {
 
 func idOf(h driver.Holding) holdID { return holdID{ownerid.Fingerprint(h.Owner), h.Token} }
 
-func (c *Client) checkBreaker() error {
-	if err := c.checkOpened(); err != nil {
-		return err
-	}
-	if _, ok := c.store.(driver.Breaker); !ok {
-		return fmt.Errorf("%w: this store cannot revoke locks; stop the holder's process", ErrRefused)
-	}
-	return nil
-}
-
 // breakHold returns driver.ErrGone itself if h has ended.
 func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptions) error {
 	switch {
@@ -123,7 +113,7 @@ func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptio
 	}
 	var unconfirmed error
 	err := c.engine.RequestLimit().Retry(ctx, func(ctx context.Context) error {
-		err := c.store.(driver.Breaker).Break(ctx, h.Name, h.Owner, h.Token, o.Now)
+		err := c.store.Break(ctx, h.Name, h.Owner, h.Token, o.Now)
 		if errors.Is(err, driver.ErrUnknown) {
 			unconfirmed = err
 		}

@@ -125,11 +125,14 @@ func TestRevokeOnAFaultyNetwork(t *testing.T) {
 	})
 }
 
-// A plainStore can list its holds, and has no other optional method.
-type plainStore struct {
-	driver.Store
-	driver.Inspector
+// A plainStore has only mutexes, and refuses to list its waiters or to revoke.
+type plainStore struct{ driver.Store }
+
+func (plainStore) Tickets(context.Context, string) ([]driver.Ticket, error) {
+	return nil, driver.ErrRefused
 }
+
+func (plainStore) Break(context.Context, string, string, int64, bool) error { return driver.ErrRefused }
 
 func (s plainStore) Profile() driver.Profile {
 	p := s.Store.Profile()
@@ -141,7 +144,7 @@ func TestStoreWithoutQueueOrRevocation(t *testing.T) {
 	inBubble(t, func(e *env) {
 		lease := e.hold("payroll", "")
 		e.queue("payroll", "")
-		e.startOn(e.open(plainStore{e.network, e.network}, ""), console.Options{AllowRevoke: true})
+		e.startOn(e.open(plainStore{e.network}, ""), console.Options{AllowRevoke: true})
 		e.get("/lock?name=payroll").status(200).shows("This store does not show who waits").omits("could not")
 		e.get("/api/v1/lock?name=payroll").status(200).shows(`"failures":[]`).omits(`"queue"`)
 		e.post("/revoke", revokeForm(lease)).status(409).shows("This store does not allow revocation")

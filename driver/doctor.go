@@ -1,24 +1,10 @@
 package driver
 
-import (
-	"context"
-	"fmt"
-)
+import "fmt"
 
-// Doctor is a Store that can detect conditions under which it would lose or refuse
-// locks. The engine adds one finding of its own: whether a lock can currently be
-// acquired, renewed and released.
-type Doctor interface {
-	// Diagnose checks the store without changing its locks or settings. It returns a
-	// finding for every check, including checks that passed or could not run. A composite
-	// store returns the findings of its nodes with Node set, and reports an unresponsive
-	// node as a finding. An error means that the store as a whole did not reply; the errors
-	// are those of Try.
-	Diagnose(ctx context.Context) ([]Finding, error)
-}
-
-// ProbeCheck is the name of the engine's finding. A store in which the test lock must not
-// be acquired returns a finding of this name, and the engine then adds none.
+// ProbeCheck is the name of the engine's finding, which tells whether a lock can be acquired,
+// renewed and released. A store in which the test lock must not be acquired returns a finding
+// of this name, and the engine then adds none.
 const ProbeCheck = "probe"
 
 // Finding is the result of one check. Found, Risk and Remedy are shown to users, so

@@ -69,7 +69,7 @@
 // because its client may have failed. A request without Queue leaves no ticket and is not
 // granted ahead of an existing one. A client may have many tickets for one lock.
 //
-// Other libraries and older clients may take no tickets. A store may give them turns
+// Other libraries may take no tickets. A store may give them turns
 // between tickets. If it cannot keep a ticket, it returns Busy without a Position, or
 // ErrRefused if the request is for a Mutex and sets Fair. For other kinds it may do either.
 //
@@ -160,8 +160,13 @@ import (
 	"time"
 )
 
-// Store is one client's connection to a lock store.
+// Store is one client's connection to a lock store. The package's other interfaces are optional,
+// and mark the ways in which stores differ.
 type Store interface {
+	// Attach is called once, before any request. The store may call notify from any
+	// goroutine until Close returns, but not while it holds one of its mutexes.
+	Attach(info ClientInfo, notify func(Event))
+
 	// Try makes one attempt to acquire the lock. It never waits for a holder, and returns
 	// at the latest when ctx is done. The engine sets the deadline of ctx to r.NotAfter,
 	// and may cancel it earlier if the store is a Leaver. An attempt may take several
@@ -208,8 +213,16 @@ type Store interface {
 	// an operator revoked the hold, and otherwise as for Try.
 	//
 	// Calls may run concurrently, but the engine passes a hold to only one call at a
-	// time, unless the store is an Overlapper.
+	// time, unless PatientRenewals allows more.
 	Renew(ctx context.Context, hs []Hold, done func(i int, v Validity, err error))
+
+	// PatientRenewals returns how many calls of Renew may wait for their replies until the
+	// lease's deadline, and still leave connections for others. The result never changes.
+	//
+	// While such a reply is overdue, the engine makes further calls for the same holds with the
+	// usual timeout. They must not wait for the first, which may be on a dead connection, or make
+	// it fail. A store that cannot promise that returns 0.
+	PatientRenewals() int
 
 	// Release ends h if its owner still holds the lock, or removes the owner from the
 	// queue. A revoked hold is also ended and is reported as Freed. h may be built from
@@ -223,6 +236,40 @@ type Store interface {
 	// have one, returns ErrUnknown. A nil error with Freed false means that the owner had
 	// nothing to release.
 	Release(ctx context.Context, h Hold) (Released, error)
+
+	// Break revokes the hold on name, but only if it still has the given owner and
+	// token. Renewals then fail with ErrRevoked, and the lock stays unavailable until
+	// the hold is released or expires. If now is true, Break frees the lock immediately,
+	// and renewals fail with ErrGone or ErrRevoked.
+	//
+	// Break returns ErrGone if there is no such hold. For a hold that is already
+	// revoked, it may return nil or ErrGone. It does not check Holding.Unrecognized; its
+	// caller does.
+	Break(ctx context.Context, name, owner string, token int64, now bool) error
+
+	// Inspect returns the unexpired holds of the named lock, sorted by token. If name is
+	// empty, it returns those of all locks, sorted by name. That list may omit very recent
+	// holds, and holds of clients that are not in the client registry.
+	Inspect(ctx context.Context, name string) ([]Holding, error)
+
+	// Tickets returns the first MaxTickets unexpired tickets of the named lock, in order of
+	// arrival. It omits the tickets that Inspect reports as holds, and writes nothing.
+	// The owners that are known to wait without a ticket follow, within the same limit.
+	// A store without a queue may return ErrRefused.
+	Tickets(ctx context.Context, name string) ([]Ticket, error)
+
+	// Ping returns nil if the store replies and is able to grant locks. It uses no lock.
+	// Its context may have no deadline. The errors are those of Try.
+	Ping(ctx context.Context) error
+
+	// Diagnose looks for conditions under which the store would lose or refuse locks, and
+	// changes no lock or setting. It returns a finding for every check, including checks that
+	// passed or could not run. The engine adds one of its own; see ProbeCheck.
+	//
+	// A composite store returns the findings of its nodes with Node set, and reports an
+	// unresponsive node as a finding. An error means that the store as a whole did not reply;
+	// the errors are those of Try. The context may have no deadline.
+	Diagnose(ctx context.Context) ([]Finding, error)
 
 	// Profile returns the store's capabilities and weaknesses. The result never changes.
 	Profile() Profile

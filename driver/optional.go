@@ -6,63 +6,6 @@ import (
 	"time"
 )
 
-// Holding describes one hold, as reported by Inspect.
-type Holding struct {
-	Name    string
-	Key     string // the full key under which other programs find the lock; empty if there is none
-	Kind    Kind
-	Owner   string
-	Client  ClientInfo // zero if the owner is not in the client registry
-	Token   int64
-	Since   time.Time     // time of the grant, on the inspecting machine's clock; zero if unknown
-	Left    time.Duration // remaining time; -1 if the hold has no TTL
-	Session bool          // the hold ends with its client's session; Left is then -1
-	Resting bool
-	Revoked bool
-	Foreign bool   // held through another library, which has no token and is never notified
-	Waiters int    // the number of waiting owners, with or without tickets; -1 if unknown
-	Votes   string // quorum only: comma-separated nodes that have the hold
-	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
-
-	Detached bool // the hold belongs to no client; Client may describe the one that detached it
-
-	// Unrecognized means that a Foreign hold has the format of no known library. It blocks the
-	// lock, but may be other data, which Break would destroy.
-	Unrecognized bool
-
-	// For Kind Permit only. Capacity is 0 if it is unknown, as with another library's hold.
-	Permits, Capacity int
-}
-
-// Inspector is a Store that can list its holds.
-type Inspector interface {
-	// Inspect returns the unexpired holds of the named lock, sorted by token. If name is
-	// empty, it returns those of all locks, sorted by name. That list may omit very recent
-	// holds, and holds of clients that are not in the client registry.
-	Inspect(ctx context.Context, name string) ([]Holding, error)
-}
-
-// Ticket describes one place in a lock's queue.
-type Ticket struct {
-	Kind    Kind
-	Owner   string
-	Client  ClientInfo // zero if the store does not know the owner's client
-	Since   time.Time  // time of arrival, on the inspecting machine's clock; zero if unknown
-	Foreign bool       // taken through another library
-	Permits int        // for Kind Permit only
-}
-
-// MaxTickets is the largest number of tickets that QueueInspector.Tickets returns.
-const MaxTickets = 1000
-
-// QueueInspector is a Store that can list a lock's queue.
-type QueueInspector interface {
-	// Tickets returns the first MaxTickets unexpired tickets of the named lock, in order of
-	// arrival. It omits the tickets that Inspect reports as holds, and writes nothing.
-	// The owners that are known to wait without a ticket follow, within the same limit.
-	Tickets(ctx context.Context, name string) ([]Ticket, error)
-}
-
 // WaitTracker is a Store that is told for how long an owner without Request.Fair waits. Such an
 // owner may have no ticket or lose it, and should still appear in Inspect and Tickets.
 type WaitTracker interface {
@@ -71,7 +14,7 @@ type WaitTracker interface {
 	BeginWait(name, owner string) (end func())
 }
 
-// Lister is an Inspector whose list of all holds takes several requests, and can
+// Lister is a Store whose list of all holds takes several requests, and can
 // therefore be incomplete.
 type Lister interface {
 	// List is like Inspect with an empty name, but reports what it had to leave out. The
@@ -85,66 +28,6 @@ type Listing struct {
 	Holdings []Holding // sorted by name
 	Omitted  int       // number of holds whose names their clients did not register
 	Failures []error   // one for each server whose locks could not be read; it names the server
-}
-
-// Breaker is a Store whose holds an operator can revoke.
-type Breaker interface {
-	// Break revokes the hold on name, but only if it still has the given owner and
-	// token. Renewals then fail with ErrRevoked, and the lock stays unavailable until
-	// the hold is released or expires. If now is true, Break frees the lock immediately,
-	// and renewals fail with ErrGone or ErrRevoked.
-	//
-	// Break returns ErrGone if there is no such hold. For a hold that is already
-	// revoked, it may return nil or ErrGone. It does not check Holding.Unrecognized; its
-	// caller does.
-	Break(ctx context.Context, name, owner string, token int64, now bool) error
-}
-
-// ClientInfo identifies a client to operators.
-type ClientInfo struct {
-	ID      string // the UUID that prefixes the client's owner IDs
-	Host    string
-	PID     int
-	Program string
-	Label   string
-	Started time.Time
-
-	// Proxy means that the client locks for the process PID, which may outlive it. The store must
-	// not free the client's holds early because the client's own process has died.
-	Proxy bool
-}
-
-// Event is an asynchronous notification from a store to the engine.
-type Event struct {
-	Kind  EventKind
-	Name  string // Lost and Revoked only
-	Owner string // Lost and Revoked only
-	Err   error
-}
-
-// EventKind is the type of an Event.
-type EventKind uint8
-
-// Event kinds.
-const (
-	Lost             EventKind = iota + 1 // a hold no longer exists
-	Revoked                               // an operator revoked a hold
-	SubscriptionUp                        // notifications work again
-	SubscriptionDown                      // notifications failed; waiters fall back to polling
-)
-
-// Host is a Store that keeps a client registry or sends events.
-type Host interface {
-	// Attach is called once, before any other method. The store may call notify from any
-	// goroutine until Close returns, but not while it holds one of its mutexes.
-	Attach(info ClientInfo, notify func(Event))
-}
-
-// Pinger is a Store that can check its availability without using a lock.
-type Pinger interface {
-	// Ping returns nil if the store replies and is able to grant locks. The errors are
-	// those of Try.
-	Ping(ctx context.Context) error
 }
 
 // Inheritor is a Store that frees a client's holds when its process dies, and that
@@ -198,17 +81,6 @@ type Sharder interface {
 
 	// Shard returns a number below Shards. The names of one shard are on the same server.
 	Shard(name string) int
-}
-
-// Overlapper is a Store that can have a hold in several calls of Renew at once.
-//
-// The engine then waits for a renewal's reply until the lease's deadline, and gives that call a
-// context that lasts as long. While the reply is overdue, it makes further calls with the usual
-// timeout. They must not wait for the first, which may be on a dead connection, or make it fail.
-type Overlapper interface {
-	// PatientRenewals returns how many calls may wait for that long at once, and still leave
-	// connections for others. With 0, no calls overlap. The result never changes.
-	PatientRenewals() int
 }
 
 // Pacer is a Store whose concurrent requests wait for each other, as they do on one ordered

@@ -31,7 +31,6 @@ const (
 	TokensRestart     Weakness = "tokens start again when their counter is lost"
 	ForeignHasNoToken Weakness = "foreign holders take no token"
 	SessionTTL        Weakness = "the session, not the request, sets the TTL"
-	NoBreak           Weakness = "an operator cannot take a hold away"
 )
 
 // Profile describes a store.

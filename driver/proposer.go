@@ -92,6 +92,10 @@ type Proposer interface {
 	// least floor. It does not check that the end time has passed. It has no effect if
 	// run is not the node's current run or the node is already voting.
 	Admit(ctx context.Context, run string, floor int64) error
+
+	// Withdraw ends the lock's Claim if it has the given rank and an owner of the given client ID.
+	// A duplicate or late request has no effect, because the client's later waits have higher ranks.
+	Withdraw(ctx context.Context, name, client string, rank int64) error
 }
 
 // Proposal is a request for one node's vote.
@@ -103,7 +107,7 @@ type Proposal struct {
 }
 
 // A Claim asks a node to reserve a lock briefly for a waiter that keeps losing the race for it.
-// A node that is no ClaimKeeper ignores claims, and distant clients can then starve.
+// Distant clients could otherwise starve.
 //
 // A node records the claim if it refuses the proposal because the lock is held, has granted a
 // token above Rank, and has no claim of a lower Rank. The claim outlasts the current TTL of that
@@ -113,13 +117,6 @@ type Proposal struct {
 type Claim struct {
 	Rank   int64 // the lock's latest token when the wait began, which orders waiters without a clock
 	Window time.Duration
-}
-
-// ClaimKeeper is a Proposer that obeys Proposal.Claim.
-type ClaimKeeper interface {
-	// Withdraw ends the lock's claim if it has the given rank and an owner of the given client ID.
-	// A duplicate or late request has no effect, because the client's later waits have higher ranks.
-	Withdraw(ctx context.Context, name, client string, rank int64) error
 }
 
 // Standing is the status of a quorum node.

@@ -81,12 +81,9 @@ type ValueStore interface {
 
 	// Values returns all values, sorted by name. It may omit very recent ones.
 	Values(ctx context.Context) ([]Value, error)
-}
 
-// TimeSource is a ValueStore whose servers tell their time. The client refuses to record a tick of a
-// schedule that is far ahead of it.
-type TimeSource interface {
 	// Now returns a time that the wall clock of the server with the name's value showed during
-	// the call. It returns the zero time if it cannot tell. The errors are those of Try.
+	// the call, or the zero time if it cannot tell. The client refuses to record a tick of a
+	// schedule that is far ahead of it. The errors are those of Try.
 	Now(ctx context.Context, name string) (time.Time, error)
 }

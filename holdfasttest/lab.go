@@ -120,7 +120,7 @@ func (l *Lab) Lose(name string) bool {
 func (l *Lab) Revoke(name string) bool {
 	revoked := false
 	for _, h := range l.holdings(name) {
-		err := l.operator.(driver.Breaker).Break(context.Background(), h.Name, h.Owner, h.Token, false)
+		err := l.operator.Break(context.Background(), h.Name, h.Owner, h.Token, false)
 		revoked = revoked || err == nil
 	}
 	return revoked
@@ -128,7 +128,7 @@ func (l *Lab) Revoke(name string) bool {
 
 // holdings returns the unreleased holds of name.
 func (l *Lab) holdings(name string) []driver.Holding {
-	all, err := l.operator.(driver.Inspector).Inspect(context.Background(), name)
+	all, err := l.operator.Inspect(context.Background(), name)
 	if err != nil {
 		return nil // the Lab is closed
 	}

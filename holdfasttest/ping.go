@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// pinger sends Ping through the simulated network, so that a health check sees faults.
+// pinger gives Ping the time limit that a real store has.
 type pinger struct {
 	*drivertest.Faulty
 	timeout time.Duration
@@ -23,11 +23,8 @@ func newPinger(net *drivertest.Faulty, o *holdfast.Options) pinger {
 	return pinger{net, o.Timeout}
 }
 
-// Ping implements driver.Pinger. A memory store that replies can always grant locks.
+// Ping implements driver.Store.
 func (p pinger) Ping(ctx context.Context) error {
 	limit := lockerr.Limit{Duration: p.timeout, Setting: lockerr.LocalRequestSetting}
-	return lockerr.ForRead(limit.Do(ctx, func(ctx context.Context) error {
-		_, err := p.Inspect(ctx, "ping")
-		return err
-	}))
+	return lockerr.ForRead(limit.Do(ctx, p.Faulty.Ping))
 }

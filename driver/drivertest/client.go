@@ -49,9 +49,7 @@ func (e *env) newClient() *client {
 	e.Helper()
 	c := &client{Store: e.open(), e: e}
 	c.info = driver.ClientInfo{ID: randomUUID(), Host: "host", PID: 1, Program: "drivertest", Started: time.Now()}
-	if h, ok := c.Store.(driver.Host); ok {
-		h.Attach(c.info, func(driver.Event) {})
-	}
+	c.Attach(c.info, func(driver.Event) {})
 	e.Cleanup(c.close)
 	return c
 }

@@ -45,7 +45,7 @@ func TestBlockIdentifiedByFirstToken(t *testing.T) {
 			s.alterGrant(func(_ driver.Request, g *driver.Grant) { g.Hold.Token = g.First })
 			s.profile = func() driver.Profile {
 				p := s.fullStore.Profile()
-				p.Fair, p.Kinds, p.Weak = false, nil, append(p.Weak, driver.NoBreak)
+				p.Fair, p.Kinds = false, nil
 				return p
 			}
 			return struct{ driver.Store }{s}

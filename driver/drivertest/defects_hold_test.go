@@ -34,13 +34,6 @@ var holdDefects = map[string]defect{
 			return p
 		}
 	}},
-	"declares NoBreak but implements Break": {"profile/break", func(s *hookedStore) {
-		s.profile = func() driver.Profile {
-			p := s.fullStore.Profile()
-			p.Weak = append(p.Weak, driver.NoBreak)
-			return p
-		}
-	}},
 
 	"folds names to lower case": {"names/distinct", func(s *hookedStore) { s.alterName(strings.ToLower) }},
 	"trims names":               {"names/distinct", func(s *hookedStore) { s.alterName(strings.TrimSpace) }},

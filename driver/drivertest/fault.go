@@ -18,6 +18,7 @@ const (
 	Release Method = "Release"
 	Break   Method = "Break"
 	Inspect Method = "Inspect"
+	Ping    Method = "Ping"
 
 	Downgrade Method = "Downgrade"
 	Tickets   Method = "Tickets"
@@ -28,9 +29,7 @@ const (
 	Put       Method = "Put"
 	WaitValue Method = "WaitValue"
 	Values    Method = "Values"
-
-	// The method of [driver.TimeSource].
-	Now Method = "Now"
+	Now       Method = "Now"
 
 	// Methods of [driver.Latcher].
 	UpdateLatch Method = "UpdateLatch"
@@ -43,9 +42,7 @@ const (
 	Standing   Method = "Standing"
 	Quarantine Method = "Quarantine"
 	Admit      Method = "Admit"
-
-	// The method of [driver.ClaimKeeper].
-	Withdraw Method = "Withdraw"
+	Withdraw   Method = "Withdraw"
 )
 
 // A Call records one call of a store method. Renew records one Call per hold,

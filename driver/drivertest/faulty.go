@@ -80,14 +80,12 @@ func (f *Faulty) Tell(e driver.Event) {
 	}
 }
 
-// Attach implements [driver.Host], even if the wrapped store does not.
+// Attach implements [driver.Store].
 func (f *Faulty) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	f.mu.Lock()
 	f.notify = notify
 	f.mu.Unlock()
-	if h, ok := f.inner.(driver.Host); ok {
-		h.Attach(info, f.Tell)
-	}
+	f.inner.Attach(info, f.Tell)
 }
 
 // Leave implements [driver.Leaver]. It does nothing, because calls already
@@ -137,30 +135,46 @@ func (f *Faulty) Downgrade(ctx context.Context, h driver.Hold) error {
 	return err
 }
 
-// Break implements [driver.Breaker].
+// Break implements [driver.Store].
 func (f *Faulty) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	c := Call{Method: Break, Name: name, Owner: owner}
-	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Breaker) (struct{}, error) {
+	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Store) (struct{}, error) {
 		return struct{}{}, s.Break(ctx, name, owner, token, now)
 	})
 	return err
 }
 
-// Inspect implements [driver.Inspector].
+// Inspect implements [driver.Store].
 func (f *Faulty) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	return forward(ctx, f, Call{Method: Inspect, Name: name}, func(ctx context.Context, s driver.Inspector) ([]driver.Holding, error) {
+	return forward(ctx, f, Call{Method: Inspect, Name: name}, func(ctx context.Context, s driver.Store) ([]driver.Holding, error) {
 		return s.Inspect(ctx, name)
 	})
 }
 
-// Tickets implements [driver.QueueInspector].
+// Tickets implements [driver.Store].
 func (f *Faulty) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
-	return forward(ctx, f, Call{Method: Tickets, Name: name}, func(ctx context.Context, s driver.QueueInspector) ([]driver.Ticket, error) {
+	return forward(ctx, f, Call{Method: Tickets, Name: name}, func(ctx context.Context, s driver.Store) ([]driver.Ticket, error) {
 		return s.Tickets(ctx, name)
 	})
 }
 
-// forward sends a request that needs the optional interface S to the wrapped store.
+// Ping implements [driver.Store].
+func (f *Faulty) Ping(ctx context.Context) error {
+	_, err := forward(ctx, f, Call{Method: Ping}, func(ctx context.Context, s driver.Store) (struct{}, error) {
+		return struct{}{}, s.Ping(ctx)
+	})
+	return err
+}
+
+// Diagnose implements [driver.Store]. Faults do not affect it, so the engine's test lock shows them.
+func (f *Faulty) Diagnose(ctx context.Context) ([]driver.Finding, error) {
+	return f.inner.Diagnose(ctx)
+}
+
+// PatientRenewals implements [driver.Store].
+func (f *Faulty) PatientRenewals() int { return f.inner.PatientRenewals() }
+
+// forward sends a request that needs the interface S to the wrapped store.
 func forward[S, R any](ctx context.Context, f *Faulty, c Call, call func(context.Context, S) (R, error)) (R, error) {
 	c.N = f.nextSeq()
 	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) (reply R, err error) {

@@ -59,13 +59,10 @@ func (f *Faulty) Admit(ctx context.Context, run string, floor int64) error {
 	})
 }
 
-// Withdraw implements [driver.ClaimKeeper].
+// Withdraw implements [driver.Proposer].
 func (f *Faulty) Withdraw(ctx context.Context, name, client string, rank int64) error {
 	return f.callProposer(ctx, Withdraw, func(ctx context.Context, node driver.Proposer) error {
-		if keeper, ok := node.(driver.ClaimKeeper); ok {
-			return keeper.Withdraw(ctx, name, client, rank)
-		}
-		return nil
+		return node.Withdraw(ctx, name, client, rank)
 	})
 }
 

@@ -41,7 +41,7 @@ func timeoutContext(t *testing.T, d time.Duration) context.Context {
 
 func holder(t *testing.T, s driver.Store) string {
 	t.Helper()
-	hs, err := s.(driver.Inspector).Inspect(t.Context(), "n")
+	hs, err := s.Inspect(t.Context(), "n")
 	if err != nil {
 		t.Fatalf("Inspect: %v", err)
 	}
@@ -178,7 +178,7 @@ func TestFaultyPartition(t *testing.T) {
 			t.Fatalf("Try: %v", err)
 		}
 		f.Partition(nil)
-		if err := direct.(driver.Breaker).Break(t.Context(), "n", "a", g.Hold.Token, false); err != nil {
+		if err := direct.Break(t.Context(), "n", "a", g.Hold.Token, false); err != nil {
 			t.Fatalf("Break: %v", err)
 		}
 		if len(observed) > 0 {

@@ -36,14 +36,11 @@ func (f *Faulty) WaitValue(ctx context.Context, name string, version int64) erro
 	})
 }
 
-// Now implements [driver.TimeSource]. It returns the zero time if the wrapped store does not.
+// Now implements [driver.ValueStore].
 func (f *Faulty) Now(ctx context.Context, name string) (time.Time, error) {
-	s, ok := f.inner.(driver.TimeSource)
-	if !ok {
-		return time.Time{}, nil
-	}
-	c := Call{N: f.nextSeq(), Method: Now, Name: name}
-	return roundTrip(ctx, f, f.record(c), func(ctx context.Context) (time.Time, error) { return s.Now(ctx, name) })
+	return forward(ctx, f, Call{Method: Now, Name: name}, func(ctx context.Context, s driver.ValueStore) (time.Time, error) {
+		return s.Now(ctx, name)
+	})
 }
 
 // UpdateLatch implements [driver.Latcher].

@@ -12,16 +12,10 @@ import (
 // fullStore lists the interfaces that the memory store implements.
 type fullStore interface {
 	driver.Store
-	driver.Inspector
-	driver.Breaker
-	driver.Host
 	driver.Proposer
-	driver.Doctor
 	driver.Watcher
 	driver.Downgrader
-	driver.QueueInspector
 	driver.ValueStore
-	driver.TimeSource
 	driver.Transferer
 }
 

@@ -13,10 +13,7 @@ import (
 const deletionDelay = 300 * time.Millisecond
 
 // A lazyStore keeps a hold for deletionDelay after its TTL.
-type lazyStore struct {
-	driver.Store
-	driver.Inspector
-}
+type lazyStore struct{ driver.Store }
 
 func (s lazyStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	r.TTL += deletionDelay
@@ -27,8 +24,7 @@ func TestFencingAllowsLazyExpiry(t *testing.T) {
 	place := func(testing.TB) func() driver.Store {
 		server := memstore.NewServer()
 		return func() driver.Store {
-			s := server.Store()
-			return lazyStore{s, s.(driver.Inspector)}
+			return lazyStore{server.Store()}
 		}
 	}
 	i := slices.IndexFunc(fencing.rules, func(r rule) bool { return r.name == "expiry" })

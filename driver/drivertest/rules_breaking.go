@@ -23,7 +23,7 @@ var breaking = promise{"breaking", []rule{
 func (e *env) mustBreak(c *client, g *grant, now bool) {
 	e.Helper()
 	h := g.Hold
-	if err := c.Store.(driver.Breaker).Break(e.ctx, h.Name, h.Owner, h.Token, now); err != nil {
+	if err := c.Store.Break(e.ctx, h.Name, h.Owner, h.Token, now); err != nil {
 		e.fatalf("Break of a live hold failed: %v", err)
 	}
 }
@@ -32,7 +32,7 @@ func (e *env) mustBreak(c *client, g *grant, now bool) {
 func (e *env) checkBreakGone(c *client, name, owner string, token int64) {
 	e.Helper()
 	for _, now := range []bool{false, true} {
-		err := c.Store.(driver.Breaker).Break(e.ctx, name, owner, token, now)
+		err := c.Store.Break(e.ctx, name, owner, token, now)
 		if !errors.Is(err, driver.ErrGone) {
 			e.errorf("Break without a matching hold returned %v, want %v", err, driver.ErrGone)
 		}

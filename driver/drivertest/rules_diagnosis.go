@@ -14,15 +14,10 @@ var diagnosis = promise{"diagnosis", []rule{
 	{"idle", "Diagnose does not change any lock", diagnoseReadOnly},
 }}
 
-// diagnose returns the store's findings. It skips the case if the store is not a
-// driver.Doctor.
+// diagnose returns the store's findings.
 func (c *client) diagnose() []driver.Finding {
 	c.e.Helper()
-	d, ok := c.Store.(driver.Doctor)
-	if !ok {
-		c.e.Skipf("not applicable: %T does not implement driver.Doctor", c.Store)
-	}
-	found, err := d.Diagnose(c.e.ctx)
+	found, err := c.Diagnose(c.e.ctx)
 	if err != nil {
 		c.e.fatalf("Diagnose failed: %v", err)
 	}

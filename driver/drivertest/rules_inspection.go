@@ -19,15 +19,10 @@ var inspection = promise{"inspection", []rule{
 	{"waiters", "Inspect reports the number of waiters, or -1 if it is unknown", inspectWaiters},
 }}
 
-// inspect returns the holds of name. It skips the case if the store is not a
-// driver.Inspector.
+// inspect returns the holds of name.
 func (c *client) inspect(name string) []driver.Holding {
 	c.e.Helper()
-	i, ok := c.Store.(driver.Inspector)
-	if !ok {
-		c.e.Skipf("not applicable: %T does not implement driver.Inspector", c.Store)
-	}
-	hs, err := i.Inspect(c.e.ctx, name)
+	hs, err := c.Inspect(c.e.ctx, name)
 	if err != nil {
 		c.e.fatalf("Inspect(%q) failed: %v", name, err)
 	}

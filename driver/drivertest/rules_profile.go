@@ -10,7 +10,6 @@ var profile = promise{"profile", []rule{
 	{"complete", "the profile has valid values for all fields that the engine needs", profileComplete},
 	{"constant", "all clients of a backend have the same profile, and it never changes", profileConstant},
 	{"weaknesses", "Profile.Weak lists only weaknesses defined in package driver, each at most once", profileWeaknesses},
-	{"break", "a store either implements driver.Breaker or declares NoBreak", profileBreak},
 	{"kinds", "a store lists both kinds of a read-write lock or neither, and has a queue if it lists any kind", profileKinds},
 }}
 
@@ -60,12 +59,5 @@ func profileKinds(e *env) {
 	p := e.profile
 	if p.Supports(driver.Read) != p.Supports(driver.Write) || len(p.Kinds) > 0 && !p.Queue && !p.Fair {
 		e.errorf("Kinds: %v, Queue: %v, Fair: %v", p.Kinds, p.Queue, p.Fair)
-	}
-}
-
-func profileBreak(e *env) {
-	_, isBreaker := e.first.Store.(driver.Breaker)
-	if isBreaker == e.profile.Has(driver.NoBreak) {
-		e.errorf("implements Breaker: %v, declares NoBreak: %v", isBreaker, !isBreaker)
 	}
 }

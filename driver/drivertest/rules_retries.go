@@ -86,7 +86,7 @@ func (a *actor) sendRelease(rest time.Duration) bool {
 
 func (sc *scenario) sendBreak(now bool) bool {
 	h := sc.a.g.Hold
-	err := sc.b.Store.(driver.Breaker).Break(sc.e.ctx, h.Name, h.Owner, h.Token, now)
+	err := sc.b.Store.Break(sc.e.ctx, h.Name, h.Owner, h.Token, now)
 	return err == nil
 }
 

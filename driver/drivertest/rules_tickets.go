@@ -12,15 +12,10 @@ var tickets = promise{"tickets", []rule{
 	{"expiry", "Tickets omits expired tickets", ticketsExpiry},
 }}
 
-// tickets returns the queue of name. It skips the case if the store is not a
-// driver.QueueInspector.
+// tickets returns the queue of name.
 func (c *client) tickets(name string) []driver.Ticket {
 	c.e.Helper()
-	i, ok := c.Store.(driver.QueueInspector)
-	if !ok {
-		c.e.Skipf("not applicable: %T does not implement driver.QueueInspector", c.Store)
-	}
-	ts, err := i.Tickets(c.e.ctx, name)
+	ts, err := c.Tickets(c.e.ctx, name)
 	if err != nil {
 		c.e.fatalf("Tickets(%q) failed: %v", name, err)
 	}

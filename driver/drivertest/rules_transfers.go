@@ -102,17 +102,15 @@ func transferDetached(e *env) {
 	if b := e.first.mustBeHeldBy(name, g.Hold.Owner); !e.expiresAt(b, renewed.add(e.longTTL)) {
 		e.errorf("the renewed hold expires %s", formatOffset(b.expiry(), renewed.add(e.longTTL)))
 	}
-	if _, ok := e.first.Store.(driver.Inspector); ok {
-		if h := e.first.inspectOne(name); !h.Detached || h.Foreign || h.Token != g.Hold.Token {
-			e.errorf("Inspect returned %+v for the detached hold %+v", h, g.Hold)
-		}
-		e.checkEventually(func() error {
-			if all := e.first.inspect(""); len(all) != 1 || all[0].Name != name || !all[0].Detached {
-				return fmt.Errorf("the list of all holds is %+v, want the detached one", all)
-			}
-			return nil
-		})
+	if h := e.first.inspectOne(name); !h.Detached || h.Foreign || h.Token != g.Hold.Token {
+		e.errorf("Inspect returned %+v for the detached hold %+v", h, g.Hold)
 	}
+	e.checkEventually(func() error {
+		if all := e.first.inspect(""); len(all) != 1 || all[0].Name != name || !all[0].Detached {
+			return fmt.Errorf("the list of all holds is %+v, want the detached one", all)
+		}
+		return nil
+	})
 	e.first.mustRelease(g.Hold)
 	next := e.first.mustAcquire(name, e.longTTL)
 	if e.first.release(g.Hold).Freed {

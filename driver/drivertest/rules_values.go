@@ -163,11 +163,7 @@ func valuesAge(e *env) {
 }
 
 func valuesClock(e *env) {
-	s, ok := e.first.values().(driver.TimeSource)
-	if !ok {
-		e.Skip("not applicable: the store is no TimeSource")
-	}
-	name := e.newName()
+	s, name := e.first.values(), e.newName()
 	now := func() time.Time {
 		t, err := s.Now(e.ctx, name)
 		if err != nil || !t.IsZero() && time.Since(t).Abs() > 10*time.Minute {
@@ -192,10 +188,8 @@ func valuesAndHolds(e *env) {
 	e.first.mustRenew(g.Hold, e.longTTL)
 	e.first.mustRelease(g.Hold)
 	e.first.checkValue(second)
-	if s, ok := e.first.Store.(driver.Inspector); ok {
-		if hs, err := s.Inspect(e.ctx, name); len(hs) > 0 || err != nil {
-			e.errorf("Inspect returned %+v, %v for a name that has only a value", hs, err)
-		}
+	if hs, err := e.first.Inspect(e.ctx, name); len(hs) > 0 || err != nil {
+		e.errorf("Inspect returned %+v, %v for a name that has only a value", hs, err)
 	}
 	e.checkTokenAbove(e.first.mustBeFree(name), g.Last)
 }

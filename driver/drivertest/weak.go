@@ -11,7 +11,6 @@ import (
 // faults that this suite does not inject; the store's own tests cover it.
 var exemptions = map[driver.Weakness][]string{
 	driver.LateDuplicates:    {"retries/too-late", "retries/too-late-after-release", "queueing/too-late", "sharing/too-late", "permits/too-late", "latches/too-late"},
-	driver.NoBreak:           {"breaking/*", "retries/break-now", "fencing/break", "blocks/break", "waiting/break", "queueing/break", "retries/break", "inspection/break", "sharing/break", "downgrading/revoked", "permits/break", "transfers/break"},
 	driver.SessionTTL:        {"expiry/left", "closing/holds"},
 	driver.TokensRestart:     {"fencing/floor", "handoff/floor"},
 	driver.LosesOnRestart:    nil,

@@ -52,10 +52,10 @@ func TestExemption(t *testing.T) {
 		weak []driver.Weakness
 		want driver.Weakness
 	}{
-		{"breaking/now", nil, ""},
-		{"breaking/now", []driver.Weakness{driver.LosesOnRestart, driver.NoBreak}, driver.NoBreak},
+		{"expiry/left", nil, ""},
+		{"expiry/left", []driver.Weakness{driver.LosesOnRestart, driver.SessionTTL}, driver.SessionTTL},
 		{"retries/too-late", []driver.Weakness{driver.LateDuplicates}, driver.LateDuplicates},
-		{"retries/plain", []driver.Weakness{driver.LateDuplicates, driver.NoBreak}, ""},
+		{"retries/plain", []driver.Weakness{driver.LateDuplicates, driver.SessionTTL}, ""},
 	} {
 		e := &env{id: c.id, profile: driver.Profile{Weak: c.weak}}
 		if got := e.exemption(); got != c.want {

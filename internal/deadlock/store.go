@@ -19,18 +19,17 @@ const recordPrefix = "holdfast:waits:"
 
 // Store is one client's access to the records of waits.
 type Store struct {
-	engine    *engine.Engine
-	records   *record.Store
-	inspector driver.Inspector
+	engine  *engine.Engine
+	records *record.Store
+	store   driver.Store
 }
 
-// NewStore returns nil if s cannot keep or follow waits.
+// NewStore returns nil if s cannot keep waits.
 func NewStore(e *engine.Engine, records *record.Store, s driver.Store) *Store {
-	inspector, ok := s.(driver.Inspector)
-	if !ok || !records.Supports(record.Waits) {
+	if !records.Supports(record.Waits) {
 		return nil
 	}
-	return &Store{e, records, inspector}
+	return &Store{e, records, s}
 }
 
 // List returns the confirmed cycles that still exist.
@@ -62,7 +61,7 @@ func (s *Store) List(ctx context.Context) ([]Cycle, error) {
 
 func (s *Store) holdsOf(ctx context.Context, name string) ([]driver.Holding, error) {
 	holds, err := engine.Read(ctx, s.engine, 0, func(ctx context.Context) ([]driver.Holding, error) {
-		return s.inspector.Inspect(ctx, name)
+		return s.store.Inspect(ctx, name)
 	})
 	if errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt) {
 		return nil, nil

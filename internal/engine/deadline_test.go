@@ -217,7 +217,7 @@ func TestRevoked(t *testing.T) {
 						a.net.Partition(nil)
 						defer a.net.Heal()
 					}
-					operator := e.srv.Store().(driver.Breaker)
+					operator := e.srv.Store()
 					if err := operator.Break(context.Background(), "k", owner, l.Token(), c.now); err != nil {
 						t.Error(err)
 					}

@@ -43,7 +43,7 @@ func TestNotifiedGrant(t *testing.T) {
 				if got := b.confirmed(); got != c.confirm || len(b.calls(drivertest.Release)) > 0 {
 					e.Errorf("confirmed = %v, want %v and no release", got, c.confirm)
 				}
-				hs, err := e.srv.Store().(driver.Inspector).Inspect(e.Context(), "k")
+				hs, err := e.srv.Store().Inspect(e.Context(), "k")
 				e.noErr(err)
 				if gap := hs[0].Left - time.Until(l.Deadline()); gap < l.Margin() {
 					e.Errorf("the lease ends %v before the hold, want at least %v", gap, l.Margin())

@@ -133,7 +133,7 @@ func (m *model) apply(s step) error {
 		}
 	case "revoke":
 		if h := m.holding(); h != nil {
-			return m.srv.Store().(driver.Breaker).Break(context.Background(), "k", h.Owner, h.Token, false)
+			return m.srv.Store().Break(context.Background(), "k", h.Owner, h.Token, false)
 		}
 	case "partition":
 		c.net.Partition(driver.ErrUnknown)
@@ -209,13 +209,13 @@ func (m *model) latest(client int) *trackedLease {
 
 // holdings returns the store's holds on "k".
 func (e *env) holdings() []driver.Holding {
-	hs, err := e.srv.Store().(driver.Inspector).Inspect(context.Background(), "k")
+	hs, err := e.srv.Store().Inspect(context.Background(), "k")
 	e.noErr(err)
 	return hs
 }
 
 func (e *env) tickets() []driver.Ticket {
-	tickets, err := e.srv.Store().(driver.QueueInspector).Tickets(context.Background(), "k")
+	tickets, err := e.srv.Store().Tickets(context.Background(), "k")
 	e.noErr(err)
 	return tickets
 }

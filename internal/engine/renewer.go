@@ -17,7 +17,7 @@ import (
 // delays neither another batch nor a deadline.
 type renewer struct {
 	store      driver.Store
-	maxPatient int // see driver.Overlapper
+	maxPatient int // see driver.Store.PatientRenewals
 	timeout    time.Duration
 	tasks      *taskGroup
 	clock      clock.Clock
@@ -48,10 +48,7 @@ type dueRenewal struct {
 }
 
 func newRenewer(s driver.Store, timeout time.Duration, tasks *taskGroup, c clock.Clock) *renewer {
-	r := &renewer{store: s, timeout: timeout, tasks: tasks, clock: c}
-	if o, ok := s.(driver.Overlapper); ok {
-		r.maxPatient = o.PatientRenewals()
-	}
+	r := &renewer{store: s, maxPatient: s.PatientRenewals(), timeout: timeout, tasks: tasks, clock: c}
 	r.timers = timerq.New(c, tasks.start, r.onDue)
 	return r
 }

@@ -74,11 +74,10 @@ func (r *rerelease) findSuccessor(ctx context.Context) error {
 	r.mu.Lock()
 	reply := r.reply
 	r.mu.Unlock()
-	inspector, ok := e.store.(driver.Inspector)
-	if !ok || reply.Freed || reply.Token != 0 || !e.profile.Has(driver.TokensRestart) || e.profile.Has(driver.LosesOnFailover) {
+	if reply.Freed || reply.Token != 0 || !e.profile.Has(driver.TokensRestart) || e.profile.Has(driver.LosesOnFailover) {
 		return nil
 	}
-	holders, err := inspector.Inspect(ctx, own.Name)
+	holders, err := e.store.Inspect(ctx, own.Name)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.noSuccessor = err == nil && !slices.ContainsFunc(holders, func(h driver.Holding) bool { return h.Foreign || h.Token > own.Token })

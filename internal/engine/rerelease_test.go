@@ -71,7 +71,7 @@ func (s noCounters) Release(ctx context.Context, h driver.Hold) (driver.Released
 }
 
 func (s noCounters) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	return s.Store.(driver.Inspector).Inspect(ctx, name)
+	return s.Store.Inspect(ctx, name)
 }
 
 func TestUnlockAgainWithoutALatestToken(t *testing.T) {

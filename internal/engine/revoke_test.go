@@ -239,32 +239,6 @@ func TestRevokeConcurrently(t *testing.T) {
 	}
 }
 
-// Inspecting and revoking return ErrRefused on a store that does not support them.
-func TestRevokeUnsupported(t *testing.T) {
-	inBubble(t, func(e *env) {
-		a := e.open(nil)
-		l := e.lock(a, "k", nil)
-		c, err := holdfast.New(struct{ driver.Store }{e.srv.Store()}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close(context.Background())
-		_, all := c.Holders(e.Context())
-		_, of := c.HoldersOf(e.Context(), "k")
-		for want, err := range map[string]error{
-			"list the holders: store refused: this store cannot show": all,
-			`look up "k": store refused: this store cannot show`:      of,
-			`revoke "k": store refused: this store cannot revoke`:     c.Revoke(e.Context(), e.holder(a, "k"), nil),
-		} {
-			e.wantErr(err, holdfast.ErrRefused)
-			if err != nil && !strings.HasPrefix(err.Error(), want) {
-				t.Errorf("%q does not start with %q", err, want)
-			}
-		}
-		e.unlock(l)
-	})
-}
-
 // Revoke returns store errors with the operation and the lock name.
 func TestRevokeErrors(t *testing.T) {
 	for _, c := range []struct{ storeErr, is error }{

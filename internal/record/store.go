@@ -17,7 +17,6 @@ type Store struct {
 	engine  *engine.Engine
 	values  driver.ValueStore // nil if the store has none
 	atomic  bool              // the values are driver.AtomicValues
-	clock   driver.TimeSource // nil if the store has none
 	latcher driver.Latcher    // nil unless the store has latches of its own
 
 	watches watchSet
@@ -27,7 +26,6 @@ type Store struct {
 // NewStore returns a Store for the client that has the given engine. It sends no request.
 func NewStore(e *engine.Engine, s driver.Store) *Store {
 	r := &Store{engine: e}
-	r.clock, _ = s.(driver.TimeSource)
 	p := s.Profile()
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
@@ -111,10 +109,7 @@ func (r Record) sameState(other Record) bool {
 // Now returns the time on the clock of the server that has the name, or the zero time if the
 // store cannot tell.
 func (s *Store) Now(ctx context.Context, name string, patience time.Duration) (time.Time, error) {
-	if s.clock == nil {
-		return time.Time{}, nil
-	}
-	return engine.Read(ctx, s.engine, patience, func(ctx context.Context) (time.Time, error) { return s.clock.Now(ctx, name) })
+	return engine.Read(ctx, s.engine, patience, func(ctx context.Context) (time.Time, error) { return s.values.Now(ctx, name) })
 }
 
 // Find returns the name's record of any kind, with one attempt for each request.

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
-// Diagnose implements driver.Doctor.
+// Diagnose implements driver.Store.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	now, err := s.probe(ctx, 0)
 	if errors.Is(err, rpctypes.ErrNoLeader) {

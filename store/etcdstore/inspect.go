@@ -19,7 +19,7 @@ import (
 // pageSize is large because etcd counts all remaining keys for each page.
 const pageSize = 10_000
 
-// Inspect implements driver.Inspector.
+// Inspect implements driver.Store.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {
 		list, err := s.List(ctx, s.timeout)
@@ -86,7 +86,7 @@ func forEach(ctx context.Context, n int, timeout time.Duration, f func(context.C
 	return context.Cause(ctx)
 }
 
-// Tickets implements driver.QueueInspector.
+// Tickets implements driver.Store.
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	q, err := s.readQueue(ctx, name)
 	if len(q.entries) == 0 {

@@ -94,7 +94,7 @@ func (s *Store) change(ctx context.Context, name string, key []byte, txn *pb.Txn
 	return s.etcd.Write(ctx, name, txn)
 }
 
-// Break implements driver.Breaker. It never revokes the etcd lease, which may have other
+// Break implements driver.Store. It never revokes the etcd lease, which may have other
 // keys if it belongs to another library.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	for { // repeats only if the key changed after it was read

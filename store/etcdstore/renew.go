@@ -46,7 +46,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	})
 }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // readOwn reads the keys of hs, because a keep-alive also succeeds for a deleted key. It

@@ -112,13 +112,13 @@ func (s *Store) Profile() driver.Profile {
 	}
 }
 
-// Attach implements driver.Host.
+// Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) { s.info = info }
 
 // Leave implements driver.Leaver. The end of its context already interrupts a Try.
 func (s *Store) Leave(string) {}
 
-// Ping implements driver.Pinger. A full cluster can be opened, so that operators can
+// Ping implements driver.Store. A full cluster can be opened, so that operators can
 // inspect it.
 func (s *Store) Ping(ctx context.Context) error {
 	if _, err := s.probe(ctx, 0); err != nil || storeutil.Opening(ctx) {

@@ -189,3 +189,6 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 
 // valuePageSize limits a reply to 32 MiB.
 const valuePageSize = 1000
+
+// Now implements driver.ValueStore. The server does not tell its time.
+func (s *Store) Now(context.Context, string) (time.Time, error) { return time.Time{}, nil }

@@ -19,8 +19,7 @@ import (
 //   - ErrKind: the key holds something that the backend did not write.
 //   - ErrUnknown: a write may have been applied, or may still be. Any other error counts as this one.
 //
-// A backend may also implement [Watcher], driver.Pinger, driver.Doctor, and the method Close
-// of driver.Store.
+// A backend may also implement [Watcher], [Pinger], [Doctor], and the method Close of driver.Store.
 type Backend interface {
 	// Info describes the backend. The result never changes.
 	Info() Info

@@ -10,15 +10,27 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
+// Pinger is a Backend that has a better check of its server than reading a key.
+type Pinger interface {
+	// Ping is as in [driver.Store].
+	Ping(ctx context.Context) error
+}
+
+// Doctor is a Backend that can check its server's settings.
+type Doctor interface {
+	// Diagnose is as in [driver.Store].
+	Diagnose(ctx context.Context) ([]driver.Finding, error)
+}
+
 // pingKey is read, but never written.
 func (s *Store) pingKey() string {
 	return cmp.Or(s.backend.Info().PingKey, s.backend.Key(Locks, "holdfast-ping"))
 }
 
-// Ping implements driver.Pinger.
+// Ping implements driver.Store.
 func (s *Store) Ping(ctx context.Context) error {
 	_, err := whileOpen(ctx, s, func(ctx context.Context) (Item, error) {
-		if p, ok := s.backend.(driver.Pinger); ok {
+		if p, ok := s.backend.(Pinger); ok {
 			return Item{}, unsent(p.Ping(ctx))
 		}
 		return s.get(ctx, s.pingKey())
@@ -26,11 +38,11 @@ func (s *Store) Ping(ctx context.Context) error {
 	return err
 }
 
-// Diagnose implements driver.Doctor. It adds a check of the server's clock to those of the backend.
+// Diagnose implements driver.Store. It adds a check of the server's clock to those of the backend.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	return whileOpen(ctx, s, func(ctx context.Context) (findings []driver.Finding, err error) {
 		clock, err := s.checkClock(ctx)
-		if d, ok := s.backend.(driver.Doctor); ok {
+		if d, ok := s.backend.(Doctor); ok {
 			findings, err = d.Diagnose(ctx) // it can say more about a refusal
 		}
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
-// Inspect implements driver.Inspector.
+// Inspect implements driver.Store.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {
 		l, err := s.List(ctx, 0)
@@ -53,7 +53,7 @@ func (s *Store) holdings(tx *state.Tx) (hs []driver.Holding) {
 	return hs
 }
 
-// Tickets implements driver.QueueInspector.
+// Tickets implements driver.Store.
 func (s *Store) Tickets(ctx context.Context, name string) (ts []driver.Ticket, _ error) {
 	tx, err := s.view(ctx, Locks, name)
 	if err != nil {

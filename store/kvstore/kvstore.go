@@ -57,16 +57,8 @@ type Store struct {
 
 var _ interface {
 	driver.Store
-	driver.Breaker
-	driver.Doctor
 	driver.Downgrader
-	driver.Host
-	driver.Inspector
 	driver.Lister
-	driver.Overlapper
-	driver.Pinger
-	driver.QueueInspector
-	driver.TimeSource
 	driver.Transferer
 	driver.ValueStore
 	driver.WaitTracker
@@ -98,7 +90,7 @@ func New(b Backend, o *Options) *Store {
 // Profile implements driver.Store.
 func (s *Store) Profile() driver.Profile { return s.profile }
 
-// Attach implements driver.Host. The store sends no events.
+// Attach implements driver.Store. The store sends no events.
 func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) { s.self = info }
 
 // Close implements driver.Store. It closes the backend, if that has a method for it.

@@ -95,7 +95,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 // matters only once timeouts have lowered it. Until then it leaves room for attempts that pause.
 func (s *Store) Pace(set func(attempts int)) { set(8 * maxRequests) }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // Release implements driver.Store.
@@ -132,7 +132,7 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	return s.change(ctx, h.Name, func(tx *state.Tx) error { return tx.Downgrade(h.Owner) })
 }
 
-// Break implements driver.Breaker. The holder finds out at its next renewal.
+// Break implements driver.Store. The holder finds out at its next renewal.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	return s.change(ctx, name, func(tx *state.Tx) error { return tx.Break(owner, token, now) })
 }

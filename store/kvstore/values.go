@@ -51,7 +51,7 @@ func (s *Store) Values(ctx context.Context) (values []driver.Value, _ error) {
 	return values, err
 }
 
-// Now implements driver.TimeSource.
+// Now implements driver.ValueStore.
 func (s *Store) Now(ctx context.Context, name string) (time.Time, error) {
 	tx, err := s.view(ctx, Values, name)
 	if err != nil {

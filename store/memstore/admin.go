@@ -74,7 +74,10 @@ func (s *Server) revoke(name, owner string, token int64, freeNow bool) *hold {
 	return h
 }
 
-// Diagnose implements driver.Doctor. The store has no settings to check.
+// Ping implements driver.Store.
+func (c *store) Ping(ctx context.Context) error { return c.ready(ctx) }
+
+// Diagnose implements driver.Store. The store has no settings to check.
 func (c *store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if err := c.ready(ctx); err != nil {
 		return nil, err

@@ -37,7 +37,7 @@ func (l *lock) reserve(token int64, now time.Time) *driver.Busy {
 	return &driver.Busy{Owner: l.claim.owner, Kind: driver.Mutex, Left: left, Reserved: true, Token: token, Seen: l.version}
 }
 
-// Withdraw implements driver.ClaimKeeper.
+// Withdraw implements driver.Proposer.
 func (c *store) Withdraw(ctx context.Context, name, client string, rank int64) error {
 	if err := c.ready(ctx); err != nil {
 		return err

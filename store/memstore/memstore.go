@@ -46,8 +46,7 @@ func NewServer() *Server {
 }
 
 // Store returns a new connection to s for one client. The result also implements
-// driver.Inspector, QueueInspector, Breaker, Doctor, Downgrader, Host, Leaver, Watcher,
-// WaitTracker, Proposer, ValueStore and Transferer.
+// driver.Downgrader, Leaver, Watcher, WaitTracker, Proposer, ValueStore and Transferer.
 func (s *Server) Store() driver.Store {
 	c := &store{server: s, closed: make(chan struct{})}
 	c.profile = c.Profile()
@@ -69,23 +68,20 @@ type store struct {
 }
 
 var (
-	_ driver.Inspector      = (*store)(nil)
-	_ driver.QueueInspector = (*store)(nil)
-	_ driver.Downgrader     = (*store)(nil)
-	_ driver.Breaker        = (*store)(nil)
-	_ driver.Doctor         = (*store)(nil)
-	_ driver.Host           = (*store)(nil)
-	_ driver.Leaver         = (*store)(nil)
-	_ driver.Watcher        = (*store)(nil)
-	_ driver.WaitTracker    = (*store)(nil)
-	_ driver.Proposer       = (*store)(nil)
-	_ driver.ValueStore     = (*store)(nil)
-	_ driver.Transferer     = (*store)(nil)
+	_ driver.Downgrader  = (*store)(nil)
+	_ driver.Leaver      = (*store)(nil)
+	_ driver.Watcher     = (*store)(nil)
+	_ driver.WaitTracker = (*store)(nil)
+	_ driver.Proposer    = (*store)(nil)
+	_ driver.ValueStore  = (*store)(nil)
+	_ driver.Transferer  = (*store)(nil)
 )
 
 func (c *store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	c.info, c.notify = info, notify
 }
+
+func (c *store) PatientRenewals() int { return 0 }
 
 func (c *store) Profile() driver.Profile {
 	return driver.Profile{

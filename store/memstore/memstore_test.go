@@ -60,7 +60,7 @@ func TestBreakNotifiesHolder(t *testing.T) {
 	server := memstore.NewServer()
 	s, operator := server.Store(), server.Store()
 	var events []driver.Event
-	s.(driver.Host).Attach(driver.ClientInfo{ID: "s"}, func(e driver.Event) {
+	s.Attach(driver.ClientInfo{ID: "s"}, func(e driver.Event) {
 		events = append(events, e)
 		if _, err := s.Release(context.Background(), driver.Hold{Name: "n", Owner: "a"}); err != nil {
 			t.Errorf("Release within an event: %v", err)
@@ -71,7 +71,7 @@ func TestBreakNotifiesHolder(t *testing.T) {
 		if err != nil {
 			t.Fatalf("Try: %v", err)
 		}
-		if err := operator.(driver.Breaker).Break(t.Context(), "n", owner, g.Hold.Token, false); err != nil {
+		if err := operator.Break(t.Context(), "n", owner, g.Hold.Token, false); err != nil {
 			t.Fatalf("Break: %v", err)
 		}
 	}
@@ -86,7 +86,7 @@ func TestBreakNotifiesHolder(t *testing.T) {
 	if err := s.Close(t.Context()); err != nil {
 		t.Errorf("Close: %v", err)
 	}
-	if err := operator.(driver.Breaker).Break(t.Context(), "n", "b", g.Hold.Token, false); err != nil {
+	if err := operator.Break(t.Context(), "n", "b", g.Hold.Token, false); err != nil {
 		t.Errorf("Break of a closed client's hold: %v", err)
 	}
 	if len(events) != 1 {
@@ -98,7 +98,7 @@ func TestCloseWaitsForEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := memstore.NewServer().Store()
 		handled := false
-		s.(driver.Host).Attach(driver.ClientInfo{}, func(driver.Event) {
+		s.Attach(driver.ClientInfo{}, func(driver.Event) {
 			<-time.After(time.Second)
 			handled = true
 		})
@@ -106,7 +106,7 @@ func TestCloseWaitsForEvents(t *testing.T) {
 		if err != nil {
 			t.Fatalf("Try: %v", err)
 		}
-		go func() { _ = s.(driver.Breaker).Break(t.Context(), "n", "a", g.Hold.Token, true) }()
+		go func() { _ = s.Break(t.Context(), "n", "a", g.Hold.Token, true) }()
 		synctest.Wait()
 		if err := s.Close(t.Context()); err != nil || !handled {
 			t.Errorf("Close = %v; event handler still running: %v", err, !handled)

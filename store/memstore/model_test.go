@@ -151,7 +151,7 @@ func (s *machine) Break(t *rapid.T) {
 	if m.owner != owner || m.token != token {
 		want = driver.ErrGone
 	}
-	if err := s.store.(driver.Breaker).Break(t.Context(), name, owner, token, now); !errors.Is(err, want) {
+	if err := s.store.Break(t.Context(), name, owner, token, now); !errors.Is(err, want) {
 		t.Fatalf("Break: %v, want %v", err, want)
 	}
 	switch {
@@ -175,7 +175,7 @@ func (s *machine) Check(t *rapid.T) {
 			}
 		}
 	}
-	hs, err := s.store.(driver.Inspector).Inspect(t.Context(), "")
+	hs, err := s.store.Inspect(t.Context(), "")
 	if err != nil {
 		t.Fatalf("Inspect: %v", err)
 	}

@@ -104,12 +104,10 @@ func (s *Store) withdraw(name, owner string, c driver.Claim) {
 	s.sleep(s.ctx, c.Window) // A proposal that is still in flight would restore the claim.
 	client, _, _ := strings.Cut(owner, ":")
 	for _, n := range s.nodes {
-		if keeper, ok := n.voter.(driver.ClaimKeeper); ok {
-			s.requests.Go(func() {
-				ctx, cancel := context.WithDeadline(s.ctx, s.deadline(s.ctx))
-				defer cancel()
-				_ = n.call(func() error { return keeper.Withdraw(ctx, name, client, c.Rank) })
-			})
-		}
+		s.requests.Go(func() {
+			ctx, cancel := context.WithDeadline(s.ctx, s.deadline(s.ctx))
+			defer cancel()
+			_ = n.call(func() error { return n.Withdraw(ctx, name, client, c.Rank) })
+		})
 	}
 }

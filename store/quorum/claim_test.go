@@ -200,7 +200,7 @@ func checkClaims(t *testing.T, s driver.Store) {
 		rank   int64
 		want   string
 	}{{"other", 9, "reserved"}, {client, 8, "reserved"}, {client, 9, "granted"}, {client, 9, "held"}} {
-		err := s.(driver.ClaimKeeper).Withdraw(t.Context(), "n", w.client, w.rank)
+		err := s.(driver.Proposer).Withdraw(t.Context(), "n", w.client, w.rank)
 		if got := propose(plain); err != nil || got != w.want {
 			t.Errorf("after Withdraw(%s, %d) = %v: %s, want %s", w.client, w.rank, err, got, w.want)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// Diagnose implements driver.Doctor. It returns the findings for the quorum as a
+// Diagnose implements driver.Store. It returns the findings for the quorum as a
 // whole, followed by those for each node.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if err := s.beginCall(); err != nil {
@@ -57,10 +57,8 @@ func diagnoseNode(ctx context.Context, n *node) (r nodeReport, err error) {
 	}
 	r.uncertainty = time.Since(sent) / 2
 	r.offset = r.standing.Clock.Sub(sent.Add(r.uncertainty).Round(0)) // Round(0) selects the wall clock
-	if d, ok := n.voter.(driver.Doctor); ok {
-		if r.findings, err = d.Diagnose(ctx); err != nil {
-			r.findings = []driver.Finding{{Check: "settings", Severity: driver.Unchecked, Found: "cannot check the node's settings: " + oneLine(err)}}
-		}
+	if r.findings, err = n.Diagnose(ctx); err != nil {
+		r.findings = []driver.Finding{{Check: "settings", Severity: driver.Unchecked, Found: "cannot check the node's settings: " + oneLine(err)}}
 	}
 	return r, nil
 }

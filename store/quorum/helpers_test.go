@@ -90,7 +90,7 @@ func (q *memQuorum) wantHeld(c *holdfast.Client, name string) {
 func (q *memQuorum) wantEmpty() {
 	q.Helper()
 	for i, s := range q.servers {
-		if hs, err := s.Store().(driver.Inspector).Inspect(q.Context(), ""); err != nil || len(hs) > 0 {
+		if hs, err := s.Store().Inspect(q.Context(), ""); err != nil || len(hs) > 0 {
 			q.Errorf("node %d: Inspect = %+v, %v; want no holds", i+1, hs, err)
 		}
 	}
@@ -103,11 +103,11 @@ func (q *memQuorum) node(i int) driver.Proposer { return q.servers[i].Store().(d
 func (q *memQuorum) expire(i int, name string) {
 	q.Helper()
 	s := q.servers[i].Store()
-	hs, err := s.(driver.Inspector).Inspect(q.Context(), name)
+	hs, err := s.Inspect(q.Context(), name)
 	if err != nil || len(hs) != 1 {
 		q.Fatalf("node %d: Inspect = %+v, %v; want one hold", i+1, hs, err)
 	}
-	if err := s.(driver.Breaker).Break(q.Context(), name, hs[0].Owner, hs[0].Token, true); err != nil {
+	if err := s.Break(q.Context(), name, hs[0].Owner, hs[0].Token, true); err != nil {
 		q.Fatalf("Break: %v", err)
 	}
 }

@@ -30,7 +30,7 @@ type nodeHolding struct {
 	driver.Holding
 }
 
-// Inspect implements driver.Inspector. It returns the holds that are on a majority of
+// Inspect implements driver.Store. It returns the holds that are on a majority of
 // the nodes, assuming that unreachable nodes have them too. A hold that needs this
 // assumption is marked Unsure. If a majority is unreachable and the other nodes have no
 // holds, it fails, because a minority cannot prove that a lock is free.
@@ -144,7 +144,12 @@ func grantTime(votes []nodeHolding, token int64) time.Time {
 	return time.Time{}
 }
 
-// Break implements driver.Breaker. It revokes the hold on each node with the token
+// Tickets implements driver.Store. A quorum has no queue.
+func (s *Store) Tickets(context.Context, string) ([]driver.Ticket, error) {
+	return nil, fmt.Errorf("%w: this store cannot show who waits for a lock", driver.ErrRefused)
+}
+
+// Break implements driver.Store. It revokes the hold on each node with the token
 // that this node reports.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	if err := s.beginCall(); err != nil {

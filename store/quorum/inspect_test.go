@@ -49,7 +49,7 @@ func TestRevokeReachesNodeThatWasSlowToInspect(t *testing.T) {
 		if err := operator.Revoke(t.Context(), h, nil); err != nil {
 			t.Fatal(err)
 		}
-		if hs, err := q.servers[2].Store().(driver.Inspector).Inspect(t.Context(), "n"); len(hs) != 1 || !hs[0].Revoked {
+		if hs, err := q.servers[2].Store().Inspect(t.Context(), "n"); len(hs) != 1 || !hs[0].Revoked {
 			t.Errorf("the slow node has %+v, %v; want a revoked hold", hs, err)
 		}
 	})

@@ -227,7 +227,7 @@ func (s *Store) needsMonitoring(statuses []protocol.NodeStatus) bool {
 	return false
 }
 
-// Ping implements driver.Pinger. It returns nil if a majority of the nodes votes and is
+// Ping implements driver.Store. It returns nil if a majority of the nodes votes and is
 // able to store a lock.
 func (s *Store) Ping(ctx context.Context) error {
 	if err := s.beginCall(); err != nil {

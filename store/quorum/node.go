@@ -16,8 +16,6 @@ import (
 type voter interface {
 	driver.Store
 	driver.Proposer
-	driver.Inspector
-	driver.Breaker
 }
 
 // node is one store of the quorum, with this client's view of its health.

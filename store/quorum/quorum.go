@@ -33,9 +33,8 @@ type Options struct {
 	Client holdfast.Options
 }
 
-// Store is one client's connection to a quorum. It implements driver.Store, Host,
-// Leaver, Pinger, Inspector, Breaker, Doctor, Initializer, ValueStore and WaitTracker.
-// Most programs use [New] instead.
+// Store is one client's connection to a quorum. It implements driver.Store, Leaver,
+// Initializer, ValueStore and WaitTracker. Most programs use [New] instead.
 type Store struct {
 	nodes   []*node
 	options Options
@@ -59,17 +58,12 @@ type Store struct {
 
 var (
 	_ driver.Store       = (*Store)(nil)
-	_ driver.Host        = (*Store)(nil)
 	_ driver.Leaver      = (*Store)(nil)
-	_ driver.Pinger      = (*Store)(nil)
-	_ driver.Inspector   = (*Store)(nil)
-	_ driver.Breaker     = (*Store)(nil)
 	_ driver.Initializer = (*Store)(nil)
-	_ driver.Doctor      = (*Store)(nil)
 )
 
 // New returns a client that keeps locks on a majority of stores. Each store must
-// implement driver.Proposer, Inspector and Breaker. Closing the client closes the
+// implement driver.Proposer. Closing the client closes the
 // stores, but not resources that the caller passed to them, such as Redis clients. New
 // sends no requests. Open one client, share it, and close it when done.
 func New(stores []driver.Store, o *Options) (*holdfast.Client, error) {
@@ -135,13 +129,11 @@ func invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{holdfast.ErrInvalid}, args...)...)
 }
 
-// Attach implements driver.Host.
+// Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.notify = notify
 	for _, n := range s.nodes {
-		if h, ok := n.voter.(driver.Host); ok {
-			h.Attach(info, func(e driver.Event) { s.handleEvent(n, e) })
-		}
+		n.Attach(info, func(e driver.Event) { s.handleEvent(n, e) })
 	}
 }
 

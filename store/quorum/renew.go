@@ -26,15 +26,11 @@ type renewalRound struct {
 	done []func(protocol.Result)
 }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int {
 	least := math.MaxInt
 	for _, n := range s.nodes {
-		o, ok := n.voter.(driver.Overlapper)
-		if !ok {
-			return 0
-		}
-		least = min(least, o.PatientRenewals())
+		least = min(least, n.PatientRenewals())
 	}
 	return least
 }

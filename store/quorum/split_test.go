@@ -208,7 +208,7 @@ func TestRefusalAfterTieDescribesHolder(t *testing.T) {
 					if !ok {
 						t.Fatalf("TryLock = %v, want ErrHeld", err)
 					}
-					if hs, err := q.servers[slow].Store().(driver.Inspector).Inspect(t.Context(), "n"); len(hs) != 1 || held.Owner != hs[0].Owner[:8] {
+					if hs, err := q.servers[slow].Store().Inspect(t.Context(), "n"); len(hs) != 1 || held.Owner != hs[0].Owner[:8] {
 						t.Errorf("the holder is said to be %q, but its node has %+v, %v", held.Owner, hs, err)
 					}
 					if d := held.Until.Sub(start); (d - 10*time.Second).Abs() > 20*time.Millisecond {

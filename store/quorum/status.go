@@ -25,8 +25,8 @@ func (n *node) status(ctx context.Context) protocol.NodeStatus {
 // ping is like status, but also checks that the node is able to store a lock.
 func (n *node) ping(ctx context.Context) protocol.NodeStatus {
 	x := n.status(ctx)
-	if p, ok := n.voter.(driver.Pinger); ok && fault(x) == nil {
-		x.WriteErr = p.Ping(ctx)
+	if fault(x) == nil {
+		x.WriteErr = n.Ping(ctx)
 	}
 	return x
 }

@@ -123,3 +123,6 @@ func (s *Store) beginValueCall() error {
 	}
 	return s.beginCall()
 }
+
+// Now implements driver.ValueStore. A quorum has no single clock.
+func (s *Store) Now(context.Context, string) (time.Time, error) { return time.Time{}, nil }

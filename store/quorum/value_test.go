@@ -152,8 +152,6 @@ func TestNodeWithoutValues(t *testing.T) {
 	type voter interface {
 		driver.Store
 		driver.Proposer
-		driver.Inspector
-		driver.Breaker
 	}
 	stores := newMemQuorum(t, 3).stores()
 	stores[1] = struct{ voter }{stores[1].(voter)}

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Inspect implements driver.Inspector. With an empty name, it is like List, but fails if
+// Inspect implements driver.Store. With an empty name, it is like List, but fails if
 // any server does. Locks of other libraries can be inspected only by name.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {

@@ -60,7 +60,7 @@ func isOwnCheck(holds []driver.Hold) bool {
 	return len(holds) == 0 || holds[0].Token == 0 && holds[0].Proof != nil
 }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int {
 	if o := dial.OptionsOf(s.rdb); o != nil {
 		return min(o.PoolSize/2, storeutil.PatientRenewals)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Break implements driver.Breaker. A hold without a TTL, which another library may
+// Break implements driver.Store. A hold without a TTL, which another library may
 // create, requires now to be true, because it would never expire after being revoked.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	id, mode, wantToken, channel, removal := keyspace.ClientID(owner), "", "", "", ""

@@ -28,10 +28,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/witness"
 )
 
-// Store is one client's access to a Redis deployment. It implements driver.Store, Host,
-// Pinger, Inspector, QueueInspector, Breaker, Downgrader, ValueStore, Latcher, Transferer,
-// Doctor and Proposer. Most programs call [New] or [Open] instead; a Store is needed only to
-// compose stores, as in a quorum.
+// Store is one client's access to a Redis deployment. It implements driver.Store,
+// Downgrader, ValueStore, Latcher, Transferer and Proposer. Most programs call [New] or [Open]
+// instead; a Store is needed only to compose stores, as in a quorum.
 type Store struct {
 	rdb        redis.UniversalClient
 	source     rediserr.Source // the store closes rdb only if it came from a URL
@@ -56,19 +55,13 @@ type Store struct {
 }
 
 var (
-	_ driver.Store     = (*Store)(nil)
-	_ driver.Refiller  = (*Store)(nil)
-	_ driver.Watcher   = (*Store)(nil)
-	_ driver.Host      = (*Store)(nil)
-	_ driver.Pinger    = (*Store)(nil)
-	_ driver.Inspector = (*Store)(nil)
-	_ driver.Breaker   = (*Store)(nil)
-	_ driver.Doctor    = (*Store)(nil)
-	_ driver.Proposer  = (*Store)(nil)
-	_ driver.Sharder   = (*Store)(nil)
+	_ driver.Store    = (*Store)(nil)
+	_ driver.Refiller = (*Store)(nil)
+	_ driver.Watcher  = (*Store)(nil)
+	_ driver.Proposer = (*Store)(nil)
+	_ driver.Sharder  = (*Store)(nil)
 
-	_ driver.Downgrader     = (*Store)(nil)
-	_ driver.QueueInspector = (*Store)(nil)
+	_ driver.Downgrader = (*Store)(nil)
 )
 
 // New returns a lock client that uses rdb. It sends no request, and closing the lock
@@ -183,7 +176,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 	return s
 }
 
-// Attach implements driver.Host.
+// Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.registry.SetClient(info)
 	s.notify = notify
@@ -224,7 +217,7 @@ func (s *Store) Profile() driver.Profile {
 	return p
 }
 
-// Ping implements driver.Pinger. It checks that the server responds, has a supported
+// Ping implements driver.Store. It checks that the server responds, has a supported
 // version, accepts writes and has the required replicas. In a cluster, it checks one node.
 func (s *Store) Ping(ctx context.Context) error {
 	// Open has contacted the servers by other requests. It accepts a server that refuses
@@ -240,7 +233,7 @@ func (s *Store) ping(ctx context.Context) (transport.Health, error) {
 	return s.transport.Ping(ctx, s.keys.ClientIndex(), s.options.timeout())
 }
 
-// Diagnose implements driver.Doctor. It checks the state and settings of each master,
+// Diagnose implements driver.Store. It checks the state and settings of each master,
 // and probes the user's permissions on keys that do not exist.
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	d := doctor.Doctor{

@@ -15,10 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-var (
-	_ driver.ValueStore = (*Store)(nil)
-	_ driver.TimeSource = (*Store)(nil)
-)
+var _ driver.ValueStore = (*Store)(nil)
 
 // Get implements driver.ValueStore.
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
@@ -83,7 +80,7 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	return values, nil
 }
 
-// Now implements driver.TimeSource. It returns the zero time if scripts may not call TIME.
+// Now implements driver.ValueStore. It returns the zero time if scripts may not call TIME.
 func (s *Store) Now(ctx context.Context, name string) (time.Time, error) {
 	reply, err := s.read(ctx, transport.Call{Script: script.Clock, Keys: []string{s.keys.Value(name)}, Args: []any{""}})
 	if err != nil {

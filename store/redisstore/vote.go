@@ -65,7 +65,7 @@ func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace
 	return reply, err
 }
 
-// Withdraw implements driver.ClaimKeeper.
+// Withdraw implements driver.Proposer.
 func (s *Store) Withdraw(ctx context.Context, name, client string, rank int64) error {
 	_, err := s.transport.Run(ctx, transport.Call{Script: script.Withdraw, Keys: []string{s.keys.Claim(name)}, Args: []any{rank, client}})
 	return err

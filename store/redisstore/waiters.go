@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Tickets implements driver.QueueInspector. Other libraries and v0.1.0 leave nothing to list.
+// Tickets implements driver.Store. Other libraries and v0.1.0 leave nothing to list.
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake)
 	if err != nil {

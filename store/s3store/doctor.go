@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore"
 )
 
-// Diagnose implements driver.Doctor. It writes only scratch objects.
+// Diagnose implements kvstore.Doctor. It writes only scratch objects.
 func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	if _, err := b.Get(ctx, b.probeKey("race")); err != nil {
 		return nil, err

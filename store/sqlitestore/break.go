@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
-// Break implements driver.Breaker.
+// Break implements driver.Store.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	err := s.withDB(ctx, func(odb *openDB) error {
 		return odb.breakHold(ctx, name, owner, token, now)

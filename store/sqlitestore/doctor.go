@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
-// Diagnose implements driver.Doctor. It checks the directory's location, free disk
+// Diagnose implements driver.Store. It checks the directory's location, free disk
 // space, database integrity and waiter notifications.
 // It does not create a missing store, but tests a temporary one in the same place.
 func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
 
-// Inspect implements driver.Inspector. Dead clients appear neither as holders nor as
+// Inspect implements driver.Store. Dead clients appear neither as holders nor as
 // waiters. It does not wait for writers, and it does not create a missing store. A default
 // directory includes the holds of the user's other one.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
@@ -46,7 +46,7 @@ func (s *Store) holdings(ctx context.Context, name string) ([]driver.Holding, er
 	return all, err
 }
 
-// Tickets implements driver.QueueInspector. Like Inspect, it omits dead clients and
+// Tickets implements driver.Store. Like Inspect, it omits dead clients and
 // neither waits for writers nor creates a missing store.
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	var all []driver.Ticket

@@ -11,7 +11,7 @@ import (
 // pingName is longer than any lock's name, so it needs at least as much space.
 var pingName = strings.Repeat("-", driver.MaxNameBytes+1)
 
-// Ping implements driver.Pinger. It opens the directory, and commits a transaction that
+// Ping implements driver.Store. It opens the directory, and commits a transaction that
 // inserts and deletes a hold.
 func (s *Store) Ping(ctx context.Context) error {
 	before := s.current.Load()

@@ -109,3 +109,6 @@ func (odb *openDB) renewOne(q *database.Queries, h driver.Hold) (renewResult, er
 	}
 	return renewResult{err: driver.ErrGone}, nil
 }
+
+// PatientRenewals implements driver.Store. A second renewal would wait for the first.
+func (s *Store) PatientRenewals() int { return 0 }

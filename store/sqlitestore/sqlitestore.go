@@ -14,9 +14,8 @@ import (
 )
 
 // Store is one client's connection to a state directory. It implements driver.Store,
-// Downgrader, Host, Watcher, Pinger, Inspector, QueueInspector, Breaker, Inheritor,
-// ValueStore, Transferer and Doctor. Most programs should call New instead; Store is for
-// composing stores.
+// Downgrader, Watcher, Inheritor, ValueStore and Transferer. Most programs should call New
+// instead; Store is for composing stores.
 type Store struct {
 	dir     statedir.Dir
 	profile driver.Profile
@@ -33,18 +32,12 @@ type Store struct {
 }
 
 var (
-	_ driver.Store          = (*Store)(nil)
-	_ driver.Downgrader     = (*Store)(nil)
-	_ driver.QueueInspector = (*Store)(nil)
-	_ driver.Host           = (*Store)(nil)
-	_ driver.Watcher        = (*Store)(nil)
-	_ driver.Pinger         = (*Store)(nil)
-	_ driver.Inspector      = (*Store)(nil)
-	_ driver.Breaker        = (*Store)(nil)
-	_ driver.Inheritor      = (*Store)(nil)
-	_ driver.ValueStore     = (*Store)(nil)
-	_ driver.Transferer     = (*Store)(nil)
-	_ driver.Doctor         = (*Store)(nil)
+	_ driver.Store      = (*Store)(nil)
+	_ driver.Downgrader = (*Store)(nil)
+	_ driver.Watcher    = (*Store)(nil)
+	_ driver.Inheritor  = (*Store)(nil)
+	_ driver.ValueStore = (*Store)(nil)
+	_ driver.Transferer = (*Store)(nil)
 )
 
 // NewStore returns a Store. The first request opens the directory and creates it if
@@ -69,7 +62,7 @@ func newStore(d statedir.Dir) *Store {
 	return s
 }
 
-// Attach implements driver.Host.
+// Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.info, s.notify = info, notify
 }

@@ -160,3 +160,6 @@ func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err e
 	}
 	return v, odb.db.Flush()
 }
+
+// Now implements driver.ValueStore. The store has no clock but the caller's.
+func (s *Store) Now(context.Context, string) (time.Time, error) { return time.Time{}, nil }

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Break implements [driver.Breaker]. The nodes that it changes have their owner in their
+// Break implements [driver.Store]. The nodes that it changes have their owner in their
 // names, so a late request cannot affect another hold.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	return s.do(ctx, func(c *conn) error {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
-// Diagnose implements [driver.Doctor].
+// Diagnose implements [driver.Store].
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	var findings []driver.Finding
 	err := s.do(ctx, func(c *conn) error {

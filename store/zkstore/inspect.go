@@ -17,7 +17,7 @@ import (
 // listChunk is the number of locks that List reads within one timeout.
 const listChunk = 256
 
-// Inspect implements [driver.Inspector].
+// Inspect implements [driver.Store].
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if name == "" {
 		l, err := s.List(ctx, s.timeout())
@@ -181,7 +181,7 @@ func (s *Store) readHoldings(c *conn, name string) ([]driver.Holding, error) {
 	}
 }
 
-// Tickets implements [driver.QueueInspector].
+// Tickets implements [driver.Store].
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	return call(ctx, s, func(c *conn) ([]driver.Ticket, error) {
 		if err := c.Barrier(); err != nil {

@@ -30,7 +30,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	wg.Wait()
 }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int { return storeutil.PatientRenewals }
 
 // renew renews the holds with the given indexes.

@@ -116,7 +116,7 @@ func newStore(c config) *Store {
 	return s
 }
 
-// Attach implements [driver.Host].
+// Attach implements [driver.Store].
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.info, s.record, s.notify = info, encodeRecord(info, 0, 0), notify
 }
@@ -137,7 +137,7 @@ func (s *Store) Pace(set func(attempts int)) {
 	set(zkconn.NearAttempts)
 }
 
-// Ping implements [driver.Pinger]. It fails unless the server has a quorum.
+// Ping implements [driver.Store]. It fails unless the server has a quorum.
 func (s *Store) Ping(ctx context.Context) error {
 	return s.do(ctx, (*conn).Barrier)
 }

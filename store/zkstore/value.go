@@ -14,10 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
 
-var (
-	_ driver.ValueStore = (*Store)(nil)
-	_ driver.TimeSource = (*Store)(nil)
-)
+var _ driver.ValueStore = (*Store)(nil)
 
 // Get implements [driver.ValueStore].
 func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
@@ -143,7 +140,7 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	})
 }
 
-// Now implements [driver.TimeSource]. It needs the right to write.
+// Now implements [driver.ValueStore]. It needs the right to write.
 func (s *Store) Now(ctx context.Context, _ string) (time.Time, error) {
 	return call(ctx, s, func(c *conn) (time.Time, error) {
 		now, err := s.touchValues(c)

@@ -46,5 +46,5 @@ type openingKey struct{}
 // accept a server that cannot grant locks, so that operators can still inspect it.
 func Opening(ctx context.Context) bool { return ctx.Value(openingKey{}) != nil }
 
-// PatientRenewals is the result of driver.Overlapper for a store that has enough connections.
+// PatientRenewals is the result of driver.Store.PatientRenewals for a store that has enough connections.
 const PatientRenewals = 16

@@ -26,7 +26,7 @@ func worstFindings(t *testing.T, url string) map[string]driver.Finding {
 func worstFindingsOf(t *testing.T, store driver.Store) map[string]driver.Finding {
 	t.Helper()
 	defer store.Close(t.Context())
-	found, err := store.(driver.Doctor).Diagnose(t.Context())
+	found, err := store.Diagnose(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

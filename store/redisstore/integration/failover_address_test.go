@@ -225,7 +225,7 @@ func TestDoctorPassesConnectionThatEscapedThePurge(t *testing.T) {
 	e := newAddressEnv(t, redisstore.HashLayout)
 	rdb := redis.NewClient(&redis.Options{Addr: e.address.Addr(), PipelinePoolSize: -1, ReadTimeout: waitTimeout})
 	store := storeFactory(t, rdb, &redisstore.Options{Client: *longTimeout})()
-	e.noError(nil, store.(driver.Pinger).Ping(t.Context()))
+	e.noError(nil, store.Ping(t.Context()))
 	inUse := rdb.Conn()
 	e.noError(inUse.Ping(t.Context()).Result())
 	e.failOver()

@@ -11,7 +11,7 @@ import (
 
 // Interfaces selects the optional interfaces of a store.
 type Interfaces struct {
-	PatientRenewals int // see driver.Overlapper; 0 is the same as not having it
+	PatientRenewals int // replaces the store's own
 	Watcher         bool
 	Refiller        bool // the wrapped store must be one, or else a memory store
 
@@ -20,10 +20,7 @@ type Interfaces struct {
 
 // Wrap is like [With], with the interfaces that s has.
 func Wrap(s driver.Store) (driver.Store, *drivertest.Faulty) {
-	var has Interfaces
-	if o, ok := s.(driver.Overlapper); ok {
-		has.PatientRenewals = o.PatientRenewals()
-	}
+	has := Interfaces{PatientRenewals: s.PatientRenewals()}
 	_, has.Watcher = s.(driver.Watcher)
 	_, has.Refiller = s.(driver.Refiller)
 	has.Pacer, _ = s.(driver.Pacer)

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -18,7 +19,7 @@ func (e *Env) Owner(name string) string {
 // Holding returns the current hold on name, or nil.
 func (e *Env) Holding(name string) *driver.Holding {
 	e.Helper()
-	hs, err := e.Direct().(driver.Inspector).Inspect(context.Background(), name)
+	hs, err := e.Direct().Inspect(context.Background(), name)
 	if err != nil {
 		e.Fatalf("inspect %q: %v", name, err)
 	}
@@ -98,11 +99,11 @@ func (e *Env) Waiters(name string) int {
 		nodes = append(nodes, server.Store())
 	}
 	for _, node := range nodes {
-		if queue, ok := node.(driver.QueueInspector); ok {
-			tickets, err := queue.Tickets(context.Background(), name)
+		tickets, err := node.Tickets(context.Background(), name)
+		if !errors.Is(err, driver.ErrRefused) { // as from a quorum
 			servertest.Check(e, err)
-			n = max(n, len(tickets))
 		}
+		n = max(n, len(tickets))
 	}
 	if e.Subscribers != nil {
 		n = max(n, e.Subscribers(name))

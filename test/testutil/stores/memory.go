@@ -68,15 +68,8 @@ func inMemory(o Options, store func() driver.Store, servers ...*memstore.Server)
 	}
 	return &virtualServer{
 		store: func() driver.Store {
-			inner := store()
-			link := drivertest.NewFaulty(inner)
+			link := drivertest.NewFaulty(store())
 			links = append(links, link)
-			if pinger, ok := inner.(driver.Pinger); ok { // A quorum's Ping shows its quarantine.
-				return struct {
-					*drivertest.Faulty
-					driver.Pinger
-				}{link, pinger}
-			}
 			return link
 		},
 		stall:      fault((*drivertest.Faulty).Freeze, (*drivertest.Faulty).Thaw),

@@ -150,7 +150,7 @@ func SharedBatch(t *testing.T, s driver.Store, b sqlstore.Sharing) {
 
 	check(t, s.(driver.Downgrader).Downgrade(ctx, writer))
 	for _, now := range []bool{false, true} {
-		check(t, s.(driver.Breaker).Break(ctx, writer.Name, writer.Owner, writer.Token, now))
+		check(t, s.Break(ctx, writer.Name, writer.Owner, writer.Token, now))
 	}
 	if rows, err := b.InspectShared(ctx, ""); len(rows) != 2 {
 		t.Errorf("InspectShared returned %+v, %v, want two readers", rows, err)

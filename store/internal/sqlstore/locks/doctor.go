@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
-// Diagnose implements driver.Doctor.
+// Diagnose implements driver.Store.
 func (s *Store) Diagnose(ctx context.Context) (findings []driver.Finding, err error) {
 	err = s.sender.Administer(ctx, func(ctx context.Context) error {
 		s.sender.ForgetCheck()

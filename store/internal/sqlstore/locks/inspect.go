@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-// Attach implements driver.Host. Each grant stores the client's description as a query
+// Attach implements driver.Store. Each grant stores the client's description as a query
 // string, which is ASCII and so valid in a database of any encoding.
 func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
 	s.sender.Client = url.Values{
@@ -37,7 +37,7 @@ func clientInfo(owner, description string) (info driver.ClientInfo) {
 	return info
 }
 
-// Inspect implements driver.Inspector. The list of all holds is complete.
+// Inspect implements driver.Store. The list of all holds is complete.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	var holdings []driver.Holding
 	err := s.sender.RequestRows(ctx, func(ctx context.Context) (err error) {
@@ -100,7 +100,7 @@ func holding(r sqlstore.Row, kind driver.Kind, now time.Time) driver.Holding {
 	return h
 }
 
-// Break implements driver.Breaker. The holder finds out at its next renewal.
+// Break implements driver.Store. The holder finds out at its next renewal.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	found := false
 	err := s.sender.RequestRows(ctx, func(ctx context.Context) (err error) {

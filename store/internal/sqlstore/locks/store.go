@@ -68,20 +68,13 @@ type Store struct {
 }
 
 var (
-	_ driver.Store          = (*Store)(nil)
-	_ driver.Inspector      = (*Store)(nil)
-	_ driver.Breaker        = (*Store)(nil)
-	_ driver.Pinger         = (*Store)(nil)
-	_ driver.Doctor         = (*Store)(nil)
-	_ driver.Watcher        = (*Store)(nil)
-	_ driver.WaitTracker    = (*Store)(nil)
-	_ driver.Host           = (*Store)(nil)
-	_ driver.Initializer    = (*Store)(nil)
-	_ driver.Downgrader     = (*Store)(nil)
-	_ driver.QueueInspector = (*Store)(nil)
-	_ driver.ValueStore     = (*Store)(nil)
-	_ driver.TimeSource     = (*Store)(nil)
-	_ driver.Transferer     = (*Store)(nil)
+	_ driver.Store       = (*Store)(nil)
+	_ driver.Watcher     = (*Store)(nil)
+	_ driver.WaitTracker = (*Store)(nil)
+	_ driver.Initializer = (*Store)(nil)
+	_ driver.Downgrader  = (*Store)(nil)
+	_ driver.ValueStore  = (*Store)(nil)
+	_ driver.Transferer  = (*Store)(nil)
 
 	_ driver.ConnectionCounter = (*Store)(nil)
 )
@@ -140,7 +133,7 @@ func (s *Store) Close(ctx context.Context) error {
 	return nil
 }
 
-// Ping implements driver.Pinger. It accepts a database without the tables.
+// Ping implements driver.Store. It accepts a database without the tables.
 func (s *Store) Ping(ctx context.Context) error {
 	return s.sender.RequestPatiently(ctx, send.MaxRefusals, s.backend.Ping)
 }
@@ -298,7 +291,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 	}
 }
 
-// PatientRenewals implements driver.Overlapper.
+// PatientRenewals implements driver.Store.
 func (s *Store) PatientRenewals() int {
 	return min(cmp.Or(s.backend.PoolSize(), sqlstore.MaxCalls), sqlstore.MaxCalls) - 1
 }

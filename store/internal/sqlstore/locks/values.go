@@ -114,7 +114,7 @@ func (s *Store) Values(ctx context.Context) (values []driver.Value, err error) {
 	return values, nil
 }
 
-// Now implements driver.TimeSource.
+// Now implements driver.ValueStore.
 func (s *Store) Now(ctx context.Context, _ string) (now time.Time, err error) {
 	err = s.sender.RequestPatiently(ctx, send.MaxRefusals, func(ctx context.Context) (err error) {
 		now, err = s.backend.Now(ctx)

@@ -33,7 +33,7 @@ func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver
 	}
 }
 
-// Tickets implements driver.QueueInspector.
+// Tickets implements driver.Store.
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	var queue, notes []driver.Ticket
 	var holdings []driver.Holding

@@ -74,7 +74,7 @@ func (tx *Tx) Transfer(t driver.Transfer) (Grant, error) {
 	return tx.regrant(h, t.TTL), nil
 }
 
-// Break is driver.Breaker.Break.
+// Break is driver.Store.Break.
 func (tx *Tx) Break(owner string, token int64, now bool) error {
 	if f := tx.Foreign; f.exists() && f.Owner == owner && token == 0 {
 		// The other library stops only when its renewals fail, so a hold of ours takes its place.

@@ -80,26 +80,21 @@ func TestShowNamesTheWaiterOfAReservedLock(t *testing.T) {
 	})
 }
 
-// queuelessStore can be inspected, but has no list of waiters.
+// queuelessStore fails to list its waiters.
 type queuelessStore struct {
 	driver.Store
-	driver.Inspector
+	err error
 }
 
-// failingQueueStore cannot read its list of waiters.
-type failingQueueStore struct{ queuelessStore }
-
-func (failingQueueStore) Tickets(context.Context, string) ([]driver.Ticket, error) {
-	return nil, driver.ErrUnavailable
-}
+func (s queuelessStore) Tickets(context.Context, string) ([]driver.Ticket, error) { return nil, s.err }
 
 func TestShowWithoutQueue(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		mem := driver.Store(memstore.NewServer().Store())
 		clitest.Request(t, mem, driver.Mutex)
-		s := driver.Store(queuelessStore{mem, mem.(driver.Inspector)})
+		s := queuelessStore{mem, driver.ErrRefused}
 		if fails {
-			s = failingQueueStore{s.(queuelessStore)}
+			s.err = driver.ErrUnavailable
 		}
 		in, stderr := newTestInspector(t, s)
 		stdout, err := runShow(t, in)

@@ -85,7 +85,6 @@ func TestUnlockWhileHoldsChange(t *testing.T) {
 // scriptedBreaker answers each revocation with the next of errs. With ErrGone, the hold ends.
 type scriptedBreaker struct {
 	driver.Store
-	driver.Inspector
 	errs []error
 }
 
@@ -95,7 +94,7 @@ func (s *scriptedBreaker) Break(ctx context.Context, name, owner string, token i
 	if errors.Is(err, driver.ErrUnavailable) {
 		return err
 	}
-	return errors.Join(err, s.Store.(driver.Breaker).Break(ctx, name, owner, token, now || err != nil))
+	return errors.Join(err, s.Store.Break(ctx, name, owner, token, now || err != nil))
 }
 
 func TestUnlockReadersDespiteErrors(t *testing.T) {
@@ -110,7 +109,7 @@ func TestUnlockReadersDespiteErrors(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			mem := driver.Store(memstore.NewServer().Store())
-			u, stderr := newTestUnlocker(t, &scriptedBreaker{mem, mem.(driver.Inspector), tt.errs})
+			u, stderr := newTestUnlocker(t, &scriptedBreaker{mem, tt.errs})
 			for range tt.errs {
 				clitest.Request(t, mem, driver.Read)
 			}
