@@ -108,7 +108,7 @@ func (d *deployment) awaitSuccessor(old *redistest.Server) (master *redistest.Se
 // proxyURL returns the URL for a proxy's address.
 func (d *deployment) proxyURL(addr string) string { return "redis://" + addr + d.query }
 
-// startProxy starts HAProxy with the configuration of the manual, and returns its address.
+// startProxy starts HAProxy with the example's configuration, and returns its address.
 func (d *deployment) startProxy() string {
 	addr := d.launchProxy()
 	d.awaitProxy(addr, d.group.Master())
@@ -129,7 +129,7 @@ func (d *deployment) launchProxy(edits ...string) string {
 		local = append(local, host+":26379", sentinel.Addr(), host+":6379", server,
 			host+`\r\n.*\n6379`, `127.0.0.1\r\n.*\n`+servertest.Port(server))
 	}
-	config := strings.NewReplacer(local...).Replace(documented(d, "sentinel.md", "haproxy", "tcp-check"))
+	config := strings.NewReplacer(local...).Replace(readText(d.T, root+"/examples/haproxy/haproxy.cfg"))
 	for line := range strings.Lines(config) {
 		hasAddress := strings.HasPrefix(line, "  server ") || strings.HasPrefix(line, "  bind ")
 		if hasAddress && !strings.Contains(line, " 127.0.0.1:") {
@@ -173,11 +173,11 @@ func documented(tb testing.TB, page, language, text string) string {
 }
 
 // addDocumentedUser creates the user "limited" with the password "secret" on all servers and
-// sentinels. It has only the permissions that the manual lists for a program.
-func (d *deployment) addDocumentedUser(program string) {
+// sentinels. It has only the permissions that a page lists for a program.
+func (d *deployment) addDocumentedUser(page, program string) {
 	add := func(servers []*redistest.Server, block string) {
 		command := []any{"ACL", "SETUSER", "limited", "on", ">secret"}
-		for _, permission := range redistest.Permissions(d, root+"/docs/stores/sentinel.md", block) {
+		for _, permission := range redistest.Permissions(d, root+"/"+page, block) {
 			command = append(command, permission)
 		}
 		for _, s := range servers {

@@ -65,7 +65,7 @@ func TestDocumentedProxyUsesOnlyTheDocumentedPermissions(t *testing.T) {
 	t.Parallel()
 	needRedis(t, 6, 2)
 	d := deploy(t, setup{})
-	d.addDocumentedUser("haproxy")
+	d.addDocumentedUser("examples/haproxy/README.md", "haproxy")
 	proxy := d.launchProxy("option tcp-check", `option tcp-check
   tcp-check send "AUTH limited secret\r\n"
   tcp-check expect string +OK`)

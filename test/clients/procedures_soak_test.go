@@ -184,7 +184,7 @@ func TestFailoverScriptUsesOnlyTheDocumentedPermissions(t *testing.T) {
 		},
 	}, func(t *testing.T, trial func(*deployment)) {
 		d := deploy(t, setup{replicas: 1})
-		d.addDocumentedUser("script")
+		d.addDocumentedUser("docs/stores/sentinel.md", "script")
 		d.env = append(d.env, "SERVER_PASSWORD=secret", "SERVER_OPTIONS=--user limited", "SENTINEL_PASSWORD=secret", "SENTINEL_OPTIONS=--user limited")
 		old := awaitSettled(t, d.group)
 		trial(d)

@@ -84,7 +84,7 @@ func TestRelease(t *testing.T) {
 
 // checkManual checks that dir has all pages and pictures, the failover script, and whatever the README links to.
 func checkManual(t *testing.T, dir string) {
-	names := strings.Fields(run(t, checkout, nil, "git", "ls-files", "docs", "monitor/prommonitor/alerts.yml", "store/*.md", "test/README.md", "examples/*README.md", "scheduler/*README.md"))
+	names := strings.Fields(run(t, checkout, nil, "git", "ls-files", "docs", "monitor/prommonitor/alerts.yml", "store/*.md", "test/README.md", "examples/*README.md", "examples/haproxy", "scheduler/*README.md"))
 	readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
 	servertest.Check(t, err)
 	for _, link := range regexp.MustCompile(`\]\(([^:#)]+)[#)]`).FindAllSubmatch(readme, -1) {
