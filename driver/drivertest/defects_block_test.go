@@ -2,11 +2,8 @@ package drivertest_test
 
 import (
 	"context"
-	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
 // blockDefects are defects of a store that reserves token blocks.
@@ -34,22 +31,4 @@ var blockDefects = map[string]defect{
 			return g, err
 		}
 	}},
-}
-
-// Existing stores may identify a block by its first token, and have no queue.
-func TestBlockIdentifiedByFirstToken(t *testing.T) {
-	place := func(testing.TB) func() driver.Store {
-		server := memstore.NewServer()
-		return func() driver.Store {
-			s := &hookedStore{fullStore: server.Store().(fullStore)}
-			s.alterGrant(func(_ driver.Request, g *driver.Grant) { g.Hold.Token = g.First })
-			s.profile = func() driver.Profile {
-				p := s.fullStore.Profile()
-				p.Fair, p.Kinds = false, nil
-				return p
-			}
-			return struct{ driver.Store }{s}
-		}
-	}
-	drivertest.Run(t, drivertest.Harness{Virtual: true, Place: place})
 }

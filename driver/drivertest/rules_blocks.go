@@ -79,7 +79,7 @@ func blockBreak(e *env) {
 
 func blockReleased(e *env) {
 	g := e.first.mustGrant(e.newBlockRequest())
-	if rel := e.first.mustRelease(g.Hold); rel.Token != 0 && rel.Token != g.Last && rel.Token != g.Hold.Token {
+	if rel := e.first.mustRelease(g.Hold); rel.Token != 0 && rel.Token != g.Last {
 		e.errorf("Token is %d, want %d, or 0 if unknown", rel.Token, g.Last)
 	}
 }

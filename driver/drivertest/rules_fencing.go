@@ -92,15 +92,14 @@ func tokenSameOwner(e *env) {
 	}
 }
 
-// checkBlock checks the tokens of a grant for the given Request.Block. It accepts either
-// end of the block as the hold's token, because existing stores may use the first.
+// checkBlock checks the tokens of a grant for the given Request.Block.
 func (e *env) checkBlock(g *grant, block int) {
 	e.Helper()
 	maxTokens := int64(1)
 	if e.profile.Blocks {
 		maxTokens = int64(max(block, 1))
 	}
-	if n := g.Last - g.First + 1; g.Hold.Token != g.Last && g.Hold.Token != g.First || n < 1 || n > maxTokens {
+	if n := g.Last - g.First + 1; g.Hold.Token != g.Last || n < 1 || n > maxTokens {
 		e.errorf("Try with Block %d returned token %d, First %d, Last %d", block, g.Hold.Token, g.First, g.Last)
 	}
 }

@@ -19,7 +19,7 @@ const (
 	maxSpans   = 4
 )
 
-// A Rush is a time of frequent writes. Clients of v0.3.0 drop it, which only starts it again.
+// A Rush is a time of frequent writes.
 type Rush struct {
 	Term         // the present span
 	Serial int64 `json:"serial"`          // of the record when that began
