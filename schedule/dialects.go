@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,8 +19,6 @@ var dialects = []struct {
 	{"is an interval, which names no fixed times", fromInterval},
 	{"is in EventBridge's notation, where the sixth field is the year", fromEventBridge},
 	{"is in Quartz's notation, where day 1 of the week is Sunday", fromQuartz},
-	{"has the H of Jenkins, whose value only Jenkins knows", fromJenkins},
-	{"is in systemd's notation", fromSystemd},
 }
 
 // checkDialect returns an error with the replacement for an expression of another scheduler.
@@ -98,67 +95,4 @@ func nameQuartzDays(field string) string {
 		}
 		return number
 	})
-}
-
-var hashForm = lazyregexp.New(`\bH\b(?:\(((\d+)-\d+)\))?(/\d+)?`)
-
-func fromJenkins(words []string) (_ string, found bool) {
-	if len(words) != 5 {
-		return "", false
-	}
-	for i := range words {
-		words[i] = hashForm().ReplaceAllStringFunc(words[i], func(item string) string {
-			m := hashForm().FindStringSubmatch(item)
-			span, first, step := m[1], m[2], m[3]
-			if found = true; step != "" {
-				return cmp.Or(span, "*") + step
-			}
-			return cmp.Or(first, fmt.Sprint(units[i+1].first))
-		})
-	}
-	return strings.Join(words, " "), found
-}
-
-var systemdNames = map[string]string{
-	"minutely": "* * * * *", "hourly": "@hourly", "daily": "@daily", "weekly": "0 0 * * MON", "monthly": "@monthly",
-	"quarterly": "0 0 1 */3 *", "semiannually": "0 0 1 1,7 *", "yearly": "@yearly", "annually": "@yearly",
-}
-
-// calendarForm matches the weekdays, date, time and zone of a calendar event, each before a space.
-var calendarForm = lazyregexp.New(strings.ReplaceAll(
-	`^(?:([A-Za-z,.-]+) )?(?:(N)-(N)([-~]N) )?(?:(N):(N)(?::(N))? )?(?:([A-Z][\w/+-]+) )?$`, "N", `[\d*,./]+`))
-
-var (
-	leadingZero = lazyregexp.New(`\b0(\d)`)
-	longName    = lazyregexp.New(`([A-Za-z]{3})[a-z]+`)
-)
-
-func fromSystemd(words []string) (string, bool) {
-	text := strings.TrimPrefix(strings.Join(words, " "), "OnCalendar=")
-	if spec, ok := systemdNames[text]; ok {
-		return spec, true
-	}
-	m := calendarForm().FindStringSubmatch(leadingZero().ReplaceAllString(text, "$1") + " ")
-	if m == nil || m[2] == "" && m[5] == "" {
-		return "", false
-	}
-	weekday, year, month, day := cmp.Or(longName().ReplaceAllString(m[1], "$1"), "*"), cmp.Or(m[2], "*"), cmp.Or(m[3], "*"), cmp.Or(m[4], "-*")
-	hour, minute, second, zone := cmp.Or(m[5], "0"), cmp.Or(m[6], "0"), cmp.Or(m[7], "0"), m[8]
-	switch week := slices.Index([]string{"-1..7", "-8..14", "-15..21", "-22..28"}, day); {
-	case day == "~1":
-		day = "-L"
-	case week >= 0 && len(weekday) == len("Mon"):
-		day, weekday = "-*", fmt.Sprintf("%s#%d", weekday, week+1)
-	}
-	if year != "*" || day[0] == '~' || day != "-*" && weekday != "*" { // systemd needs both days to match
-		return "", true
-	}
-	spec := strings.ReplaceAll(strings.Join([]string{minute, hour, day[1:], month, weekday}, " "), "..", "-")
-	if second != "0" {
-		spec = strings.ReplaceAll(second, "..", "-") + " " + spec
-	}
-	if zone != "" {
-		spec = "CRON_TZ=" + zone + " " + spec
-	}
-	return spec, true
 }

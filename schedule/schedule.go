@@ -7,7 +7,8 @@
 //
 // The day of the month may be "L" for the last one, or "L-2" for two days before it. The day of
 // the week may be "FRI#3" for the third Friday, or "FRIL" for the last. A seventh field, the year,
-// must be "*". For the notations of other schedulers, the error gives a replacement.
+// must be "*". For an interval, or the notation of Quartz or EventBridge, the error gives a
+// replacement.
 //
 // The rules are those of Debian's cron:
 //

@@ -112,13 +112,8 @@ func checkWholeSchedule(spec string) error {
 	if _, err := duration.Parse(spec); err == nil && strings.Trim(spec, "0123456789") != "" {
 		return exit.Usagef("invalid --schedule %s: expected a cron expression, not a period; use --every for a period", argtext.QuoteValue(spec))
 	}
-	if systemdWord().MatchString(spec) { // The parser gives its replacement.
-		return nil
-	}
 	return exit.Usagef("--schedule got only the word %s; put the whole cron expression in quotes, as in --schedule '0 * * * *'", argtext.QuoteValue(spec))
 }
-
-var systemdWord = lazyregexp.New(`^(OnCalendar=)?([a-z]+ly|[\d*,./]+(:[\d*,./]+)+|\*-[\d*,./~-]+)$`)
 
 func missingValue(f *pflag.Flag) error {
 	return exit.Usagef("%s needs a value; use --%s %s", flagName(f), f.Name, f.Value.Type())
