@@ -109,8 +109,6 @@ func findOpener(url string) (Opener, string, error) {
 		return openers[scheme], scheme + ":" + rest, nil
 	case pkg != "":
 		return nil, "", lockerr.Invalid("URL scheme %q is not registered; import _ %q", scheme, stores+"/"+pkg)
-	case storeurl.Advice(scheme) != "":
-		return nil, "", lockerr.Invalid("unknown URL scheme %q; %s", scheme, storeurl.Advice(scheme))
 	case len(openers) == 0:
 		return nil, "", lockerr.Invalid("unknown URL scheme %q; import a package from %s", scheme, stores)
 	}

@@ -24,7 +24,7 @@ func TestOpenErrors(t *testing.T) {
 	}{
 		{"", holdfast.ErrInvalid, []string{"redis://HOST:PORT"}},
 		{"nothing", holdfast.ErrInvalid, []string{"not a store URL", "redis://HOST:PORT"}},
-		{"localhost:6379", holdfast.ErrInvalid, []string{"missing its scheme", "redis://"}},
+		{"localhost:6379", holdfast.ErrInvalid, []string{"not a store URL", "redis://"}},
 		{":", holdfast.ErrInvalid, []string{"not a store URL", "redis://HOST:PORT"}},
 		{"memory:a?b=c", holdfast.ErrInvalid, []string{"a memory store URL takes only a name"}},
 		{"carrier-pigeon://loft", holdfast.ErrInvalid, []string{"carrier-pigeon", "memory"}},
@@ -44,7 +44,7 @@ func TestOpenErrors(t *testing.T) {
 		{"broken://user:secret@host?auth=a#secret", holdfast.ErrUnavailable, []string{`"broken:…"`}},
 		{"broken://secret@host/0", holdfast.ErrUnavailable, []string{"broken://xxxxx@host/0"}},
 		{"broken://secret:@host/0", holdfast.ErrUnavailable, []string{"broken://xxxxx@host/0"}},
-		{"secret@host:6379", holdfast.ErrInvalid, []string{"missing its scheme"}},
+		{"secret@host:6379", holdfast.ErrInvalid, []string{"not a store URL"}},
 		{"secret@host", holdfast.ErrInvalid, []string{"not a store URL"}},
 	} {
 		_, err := holdfast.Open(t.Context(), c.url, nil)

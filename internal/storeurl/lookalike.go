@@ -46,7 +46,9 @@ func (p Param) checkPlaceholder(store *Info) error {
 	if found == "" {
 		return nil
 	}
-	return lockerr.Invalid("%s looks like a pattern or a placeholder; replace it with its value, or write %s to keep the same locks", p.label, escapes(found))
+	first := string([]rune(found)[0])
+	escape := "%" + strings.ReplaceAll(fmt.Sprintf("% X", first), " ", "%")
+	return lockerr.Invalid("%s looks like a pattern or a placeholder; replace it with its value, or write %s for %s to keep the same locks", p.label, escape, first)
 }
 
 // checkSlashes rejects a path after three slashes that other libraries take for a relative one.
@@ -99,19 +101,6 @@ func findPlaceholder(s string, store *Info) string {
 		return braces().FindString(guid().ReplaceAllString(s, ""))
 	}
 	return found
-}
-
-// escapes says how to encode a placeholder. Both ends of a pair are encoded, because a lone closing
-// bracket looks like a slip.
-func escapes(found string) string {
-	escape := func(c string) string {
-		return "%" + strings.ReplaceAll(fmt.Sprintf("% X", c), " ", "%") + " for " + c
-	}
-	text := escape(string([]rune(found)[0]))
-	if last := found[len(found)-1:]; strings.Contains(")]>}", last) {
-		text += " and " + escape(last)
-	}
-	return text
 }
 
 // checkEndpoint rejects an S3 endpoint that is the address of the bucket, or of a folder in it.

@@ -8,9 +8,9 @@ import (
 func TestLookalikesAreRefusedWithASpellingThatPasses(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_S3", "https://other.s3.example")
 	for _, tt := range []struct{ url, want, clear string }{
-		{"redis://h?prefix=[prod]", "%5B for [ and %5D for ] to", "redis://h?prefix=%5Bprod]"},
+		{"redis://h?prefix=[prod]", "%5B for [ to", "redis://h?prefix=%5Bprod]"},
 		{"redis://h?prefix=__LOCKS__:", "%5F for _ to", "redis://h?prefix={tag}"},
-		{"redlock://a,b,c?prefix=((env))", "%28 for ( and %29 for ) to", "redlock://a,b,c?prefix=%28(env))"},
+		{"redlock://a,b,c?prefix=((env))", "%28 for ( to", "redlock://a,b,c?prefix=%28(env))"},
 		{"postgres://h/DATABASE", "%44 for D to", "postgres://h/%44ATABASE?host=[::1]&password=*"},
 		{"postgres://h/d?search_path=<name>", "parameter search_path", "postgres://h/d?search_path=%3Cname>"},
 		{"mongodb://h/d?collection=YOUR_APP", "%59 for Y to", "mongodb://h/d?appName=YOUR_APP"},

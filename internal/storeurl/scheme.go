@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -59,6 +60,28 @@ func Cut(raw string) (scheme, rest string) {
 func Scheme(raw string) string {
 	scheme, _ := Cut(raw)
 	return scheme
+}
+
+// CheckScheme returns an error unless raw has a scheme.
+func CheckScheme(raw string) error {
+	const remedy = "use a form such as redis://HOST:PORT or sqlite:/DIRECTORY"
+	switch scheme, s := cutScheme(raw); {
+	case scheme != "":
+		return nil
+	case s == "":
+		return lockerr.Invalid("the store URL is empty; %s", remedy)
+	case strings.IndexAny(s, quotes) == 0:
+		return lockerr.Invalid("the store URL is in quotes; remove them")
+	case strings.IndexAny(s, "$%{") == 0 && variable().MatchString(s):
+		return errVariable("the store URL")
+	}
+	var schemes []string
+	for _, info := range table {
+		if !info.InProcess {
+			schemes = append(schemes, info.schemes...)
+		}
+	}
+	return lockerr.Invalid("not a store URL; %s, with one of the schemes %s", remedy, strings.Join(schemes, ", "))
 }
 
 // IsStoreURL reports whether s starts like the URL of one of this module's stores, and

@@ -7,9 +7,8 @@ import "slices"
 type Info struct {
 	Package string // the package that registers the schemes
 
-	schemes  []string
-	store    store  // its name, the form of its URL and its setting for TLS, for advice
-	formPath string // an optional path, which only the errors about a malformed URL add to the form
+	schemes []string
+	form    string // of its URL, for errors; "" for SCHEME://USER:PASSWORD@HOST:PORT
 	// aliases maps other clients' schemes to ours. They are not registered, so a program
 	// remains free to register them for its own store.
 	aliases map[string]string
@@ -42,7 +41,7 @@ var table = []*Info{
 	{
 		Package:      "sqlitestore",
 		schemes:      []string{"sqlite"},
-		store:        store{"SQLite", "sqlite:/DIRECTORY", ""},
+		form:         "sqlite:/DIRECTORY",
 		publicParams: []string{"system"},
 		plainUser:    true,
 		Embedded:     true,
@@ -50,7 +49,6 @@ var table = []*Info{
 	{
 		Package: "redisstore",
 		schemes: []string{"redis", "redis+cluster", "redis+sentinel", "redis+unix", "rediss", "rediss+cluster", "rediss+sentinel"},
-		store:   store{"Redis", "redis://USER:PASSWORD@HOST:PORT", "rediss://"},
 		aliases: map[string]string{
 			"unix": "redis+unix", "valkey+unix": "redis+unix",
 			"valkey": "redis", "valkey+cluster": "redis+cluster", "valkey+sentinel": "redis+sentinel",
@@ -72,7 +70,7 @@ var table = []*Info{
 	{
 		Package: "postgresstore",
 		schemes: []string{"postgres", "postgresql"},
-		store:   store{"PostgreSQL", "postgres://USER:PASSWORD@HOST:PORT/DATABASE", "?sslmode=verify-full"},
+		form:    "postgres://USER:PASSWORD@HOST:PORT/DATABASE",
 		aliases: map[string]string{"pgsql": "postgres", "pgx": "postgres", "pgx5": "postgres", "postgis": "postgres"},
 		publicParams: []string{
 			"currentSchema", "dbname", "host", "passfile", "port", "schema", "search_path", "service", "sslkey", "sslmode", "table",
@@ -84,7 +82,7 @@ var table = []*Info{
 	{
 		Package:       "mysqlstore",
 		schemes:       []string{"mysql"},
-		store:         store{"MySQL", "mysql://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"},
+		form:          "mysql://USER:PASSWORD@HOST:PORT/DATABASE",
 		aliases:       map[string]string{"mariadb": "mysql", "mysql2": "mysql", "trilogy": "mysql"},
 		publicParams:  []string{"allowCleartextPasswords", "allowNativePasswords", "socket", "ssl-key", "ssl-mode", "table"},
 		jdbc:          true,
@@ -94,7 +92,7 @@ var table = []*Info{
 	{
 		Package:       "zkstore",
 		schemes:       []string{"zk", "zookeeper"},
-		store:         store{"ZooKeeper", "zookeeper://HOST:PORT,HOST:PORT/PATH", "?tls=true"},
+		form:          "zookeeper://HOST:PORT,HOST:PORT/PATH",
 		publicParams:  []string{"session_timeout"},
 		plainUser:     true,
 		NamesResource: true,
@@ -103,8 +101,7 @@ var table = []*Info{
 	{
 		Package:       "etcdstore",
 		schemes:       []string{"etcd"},
-		store:         store{"etcd", "etcd://HOST:PORT,HOST:PORT", "?tls=true"},
-		formPath:      "/PATH",
+		form:          "etcd://HOST:PORT,HOST:PORT/PATH",
 		publicParams:  []string{"prefix"},
 		plainUser:     true,
 		NamesResource: true,
@@ -112,7 +109,7 @@ var table = []*Info{
 	{
 		Package:       "k8sstore",
 		schemes:       []string{"k8s", "kubernetes"},
-		store:         store{"Kubernetes", "kubernetes://NAMESPACE", ""},
+		form:          "kubernetes://NAMESPACE",
 		ownParams:     []string{"context", "expiry", "kubeconfig", "server"},
 		NamesResource: true,
 		OrdinaryName:  true,
@@ -120,7 +117,7 @@ var table = []*Info{
 	{
 		Package:       "s3store",
 		schemes:       []string{"s3"},
-		store:         store{"S3", "s3://BUCKET/PREFIX", ""},
+		form:          "s3://BUCKET/PREFIX",
 		ownParams:     []string{"acl", "endpoint", "expiry", "path_style", "profile", "region", "request_payer", "sse", "sse_kms_key_id", "storage_class", "tagging"},
 		NamesResource: true,
 		OrdinaryName:  true,
@@ -128,7 +125,7 @@ var table = []*Info{
 	{
 		Package:       "mongostore",
 		schemes:       []string{"mongodb", "mongodb+srv"},
-		store:         store{"MongoDB", "mongodb://USER:PASSWORD@HOST:PORT/DATABASE", "?tls=true"},
+		form:          "mongodb://USER:PASSWORD@HOST:PORT/DATABASE",
 		ownParams:     []string{"authSource", "collection", "directConnection", "replicaSet"},
 		plainUser:     true,
 		NamesResource: true,

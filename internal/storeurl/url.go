@@ -150,8 +150,6 @@ var (
 // another part. A dial error would show that piece.
 func (p parts) checkDelimiters() error {
 	switch {
-	case !p.slashes && bareAddress().MatchString(p.scheme+":"+p.path): // a host named redis
-		return errNoScheme(p.scheme + ":" + p.path)
 	case !p.slashes:
 		return lockerr.Invalid("the URL has no // after its scheme; use the form %s", p.form())
 	case strings.HasPrefix(p.path, "//") && innerScheme().MatchString(p.hosts):
@@ -171,8 +169,8 @@ func (p parts) form() string {
 	switch info := row(resolve(p.scheme)); {
 	case info.Package == "":
 		return "SCHEME://USER:PASSWORD@HOST:PORT"
-	case info.store.form != "" && info.store != redis: // Each of Redis's schemes means another topology.
-		return info.store.form + info.formPath
+	case info.form != "":
+		return info.form
 	}
 	return p.scheme + "://USER:PASSWORD@HOST:PORT"
 }

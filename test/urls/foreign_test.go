@@ -1,56 +1,20 @@
 package urls
 
 import (
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
 )
 
-func TestAdviceNamesTheRightStore(t *testing.T) {
-	schemes := regexp.MustCompile(`\b(redis(\+\w+)?|postgres|mysql|zookeeper|etcd|sqlite|kubernetes|s3|mongodb):/`)
-	for want, addresses := range map[string][]string{
-		"postgres": {
-			"Host=h;Port=1;Database=shop;Username=app;Password=s3cr3t", "Server=h;Port=5432;Uid=app;Pwd=s3cr3t",
-			"host=h port=1 password=s3cr3t", `"dbname=shop"`, "service=app", "pgsql:host=h;dbname=shop", "Driver={PostgreSQL};Server=h;Uid=app",
-			"psql -h h -U app shop", "h:5432/shop", "app:s3cr3t@h:5432/shop", "postgres:5432", "jdbc:postgresql:shop", "pg://h/shop",
-		},
-		"mysql": {
-			"Server=h;Uid=app;Pwd=s3cr3t", "server=h; port=3306; user=app; password=s3cr3t; sslmode=none", "host=h port=3306 user=app",
-			"mysql:host=h;dbname=shop", "mysql -h h -ps3cr3t", "app:s3cr3t@tcp(h:1)/shop", "h:3306", "jdbc:mysql:replication://a,b/shop",
-			"mysql+ssl://h/shop", "jdbc:mariadb://h/shop;user=app;password=s3cr3t",
-		},
-		"redis":          {"h:1,password=s3cr3t,ssl=True", "h,abortConnect=false", "host=h port=6379", "redis-cli -h h", "h:6379/0"},
-		"redis+sentinel": {"a,b,serviceName=m", "a:26379,b:26379", "redis-sentinel://a/0", "sentinel://a"},
-		"redis+unix":     {"redis+socket:///s"},
-		"zookeeper":      {"a:2181,b:2181/locks", "zkCli.sh -server a", "zookeeper:2181"},
-		"etcd":           {"a:2379,b:2379", "etcdctl --endpoints=a:1", "etcd3://a"},
-		"sqlite":         {"Data Source=app.db;Version=3", "jdbc:sqlite:/a.db", "sqlite+aiosqlite:///a.db", "sqlite3:///a.db", "file:///a", "/var/locks"},
-		"kubernetes":     {"kubectl -n jobs", "~/.kube/config", "/etc/app/kubeconfig", "kube://jobs", "a:6443"},
-		"s3":             {"aws s3 ls", "arn:aws:s3:::bucket/locks", "bucket.s3.eu-west-1.amazonaws.com", "s3a://bucket", "minio://id:s3cr3t@h/bucket"},
-		"mongodb":        {"mongosh --host h", "app:s3cr3t@a:27017,b:27017/shop", "mongodb:27017", "mongo://h/shop", "jdbc:mongodb://h/shop"},
-		"postgres mysql": {"Server=h;Database=shop;User Id=app;Password=s3cr3t"},
-
-		"etcd s3 kubernetes": {"http://a:2379,http://b:2379", "https://h/bucket"},
-
-		"redis postgres mysql zookeeper etcd mongodb": {"localhost", "h:1", "jdbc:sqlserver://h;databaseName=shop", "address=h;password=s3cr3t"},
-	} {
-		for _, address := range addresses {
-			err := check(holdfast.Open, address)
-			if err == nil {
-				t.Errorf("%s was accepted", address)
-				continue
-			}
-			var got []string
-			for _, m := range schemes.FindAllStringSubmatch(err.Error(), -1) {
-				got = append(got, m[1])
-			}
-			if strings.Join(got, " ") != want || leaks(err.Error()) {
-				t.Errorf("%s: %v; want advice for %s", address, err, want)
-			}
-		}
-	}
+func TestOtherClientsAddressesAreRefused(t *testing.T) {
+	rejected(t, "postgres, postgresql, mysql, zk, zookeeper, etcd, k8s, kubernetes, s3, mongodb",
+		"Server=h;Port=5432;Uid=app;Pwd=s3cr3t", "host=h port=1 password=s3cr3t", "mysql -h h -ps3cr3t", "app:s3cr3t@tcp(h:1)/shop",
+		"h:1,password=s3cr3t,ssl=True", "app:s3cr3t@a:27017,b:27017/shop", "jdbc:sqlite:/a.db", "/var/locks", "STORE=redis://:s3cr3t@h")
+	rejected(t, "unknown URL scheme", "pg://h/shop", "mysql+ssl://h/shop", "sqlite3:///a.db", "minio://id:s3cr3t@h/bucket", "https://h/bucket")
+	rejected(t, "no // after its scheme", "postgres:5432", "pgsql:host=h;dbname=shop", "jdbc:mysql:replication://a,b/shop")
+	rejected(t, "settings outside its parameters", "jdbc:mariadb://h/shop;user=app;password=s3cr3t")
+	rejected(t, "use the form", "mysql://app:s3cr3t@tcp(h:1)/shop")
+	rejected(t, "invalid character", "mysql://app:s3cr3t@unix(/run/mysql.sock)/shop")
 }
 
 func TestOtherClientsURLsAreAccepted(t *testing.T) {
