@@ -48,11 +48,11 @@ func Register(scheme string, open Opener) {
 //
 // During a rotation, Holdfast keeps the last good value. That covers a file that is missing, empty
 // or cut off, a key that does not match its certificate, and a new password that the server
-// refuses.
+// refuses or that is not UTF-8.
 //
 // Certificates and keys are PEM or DER. A key must not be encrypted, except with PostgreSQL's
-// sslpassword. A file may have up to 4 MiB, in UTF-8, UTF-16 or Windows-1252, with a byte order
-// mark and any line endings. A leading ~/ is the home directory.
+// sslpassword. A file may have up to 4 MiB, in UTF-8 or in UTF-16 with a byte order mark, and
+// any line endings. A leading ~/ is the home directory.
 //
 // # Several servers
 //

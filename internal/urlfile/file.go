@@ -17,7 +17,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 )
 
 // A file is the file that a parameter names.
@@ -70,7 +70,7 @@ func (f *file) load() (err error) {
 type Text struct {
 	Name    string // for errors
 	Raw     string
-	Decoded string // UTF-8 with Unix line endings
+	Decoded string // with Unix line endings; [textfile.Check] tells whether it is UTF-8
 	Once    bool   // the file is a pipe or a descriptor, which another reader would find empty
 }
 
@@ -83,7 +83,7 @@ func ReadText(param storeurl.Param) (Text, error) {
 }
 
 func (f *file) text() Text {
-	return Text{f.String(), f.content, strings.Join(usertext.Lines(f.content), "\n"), f.once}
+	return Text{f.String(), f.content, strings.Join(textfile.Lines(textfile.Decode(f.content)), "\n"), f.once}
 }
 
 // String names the file for an error. It shows the value only if that is evidently a
@@ -135,7 +135,7 @@ func read(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	return usertext.ReadAll(f)
+	return textfile.ReadAll(f)
 }
 
 // pipes maps a path to the pipe that was last read there. A pipe gives its content only

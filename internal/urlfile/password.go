@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -14,11 +15,11 @@ import (
 // a trailing space belongs to a password, or whether a file was read half written, so a
 // Password offers a few candidates. It is safe for concurrent use.
 type Password struct {
-	mu       sync.Mutex          // guards the fields below
-	file     *file               // nil if the password is fixed
-	parse    func(Text) []string // finds the readings in the file
-	readings []string            // of the current text, most likely first
-	accepted [2]string           // newest first; the servers of one store do not all change at once
+	mu       sync.Mutex                   // guards the fields below
+	file     *file                        // nil if the password is fixed
+	parse    func(Text) ([]string, error) // finds the readings in the file
+	readings []string                     // of the current text, most likely first
+	accepted [2]string                    // newest first; the servers of one store do not all change at once
 }
 
 // ExactPassword returns the Password that is one of the given strings, most likely
@@ -46,44 +47,57 @@ func OpenPassword(param storeurl.Param) (*Password, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := readings(f.content)
-	if r == nil {
+	parse := func(t Text) ([]string, error) {
+		text := textfile.Decode(t.Raw) // Its line endings may belong to the password.
+		return readings(text), textfile.Check(text)
+	}
+	r, err := parse(f.text())
+	switch {
+	case err != nil:
+		return nil, lockerr.Invalid("%v: %w", f, err)
+	case r == nil:
 		return nil, lockerr.Invalid("%v is empty or blank; put the password in it", f)
 	}
-	return &Password{file: f, readings: r, parse: func(t Text) []string { return readings(t.Raw) }}, nil
+	return &Password{file: f, readings: r, parse: parse}, nil
 }
 
-// PasswordIn returns the Password that find extracts from a file with a format of its own, or nil
-// if there is none. The other results are those of [ReadText].
-func PasswordIn(param storeurl.Param, find func(content string) string) (*Password, Text, error) {
-	parse := func(t Text) []string { return []string{find(t.Decoded), find(t.Raw)} } // A password need not be text.
-	f := &file{param: param}
-	err := f.load()
-	p := ExactPassword(parse(f.text())...)
-	if p != nil {
-		p.file, p.parse = f, parse
+// PasswordIn returns the Password that find extracts from a file in which # starts a comment, or
+// nil if there is none. The other results are as for [ReadText].
+func PasswordIn(param storeurl.Param, find func(text string) string) (*Password, Text, error) {
+	parse := func(t Text) ([]string, error) {
+		if found := find(t.Decoded); found != "" && textfile.Check(found) == nil {
+			return []string{found}, nil
+		}
+		return nil, textfile.Check(t.Decoded, "#")
 	}
-	return p, f.text(), err
+	f := &file{param: param}
+	if err := f.load(); err != nil {
+		return nil, f.text(), err
+	}
+	r, err := parse(f.text())
+	if r == nil {
+		return nil, f.text(), err
+	}
+	return &Password{file: f, readings: r, parse: parse}, f.text(), nil
 }
 
-// readings returns the passwords that content can stand for, or nil if it is blank.
-func readings(content string) []string {
-	text := usertext.Decode(content)
+// readings returns the passwords that text can stand for, or nil if it is blank.
+func readings(text string) []string {
 	clean := usertext.Clean(text)
 	if usertext.Unquote(clean) == "" {
 		return nil
 	}
-	return []string{usertext.Unquote(clean), clean, strings.TrimRight(text, "\r\n"), strings.TrimRight(content, "\r\n")}
+	return []string{usertext.Unquote(clean), clean, strings.TrimRight(text, "\r\n")}
 }
 
 // Candidates returns the passwords to try, in order: the readings of what the file holds
 // now, then the last passwords that worked. There is at least one, and usually only one.
-// A file that is missing or blank counts as unchanged.
+// A file that is missing, blank or not UTF-8 counts as unchanged.
 func (p *Password) Candidates() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.file != nil && p.file.reload() {
-		if r := p.parse(p.file.text()); strings.Join(r, "") != "" {
+		if r, err := p.parse(p.file.text()); r != nil && err == nil {
 			p.readings = r
 		}
 	}

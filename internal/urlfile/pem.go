@@ -1,12 +1,14 @@
 package urlfile
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
 
@@ -17,13 +19,25 @@ func ToPEM(content string) string {
 	}
 	// Files that are joined with cat may have byte order marks and lack final newlines.
 	var b strings.Builder
-	for _, line := range usertext.Lines(content) {
+	for _, line := range textfile.Lines(textfile.Decode(content)) {
 		line = usertext.Clean(strings.ReplaceAll(line, "\ufeff", ""))
 		if line != "" {
 			b.WriteString(strings.ReplaceAll(line, "----------BEGIN ", "-----\n-----BEGIN ") + "\n")
 		}
 	}
 	return b.String()
+}
+
+// CheckPEM returns an error if t has neither PEM nor DER, and is not UTF-8 either. The text around
+// a PEM block may have any bytes.
+func (t Text) CheckPEM() error {
+	if block, _ := pem.Decode([]byte(ToPEM(t.Raw))); block != nil {
+		return nil
+	}
+	if err := textfile.Check(t.Decoded); err != nil {
+		return lockerr.Invalid("%s contains no PEM or DER certificate or key, and %w, in PEM format", t.Name, err)
+	}
+	return nil
 }
 
 // derType returns the PEM type for a certificate or key in DER, and "" for other data.
@@ -49,7 +63,7 @@ func truncated(f *file) bool {
 func parseRoots(ca *file) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(ToPEM(ca.content))) {
-		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify the server's CA certificate in PEM format", ca)
+		return nil, cmp.Or(ca.text().CheckPEM(), lockerr.Invalid("%v contains no PEM or DER certificate; specify the server's CA certificate in PEM format", ca))
 	}
 	return pool, nil
 }
@@ -65,9 +79,12 @@ func parseKeyPair(cert, key *file, passphrase string) ([]tls.Certificate, error)
 		keyPEM = ToPEM(string(der))
 	}
 	pair, err := tls.X509KeyPair([]byte(certPEM), []byte(keyPEM))
-	switch {
-	case err == nil:
+	if err == nil {
 		return []tls.Certificate{pair}, nil
+	}
+	switch notText := cmp.Or(cert.text().CheckPEM(), key.text().CheckPEM()); {
+	case notText != nil:
+		return nil, notText
 	case !strings.Contains(certPEM, "BEGIN CERTIFICATE-"):
 		return nil, lockerr.Invalid("%v contains no PEM or DER certificate; specify a certificate in PEM format", cert)
 	case strings.Contains(keyPEM, "BEGIN ENCRYPTED"), strings.Contains(keyPEM, "Proc-Type: 4,ENCRYPTED"):

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -155,24 +156,23 @@ func (s settings) readService() (settings, error) {
 	if err != nil {
 		return nil, lockerr.Invalid("%s: %w; specify a readable service file for %s", text.Name, err, name.Name)
 	}
-	var file *pgservicefile.Servicefile
-	for _, content := range []string{text.Raw, text.Decoded} { // A password need not be text.
-		if file, err = pgservicefile.ParseServicefile(strings.NewReader(content)); err != nil {
-			continue
-		}
-		if service, err := file.GetService(name.Value); err == nil {
-			found := settings{}
-			for keyword, value := range service.Settings {
-				if keyword != "sslpassword" && slices.Contains(slices.Collect(maps.Values(variables)), keyword) {
-					value = usertext.Value(value) // In a password or a search path, quotes can be meant.
-				}
-				found[keyword] = storeurl.Param{Name: keyword, Value: value}
-			}
-			return found, nil
-		}
+	if err := textfile.Check(text.Decoded, "#"); err != nil {
+		return nil, lockerr.Invalid("%s: %w", text.Name, err)
 	}
+	file, err := pgservicefile.ParseServicefile(strings.NewReader(text.Decoded))
 	if err != nil {
 		return nil, lockerr.Invalid("%s: %w; correct the service file", text.Name, err)
 	}
-	return nil, lockerr.Invalid("%s has no section for the service; check %s", text.Name, name.Name)
+	service, err := file.GetService(name.Value)
+	if err != nil {
+		return nil, lockerr.Invalid("%s has no section for the service; check %s", text.Name, name.Name)
+	}
+	found := settings{}
+	for keyword, value := range service.Settings {
+		if keyword != "sslpassword" && slices.Contains(slices.Collect(maps.Values(variables)), keyword) {
+			value = usertext.Value(value) // In a password or a search path, quotes can be meant.
+		}
+		found[keyword] = storeurl.Param{Name: keyword, Value: value}
+	}
+	return found, nil
 }

@@ -58,6 +58,21 @@ func TestLibpqInput(t *testing.T) {
 			}
 		}
 	})
+	t.Run("files in other encodings", func(t *testing.T) {
+		const cause = "is not UTF-8 text; save the file as UTF-8"
+		line := "*:*:*:" + role + ":" + password + "\n"
+		for _, content := range testutil.OtherEncodings(line) {
+			t.Setenv("PGPASSFILE", saveFile(t, content))
+			wantError(t, login(t, bare+pair[1:]), holdfast.ErrRefused, cause)
+		}
+		for _, content := range testutil.OtherEncodings("[app]\npassword=" + password + "\n") {
+			t.Setenv("PGSERVICEFILE", saveFile(t, content))
+			wantError(t, login(t, bare+"service=app"+pair), holdfast.ErrInvalid, cause)
+		}
+		t.Setenv("PGPASSFILE", saveFile(t, "other:*:*:*:caf\xe9\n"+line))
+		t.Setenv("PGSERVICEFILE", saveFile(t, "# caf\xe9\n[app]\n"))
+		check(t, login(t, bare+"service=app"+pair))
+	})
 	t.Run("variables as files set them", func(t *testing.T) {
 		for _, form := range []string{`"%s"`, "'%s'", "%s\r"} {
 			for name, value := range map[string]string{

@@ -26,7 +26,7 @@ import (
 func variable(name string) string { return usertext.Value(os.Getenv(name)) }
 
 // An awsSource loads the AWS variables and files. It gives the SDK only what Holdfast's own
-// reader has checked and decoded.
+// reader has checked.
 type awsSource struct {
 	region, profile string
 	timeout         time.Duration
@@ -55,17 +55,14 @@ func (a *awsSource) load(ctx context.Context) (cfg aws.Config, bundle *urlfile.T
 		Region: a.region, Logger: logging.Nop{},
 		HTTPClient: awshttp.NewBuildableClient().WithTimeout(a.timeout),
 	}
-	readTokenFiles(&o)
-	if bundle, err = a.readBundle(ctx, &o, a.selectProfile(&o)); err != nil {
+	if o.SharedConfigFiles, o.SharedCredentialsFiles, err = a.files.paths(); err != nil {
 		return cfg, nil, err
 	}
-	fileErr := a.files.lend(func(settings, keys []string) {
-		o.SharedConfigFiles, o.SharedCredentialsFiles = settings, keys
-		cfg, err = config.LoadDefaultConfig(ctx, func(to *config.LoadOptions) error { *to = o; return nil })
-	})
-	if fileErr != nil {
-		return cfg, nil, fileErr
+	readTokenFiles(&o)
+	if bundle, err = readBundle(ctx, &o, a.selectProfile(&o)); err != nil {
+		return cfg, nil, err
 	}
+	cfg, err = config.LoadDefaultConfig(ctx, func(to *config.LoadOptions) error { *to = o; return nil })
 	if errors.As(err, new(config.SharedConfigProfileNotExistError)) {
 		err = lockerr.Invalid("the AWS profile does not exist; %s", cmp.Or(a.files.unreadable(), "check the parameter profile, AWS_PROFILE and any source_profile"))
 	} else if err != nil {
@@ -88,14 +85,11 @@ func (a *awsSource) selectProfile(o *config.LoadOptions) string {
 	return name
 }
 
-func (a *awsSource) readBundle(ctx context.Context, o *config.LoadOptions, profile string) (*urlfile.TLS, error) {
+func readBundle(ctx context.Context, o *config.LoadOptions, profile string) (*urlfile.TLS, error) {
 	file := storeurl.Param{Name: "AWS_CA_BUNDLE", Value: variable("AWS_CA_BUNDLE")}
 	if file.Value == "" {
-		var shared config.SharedConfig
-		_ = a.files.lend(func(settings, keys []string) { // load reports the errors
-			shared, _ = config.LoadSharedConfigProfile(ctx, profile, func(to *config.LoadSharedConfigOptions) {
-				to.ConfigFiles, to.CredentialsFiles = settings, keys
-			})
+		shared, _ := config.LoadSharedConfigProfile(ctx, profile, func(to *config.LoadSharedConfigOptions) { // load reports the errors
+			to.ConfigFiles, to.CredentialsFiles = o.SharedConfigFiles, o.SharedCredentialsFiles
 		})
 		if file = (storeurl.Param{Name: "ca_bundle", Value: usertext.Value(shared.CustomCABundle)}); file.Value == "" {
 			return nil, nil

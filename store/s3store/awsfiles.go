@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -48,55 +49,42 @@ func (f sharedFile) read() (urlfile.Text, error) {
 	return text, err
 }
 
-// lend calls use with a path for each file, from which it can read plain UTF-8 once. The SDK
-// accepts only paths, and silently skips a profile in UTF-16 or after a byte order mark. As in the
-// AWS tools, a file that cannot be opened counts as empty.
-func (files sharedFiles) lend(use func(config, credentials []string)) error {
+// paths returns the paths for the SDK, which reads the files itself. As in the AWS tools, a file
+// that cannot be opened counts as empty.
+func (files sharedFiles) paths() (config, credentials []string, _ error) {
 	var paths [2]string
 	for i, file := range files {
 		switch text, err := file.read(); {
-		case errors.Is(err, usertext.ErrTooLarge):
-			return lockerr.Invalid("%s: %w; specify the path of an AWS settings file", text.Name, err)
-		case err != nil || text.Raw == "":
+		case errors.Is(err, textfile.ErrTooLarge):
+			return nil, nil, lockerr.Invalid("%s: %w; specify the path of an AWS settings file", text.Name, err)
+		case err != nil || strings.TrimSpace(text.Decoded) == "":
 			paths[i] = os.DevNull
-		case !text.Once && text.Decoded == strings.ReplaceAll(text.Raw, "\r\n", "\n"):
-			paths[i] = file.path
 		default:
-			path, remove, err := privateCopy(text.Decoded)
-			if err != nil {
-				return lockerr.Invalid("%s cannot be converted: %v; save it as UTF-8 without a byte order mark", text.Name, err)
+			if err := checkForSDK(text); err != nil {
+				return nil, nil, lockerr.Invalid("%s: %w", text.Name, err)
 			}
-			defer remove()
-			paths[i] = path
+			paths[i] = file.path
 		}
 	}
-	use(paths[:1], paths[1:])
-	return nil
+	return paths[:1], paths[1:], nil
 }
 
-// privateCopy keeps secrets off the disk on a system that has paths for pipes.
-func privateCopy(text string) (path string, remove func(), _ error) {
-	if r, w, err := os.Pipe(); err == nil {
-		go func() {
-			defer w.Close()
-			_, _ = w.WriteString(text) // fails only once the reader has gone
-		}()
-		path = fmt.Sprint("/dev/fd/", r.Fd())
-		if _, err := os.Stat(path); err == nil {
-			return path, func() { r.Close() }, nil
-		}
-		r.Close()
+// checkForSDK refuses a file in which the SDK would silently skip a profile, and go on to other
+// credentials or another region.
+func checkForSDK(text urlfile.Text) error {
+	plain, marked := strings.CutPrefix(text.Raw, "\ufeff")
+	first := textfile.Lines(plain)[0]
+	switch notText := textfile.Check(text.Decoded, "#", ";"); {
+	case text.Once:
+		return errors.New("the AWS SDK cannot read a pipe or a descriptor again; specify the path of a regular file")
+	case textfile.Decode(plain) != plain, marked && strings.HasPrefix(strings.TrimSpace(first), "["):
+		return errors.New("line 1 has a byte order mark, which the AWS SDK cannot read; save the file as UTF-8 without one")
+	case notText != nil:
+		return notText
+	case strings.Count(plain, "\r") > strings.Count(plain, "\r\n"):
+		return errors.New("a line ends with only a carriage return, which the AWS SDK cannot read; save the file with LF or CRLF")
 	}
-	f, err := os.CreateTemp("", "holdfast-aws-")
-	if err != nil {
-		return "", nil, err
-	}
-	remove = func() { os.Remove(f.Name()) }
-	_, err = f.WriteString(text)
-	if err = lockerr.Join(err, f.Close()); err != nil {
-		remove()
-	}
-	return f.Name(), remove, err
+	return nil
 }
 
 // unreadable describes the files that the user probably meant to be read, but that cannot be.
@@ -115,7 +103,7 @@ type tokenFile storeurl.Param
 
 func (f tokenFile) GetToken() (string, error) {
 	text, err := urlfile.ReadText(storeurl.Param(f))
-	if err != nil {
+	if err = cmp.Or(err, textfile.Check(text.Decoded)); err != nil {
 		return "", fmt.Errorf("%s: %w", text.Name, err)
 	}
 	return usertext.Value(text.Decoded), nil

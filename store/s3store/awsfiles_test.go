@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -64,6 +65,29 @@ func TestAWSFilesHaveASizeLimit(t *testing.T) {
 			_, err := tryOpen(t, f.url())
 			wantError(t, err, class, "larger than 4 MiB")
 		})
+	}
+}
+
+func TestAWSFileFromAPipeIsRefused(t *testing.T) {
+	if runtime.GOOS != "linux" && runtime.GOOS != "darwin" {
+		t.Skip("a pipe has no path here")
+	}
+	f := startFake(t, nil)
+	r, w, err := os.Pipe()
+	must(t, err)
+	defer r.Close()
+	fmt.Fprintln(w, "[default]\naws_secret_access_key =", secret)
+	must(t, w.Close())
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", fmt.Sprint("/dev/fd/", r.Fd()))
+	_, err = tryOpen(t, f.url())
+	wantError(t, err, holdfast.ErrInvalid, "cannot read a pipe")
+}
+
+func TestTokenFileInAnotherEncodingIsRefused(t *testing.T) {
+	setFile(t, "TOKEN_FILE", secret+"\xe9")
+	_, err := tokenFile{Name: "TOKEN_FILE", Value: os.Getenv("TOKEN_FILE")}.GetToken()
+	if err == nil || !strings.HasSuffix(err.Error(), "line 1 is not UTF-8 text; save the file as UTF-8") {
+		t.Errorf("got %v", err)
 	}
 }
 

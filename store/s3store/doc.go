@@ -4,7 +4,8 @@
 //	s3://[ACCESS_KEY[:SECRET_KEY]@]BUCKET[/PREFIX][?PARAMETERS]
 //
 // docs/stores/s3.md lists the parameters. What the URL leaves out comes from the usual AWS
-// variables, files and roles.
+// variables, files and roles. The AWS SDK reads the config and credentials files itself, so they
+// must be regular files in UTF-8, without a byte order mark.
 //
 // # Parameters
 //

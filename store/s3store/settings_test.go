@@ -1,6 +1,7 @@
 package s3store
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -118,19 +119,32 @@ func TestURLComesBeforeVariablesAndThoseBeforeTheProfile(t *testing.T) {
 	wantSigner(t, b, "s3://url@bucket?region=r3&endpoint="+b.URL, "url r3")
 }
 
-func TestAWSFilesAreReadAsEditorsSaveThem(t *testing.T) {
+func TestAWSFilesAreReadOrRefusedWithTheCause(t *testing.T) {
 	f := startFake(t, nil)
-	for form, text := range testutil.SavedForms("[p]\naws_access_key_id = file\naws_secret_access_key = " + secret + "\n") {
-		t.Run(form, func(t *testing.T) {
-			setFile(t, "AWS_SHARED_CREDENTIALS_FILE", text)
-			setFile(t, "AWS_CONFIG_FILE", testutil.SavedForms("[profile p]\nregion = r1\n")[form])
-			tmp := t.TempDir()
-			t.Setenv("TMPDIR", tmp)
-			wantSigner(t, f, f.url()+"&profile=p", "file r1")
-			if left, _ := os.ReadDir(tmp); len(left) > 0 {
-				t.Errorf("copies are left: %v", left)
-			}
-		})
+	causes := map[string]string{"bom": "byte order mark", "utf16le": "byte order mark", "utf16be": "byte order mark", "utf32": "byte order mark", "cr": "carriage return"}
+	files := map[string]string{
+		"AWS_SHARED_CREDENTIALS_FILE": "[p]\naws_access_key_id = file\naws_secret_access_key = " + secret + "\n[é]\n",
+		"AWS_CONFIG_FILE":             "[profile p]\nregion = r1\n[profile é]\n",
+	}
+	for variable, text := range files {
+		for name, text := range files {
+			setFile(t, name, text)
+		}
+		forms := testutil.SavedForms(text)
+		forms["comments"] = "\ufeff# caf\xe9\n; caf\xe9\n" + text
+		for form, content := range testutil.OtherEncodings(text) {
+			forms[form], causes[form] = content, cmp.Or(causes[form], "is not UTF-8 text")
+		}
+		for form, content := range forms {
+			t.Run(variable+"/"+form, func(t *testing.T) {
+				if setFile(t, variable, content); causes[form] == "" {
+					wantSigner(t, f, f.url()+"&profile=p", "file r1")
+					return
+				}
+				_, err := tryOpen(t, f.url()+"&profile=p")
+				wantError(t, err, holdfast.ErrInvalid, causes[form])
+			})
+		}
 	}
 }
 

@@ -20,11 +20,20 @@ func SavedForms(text string) map[string]string {
 		"bom":            "\ufeff" + text,
 		"utf16le":        encodeUTF16("\ufeff"+endings("\r\n"), binary.LittleEndian),
 		"utf16be":        encodeUTF16("\ufeff"+text, binary.BigEndian),
-		"utf16-no-bom":   encodeUTF16(text, binary.LittleEndian),
-		"ansi":           strings.NewReplacer("é", "\xe9", "€", "\x80").Replace(text),
 		"no-newline":     strings.TrimSpace(text),
 		"trailing-space": endings(" \t\n"),
 		"indented":       "  " + endings("\n  "),
 		"blank-lines":    "\n" + text + "  \n\n",
+	}
+}
+
+// OtherEncodings returns a text with an é in encodings that Holdfast refuses.
+func OtherEncodings(text string) map[string]string {
+	utf32, _ := binary.Append(nil, binary.LittleEndian, []rune("\ufeff"+text))
+	return map[string]string{
+		"windows-1252":   strings.NewReplacer("é", "\xe9", "€", "\x80").Replace(text),
+		"utf16le-no-bom": encodeUTF16(text, binary.LittleEndian),
+		"utf16be-no-bom": encodeUTF16(text, binary.BigEndian),
+		"utf32":          string(utf32),
 	}
 }

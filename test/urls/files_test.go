@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func tlsURL(s *redistest.Server, ca, cert, key string) string {
@@ -56,6 +57,28 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
+func TestFilesInOtherEncodingsAreRefused(t *testing.T) {
+	const cause = "line 1 is not UTF-8 text; save the file as UTF-8"
+	certs := servertest.NewCertificates(t, t.TempDir())
+	for form, password := range testutil.OtherEncodings(secret + "é\n") {
+		rejected(t, cause, "redis://h?password_file="+tempFile(t, password))
+		save := func(path string) string {
+			return tempFile(t, testutil.OtherEncodings("subject=café\n" + readFile(t, path))[form])
+		}
+		for _, url := range []string{
+			"rediss://h?tls_ca=" + save(certs.CAFile()),
+			"rediss://h?tls_cert=" + save(certs.CertFile()) + "&tls_key=" + certs.KeyFile(),
+			"rediss://h?tls_cert=" + certs.CertFile() + "&tls_key=" + save(certs.KeyFile()),
+		} {
+			if form == "windows-1252" { // Only the text around the block differs from UTF-8.
+				openLater(t, url)
+			} else {
+				rejected(t, cause, url)
+			}
+		}
+	}
+}
+
 func TestPasswordVariable(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "other", ACL: []string{"app on >pw ~* &* +@all"}})
 	for _, form := range []string{"%s\r", "%s\n", "%s ", `"%s"`, "'%s'\r"} {
@@ -71,12 +94,15 @@ func TestPasswordVariable(t *testing.T) {
 
 func TestPasswordsThatOnlyLookLikeSlips(t *testing.T) {
 	s := redistest.Start(t, redistest.Spec{Password: "other"})
-	for _, password := range []string{"pw ", " pw", `"pw"`, "\ufeffpw", "p\nw", "\xff\xfepw"} {
+	for _, password := range []string{"pw ", " pw", `"pw"`, "p\nw", "p\rw"} {
 		s.Do("ACL", "SETUSER", "app", "on", "resetpass", ">"+password, "~*", "&*", "+@all")
 		t.Setenv("HOLDFAST_REDIS_PASSWORD", password)
 		url := "redis://app@" + s.Addr() + "/1"
 		sameLocks(t, url, url+"?password_file="+tempFile(t, password+"\n"))
 	}
+	setPassword("p\xe9w", s) // A variable is not decoded, so it can have any bytes.
+	t.Setenv("HOLDFAST_REDIS_PASSWORD", "p\xe9w")
+	open(t, "redis://app@"+s.Addr())
 }
 
 func TestPasswordFromAPipe(t *testing.T) {

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
-// Limits of a crontab. Package usertext limits the size of its file.
+// Limits of a crontab. Package textfile limits the size of its file.
 const (
 	maxJobs      = 10000
 	maxVariables = 1000
@@ -83,12 +84,12 @@ func Read(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	content, err := usertext.ReadAll(f)
+	content, err := textfile.ReadAll(f)
 	if err != nil {
 		return "", err
 	}
-	if strings.Contains(usertext.Decode(content), "\x00") {
-		return "", errors.New("it is not a text file")
+	if before, _, found := strings.Cut(textfile.Decode(content), "\x00"); found { // as in UTF-16 without its mark
+		return "", fmt.Errorf("line %d has a zero byte; save the file as UTF-8", len(textfile.Lines(before)))
 	}
 	return content, nil
 }
@@ -96,13 +97,14 @@ func Read(path string) (string, error) {
 type parser struct {
 	File
 	Config
-	lines     []string
-	line      int // from 1
-	skipTo    int // the last line of a value that spans lines
-	env       []string
-	values    map[string]string // of env
-	zone      string            // the value of CRON_TZ
-	directive *directive        // for the next job; may be nil
+	lines       []string
+	undecodable int // the first such line, or 0
+	line        int // from 1
+	skipTo      int // the last line of a value that spans lines
+	env         []string
+	values      map[string]string // of env
+	zone        string            // the value of CRON_TZ
+	directive   *directive        // for the next job; may be nil
 
 	errors, warnings []Problem
 	lint             *lint.Checker
@@ -117,12 +119,19 @@ type parser struct {
 // Parse parses the undecoded content of a file, and checks whether this machine can start its jobs.
 func Parse(content string, c Config) *File {
 	p := &parser{
-		Config: c, lines: usertext.Lines(content), values: map[string]string{}, names: map[string]int{}, users: map[string]string{},
+		Config: c, lines: textfile.Lines(textfile.Decode(content)), values: map[string]string{}, names: map[string]int{}, users: map[string]string{},
 		schedules: map[string]*schedule.Schedule{}, zones: map[string]*time.Location{},
 	}
 	p.lint = lint.New(p.lookupEnv)
+	p.undecodable = firstUndecodable(content, p.lines)
 	for p.line = 1; p.line <= len(p.lines) && len(p.errors) <= maxProblems; p.line = max(p.line, p.skipTo) + 1 {
-		if err := p.parseLine(usertext.Clean(p.lines[p.line-1])); err != nil {
+		line, err := p.readLine(p.lines[p.line-1])
+		if err != nil { // The next lines may be the rest of a secret, and the remedy covers them.
+			p.fail(p.line, err)
+			p.directive = nil
+			break
+		}
+		if err := p.parseLine(line); err != nil {
 			p.fail(p.line, err)
 		}
 		if len(p.Jobs)+len(p.Reboot) > maxJobs || len(p.env) > maxVariables {

@@ -45,7 +45,8 @@ g/report|CRON_TZ=Europe/Berlin 0 0 3 * * FRI#3|./report.sh|b c|[--attempts=2 --m
 		strings.ReplaceAll(plain, "\n", " \r\n"), strings.ReplaceAll(plain, "\n", "\n\n\t# holdfast runs our jobs\n  "),
 		strings.ReplaceAll(plain, "* ", "*\t "), strings.ReplaceAll(plain, "* ", "*\u00a0"),
 		strings.ReplaceAll(plain, "A=b c", `A = "b c"`), strings.ReplaceAll(plain, "name report ", "name='report'\n#holdfast "),
-		strings.Join(strings.Split(plain, ""), "\x00") + "\x00",
+		"\xff\xfe" + strings.Join(strings.Split(plain, ""), "\x00") + "\x00",
+		strings.ReplaceAll(plain, "\n", "\n# 5 caf\xe9s\n# café\n"),
 	} {
 		f, got := parse(text), ""
 		for _, j := range f.Jobs {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 )
 
@@ -20,7 +21,13 @@ type files map[string]urlfile.Text
 // read returns the decoded text of the file that a setting names.
 func (f files) read(setting, path string) (string, error) {
 	text, err := f.load(setting, path)
-	return text.Decoded, err
+	if err != nil {
+		return "", err
+	}
+	if err := textfile.Check(text.Decoded); err != nil {
+		return "", lockerr.Invalid("%s: %w", text.Name, err)
+	}
+	return text.Decoded, nil
 }
 
 func (f files) load(setting, path string) (urlfile.Text, error) {
@@ -59,7 +66,7 @@ func (f files) pem(setting, path, data string) (string, error) {
 	if err == nil && pem == "" {
 		err = lockerr.Invalid("%s %q is empty; specify a file in PEM format", setting, path)
 	}
-	return pem, err
+	return pem, cmp.Or(err, text.CheckPEM())
 }
 
 func decodeBase64(s string) (string, error) {

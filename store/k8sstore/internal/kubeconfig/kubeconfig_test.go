@@ -112,7 +112,11 @@ func TestOtherEncodingsWorkOrAreNamed(t *testing.T) {
 	servertest.Check(t, err)
 	der, _ := pem.Decode(ca)
 	servertest.Check(t, os.WriteFile(filepath.Join(dir, "der"), der.Bytes, 0o600))
+	unmarked := servertest.WriteFile(t, dir, "unmarked", testutil.OtherEncodings(string(ca))["utf16le-no-bom"])
 	for path, want := range map[string]string{
+		k8stest.WriteKubeconfig(t, t.TempDir(), local+", certificate-authority: "+unmarked, "token: a"):                                   "line 1 is not UTF-8",
+		k8stest.WriteKubeconfig(t, t.TempDir(), local, "tokenFile: "+unmarked):                                                            "line 1 is not UTF-8",
+		servertest.WriteFile(t, dir, "latin1", "", "current-context: caf\xe9"):                                                            "line 2 is not UTF-8",
 		k8stest.WriteKubeconfig(t, dir, local+", certificate-authority: der", "auth-provider: {name: oidc, config: {id-token: of-oidc}}"): "of-oidc",
 		servertest.WriteFile(t, dir, "encoded", base64.StdEncoding.EncodeToString([]byte(twoContexts))):                                   "still in base64",
 	} {

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/store/internal/httpcall"
 )
 
@@ -83,7 +83,7 @@ func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
 		}
 	}
 	s := &reply.Status
-	if json.Unmarshal([]byte(usertext.Decode(string(stdout))), &reply) != nil || s.Token == "" && s.ClientCertificateData == "" {
+	if json.Unmarshal([]byte(textfile.Decode(string(stdout))), &reply) != nil || s.Token == "" && s.ClientCertificateData == "" {
 		return failed("printed no ExecCredential with a token or certificate")
 	}
 	cr.token, cr.cert, cr.key, cr.expires = s.Token, s.ClientCertificateData, s.ClientKeyData, s.ExpirationTimestamp
@@ -121,7 +121,10 @@ func (p *plugin) info(cl cluster, ca string) (string, error) {
 // complaint returns the last line of standard error. It hides the plugin's own settings, among
 // which there is often a client secret.
 func (p *plugin) complaint(stderr output) string {
-	text := strings.TrimSpace(usertext.Decode(string(stderr)))
+	text := strings.TrimSpace(textfile.Decode(string(stderr)))
+	if textfile.Check(text) != nil { // A secret in another encoding would not be found.
+		return ""
+	}
 	hide := func(value string) {
 		if len(value) >= 8 && value[0] != '-' {
 			text = strings.ReplaceAll(text, value, "…")

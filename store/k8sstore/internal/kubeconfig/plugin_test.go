@@ -51,7 +51,8 @@ func TestPluginLearnsOfTheCluster(t *testing.T) {
 
 func TestPluginFailureShowsNoSecret(t *testing.T) {
 	for script, want := range map[string]string{
-		`echo hunter2; echo "session expired: $0 $KEY" >&2; exit 3`: "exit status 3: session expired",
+		`echo hunter2; echo "session expired: $0 $KEY" >&2; exit 3`:   "exit status 3: session expired",
+		`printf %s "$KEY" | sed 's/./&=/g' | tr = '\000' >&2; exit 3`: "exit status 3; log in",
 		`echo hunter2`: "no ExecCredential",
 		`echo {}`:      "no ExecCredential",
 	} {

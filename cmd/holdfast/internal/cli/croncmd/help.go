@@ -78,7 +78,8 @@ a command that its shell would misread, a misspelled variable, and a comment or
 flag of holdfast without effect. They run nothing for that, and show at most 40
 problems. Only errors refuse the file.
 
-A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB.
+A file may have 4 MiB, 10,000 jobs, 1,000 variables and lines of 32 KiB. Save it
+as UTF-8, or as UTF-16 with a byte order mark.
 
 If both day fields are restricted, a job runs when either matches. If one starts
 with *, both must match. Kubernetes reads */2 differently, so write 1-31/2.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
-	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 )
 
 const watchInterval = 2 * time.Second
@@ -71,14 +71,14 @@ func (w *watcher) changed() (version, bool) {
 // loaded notes that v is now in use.
 func (w *watcher) loaded(v version) {
 	w.inUse, w.refused = v, false
-	if text := usertext.Decode(v.content); text != "" {
+	if text := textfile.Decode(v.content); text != "" {
 		w.endsLines = endsLine(text)
 	}
 }
 
 // damage returns a warning if v looks like the remains of a failed write, and otherwise "".
 func (w *watcher) damage(v version) string {
-	switch text := usertext.Decode(v.content); {
+	switch text := textfile.Decode(v.content); {
 	case v.err != nil: // The load reports that.
 	case text == "":
 		return "is empty, so " + keptPrevious + "; to stop all jobs, use holdfast jobs --pause"

@@ -45,6 +45,7 @@ func TestWatchJudgesAFileByTheOneInUse(t *testing.T) {
 		"cut after a forced empty":  {[]string{whole, ""}, []string{cut}, "cut off"},
 		"cut after a first feed":    {[]string{cut}, []string{whole, cut}, "cut off"},
 		"cut in UTF-16":             {[]string{utf16(whole)}, []string{utf16(cut)}, "cut off"},
+		"saved as Windows-1252":     {[]string{whole}, []string{"@daily echo caf\xe9\n"}, keptPrevious},
 		"empty":                     {[]string{cut}, []string{""}, "is empty"},
 		"only a byte order mark":    {[]string{cut}, []string{"\xff\xfe"}, "is empty"},
 		"only a comment":            {[]string{whole}, []string{"# none\n"}, ""},

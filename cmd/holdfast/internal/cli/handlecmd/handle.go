@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/epoch"
-	"github.com/holdfast-go/holdfast/internal/usertext"
+	"github.com/holdfast-go/holdfast/internal/textfile"
 )
 
 // handleResult is the JSON output of acquire, renew and release.
@@ -111,7 +111,7 @@ func handleArg(c *cobra.Command, args []string) (holdfast.Handle, error) {
 	text := args[0]
 	if text == "-" {
 		var err error
-		if text, err = usertext.ReadLine(os.Stdin); err != nil {
+		if text, err = textfile.ReadLine(os.Stdin); err != nil {
 			return "", exit.Usagef("cannot read the handle: %w", err)
 		}
 	}
