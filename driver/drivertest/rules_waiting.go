@@ -226,19 +226,38 @@ func waitIdle(e *env) {
 	}
 }
 
+// startQueuedWait waits for a held lock, with a ticket if the store has a queue. Once the
+// waiter has been woken, finish takes its turn.
+func (c *client) startQueuedWait(name string) (w *waitCall, finish func()) {
+	c.e.Helper()
+	r := c.newRequest(name, c.e.longTTL)
+	r.Queue = c.e.profile.Queue
+	g, b := c.try(r)
+	if g != nil {
+		c.e.fatalf("Try on a held lock was granted with token %d, want Busy", g.Hold.Token)
+	}
+	return c.startWaitFor(c.e.ctx, b, r), func() {
+		g, err := c.awaitRequest(c.e.ctx, r)
+		if err != nil {
+			c.e.fatalf("waiting for the lock failed: %v", err)
+		}
+		c.mustRelease(g.Hold)
+	}
+}
+
 // waitCounted doubles its pause in each round, because it cannot observe when
 // the store has registered the waiter.
 func waitCounted(e *env) {
 	name, other := e.newName(), e.newClient()
 	for pause := e.unit / 20; pause <= 4*e.shortTTL; pause *= 2 {
 		g := e.first.mustAcquire(name, e.longTTL)
-		own := e.first.startWait(e.ctx, e.first.mustBeBusy(name), name)
-		w := other.startWait(e.ctx, other.mustBeBusy(name), name)
+		w, finishOther := other.startQueuedWait(name)
+		own, finishOwn := e.first.startQueuedWait(name)
 		e.sleep(pause)
 		var rel driver.Released
-		freed := timed(func() { rel = e.first.mustRelease(g.Hold) })
-		e.mustWake(w, freed)
-		e.mustWake(own, freed)
+		e.mustWake(w, timed(func() { rel = e.first.mustRelease(g.Hold) }))
+		e.mustWake(own, timed(finishOther))
+		finishOwn()
 		switch rel.Waiters {
 		case -1, 1:
 			return

@@ -63,7 +63,7 @@ func (c *change) revoke(h hold, now bool) (err error) {
 		err = c.q.Exec("revoke_hold", c.name, h.owner)
 	}
 	if err == nil && now {
-		_, _, err = c.passOn(freed)
+		_, err = c.passOn(freed)
 	}
 	if err == nil && now && h.state == tombstone { // The waiters believe that nobody works.
 		err = c.wakeTickets(func(int) bool { return true })

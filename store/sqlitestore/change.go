@@ -23,7 +23,6 @@ type change struct {
 	deleted  bool     // a hold was deleted
 	dead     []string // clients whose rows were deleted
 	notices  []notice
-	touch    bool // touch the lock's wake file
 }
 
 // A notice is a message and the client to send it to.
@@ -49,14 +48,15 @@ func (odb *openDB) change(ctx context.Context, p database.Priority, name string,
 	if c.deleted {
 		odb.store.otherBoot.forget(name)
 	}
+	undelivered := false
 	for _, n := range c.notices {
 		if n.client == odb.liveness.ID {
 			odb.waits.onMessage(n.message)
 		} else if pipe.Send(odb.store.dir, n.client, n.message) != nil {
-			c.touch = true // needs no file descriptor
+			undelivered = true
 		}
 	}
-	if c.touch {
+	if undelivered { // A touch needs no file descriptor.
 		filewatch.Touch(odb.store.dir, filewatch.WakeFile(name))
 	}
 	for _, id := range c.dead {
@@ -131,9 +131,7 @@ func (c *change) grant(t ticket, ttl time.Duration) error {
 	if err != nil {
 		return err
 	}
-	err = saveToken(c.q, c.name, c.lockRecord, token)
-	c.counter, c.floor = 0, token // for the next share
-	return err
+	return c.saveToken(token)
 }
 
 // insert runs a statement that adds h to the holds or the shares.

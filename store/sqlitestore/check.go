@@ -21,8 +21,7 @@ const (
 	maxWatchedClients = 64
 )
 
-// A check looks for what no message announces: an expiry, the holder's death, or a
-// release by an older client.
+// A check looks for what no message announces: an expiry, or the holder's death.
 type check struct {
 	*waiter
 	wantsFiles bool
@@ -98,15 +97,11 @@ func (s *waitSet) checkBatch(ctx context.Context, batch []check) {
 
 // query fills in c from the database.
 func (s *waitSet) query(q *database.Queries, c *check) error {
-	client, row := s.odb.liveness.ID, c.owner
-	if c.hasTicket() {
-		row = ticketPrefix + c.owner
-	}
 	var h hold
-	_, err := q.Row("check_waiter", []any{c.name, row}, h.columns()...)
+	_, err := q.Row("check_waiter", []any{c.name, ticketPrefix + c.owner}, h.columns()...)
 	c.blockers, c.left = []string{h.client}, s.odb.remaining(c.name, h)
 	if err == nil && c.position > 1 {
-		c.position, err = ticketPosition(q, client, c.name, c.owner)
+		c.position, err = ticketPosition(q, s.odb.liveness.ID, c.name, c.owner)
 	}
 	switch {
 	case err != nil, c.left <= 0:
@@ -140,7 +135,7 @@ func (s *waitSet) queryPermits(q *database.Queries, c *check) error {
 		return err
 	}
 	boot, now := s.odb.clock.Boot, s.odb.clock.Now()
-	first := ticket{owner: c.owner, permits: c.permits, capacity: n.sem.capacity} // if there is no ticket
+	var first ticket
 	if _, err := q.Row("list_tickets", []any{c.name}, first.columns()...); err != nil {
 		return err
 	}
@@ -197,7 +192,7 @@ func (s *waitSet) planLocked(w *waiter, from int64, limit time.Duration) {
 		d += min(time.Duration(w.position)*time.Millisecond, time.Second)
 		d = min(d, time.Duration(max(w.position, len(s.byKey)))*t.step)
 	}
-	if w.hasTicket() && s.pipe == nil {
+	if s.pipe == nil {
 		d = min(d, w.nextPoll())
 	} else if w.position <= 1 && w.files == nil {
 		d = min(d, pollInterval)

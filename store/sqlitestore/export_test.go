@@ -13,7 +13,7 @@ import (
 // DisableRecheck stops periodic checks, so that only a notification wakes a waiter.
 func (s *Store) DisableRecheck() {
 	s.timing.step, s.timing.later, s.timing.ticket = time.Hour, time.Hour, 10*time.Minute
-	s.AwaitCleanup() // A waiter that cannot register in time would poll.
+	s.AwaitCleanup()
 }
 
 // AwaitCleanup keeps a busy machine from ending the best-effort writes. It leaves Close a

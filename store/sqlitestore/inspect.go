@@ -51,7 +51,7 @@ func (s *Store) holdings(ctx context.Context, name string) ([]driver.Holding, er
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	var all []driver.Ticket
 	err := s.inspect(ctx, func(in inspection) (err error) {
-		all, err = in.waiters(name)
+		all, err = in.tickets(name)
 		return err
 	})
 	return all[:min(len(all), driver.MaxTickets)], err
@@ -169,7 +169,7 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err e
 		return x, h, err
 	}
 	if awaited {
-		waiters, err := in.waiters(x.Name)
+		waiters, err := in.tickets(x.Name)
 		if err != nil {
 			return x, h, err
 		}
@@ -179,24 +179,6 @@ func (in inspection) scanHolding(row *sql.Rows) (x driver.Holding, h hold, err e
 	x.Resting, x.Revoked, x.Detached = h.state == tombstone, h.state == revoked, h.isDetached()
 	x.Client, x.Since = c.info(), in.wallTime(h.boot, since)
 	return x, h, nil
-}
-
-// waiters returns the tickets, and then the owners that wait without one.
-func (in inspection) waiters(name string) ([]driver.Ticket, error) {
-	all, err := in.tickets(name)
-	if err != nil {
-		return nil, err
-	}
-	err = in.q.Each("inspect_waiters", []any{name}, func(row *sql.Rows) error {
-		var owner, client string
-		var c clientRow
-		err := row.Scan(append([]any{&owner, &client}, c.columns()...)...)
-		if err == nil && !in.isDead(client) {
-			all = append(all, driver.Ticket{Kind: driver.Mutex, Owner: owner, Client: c.info()})
-		}
-		return err
-	})
-	return all, err
 }
 
 func (in inspection) tickets(name string) (all []driver.Ticket, err error) {

@@ -10,22 +10,20 @@ import (
 
 // lockRecord is the stored state of one lock name.
 type lockRecord struct {
-	counter   int64 // the latest token if an older client took it, and otherwise 0
-	floor     int64 // no name without a counter has had a greater token
-	oldestUse int64 // the least value of names.used; far in the future if there is none
-	queued    bool  // there are tickets
-	unqueued  bool  // there are waiters without tickets
-	sem       semaphore
-	hold      hold
+	floor       int64 // no name has had a greater token
+	hasCounters bool  // the table names has rows; see token.go
+	queued      bool  // there are tickets
+	sem         semaphore
+	hold        hold
 }
 
 func lookup(q *database.Queries, name string) (lockRecord, error) {
 	var text, boot string
 	_, err := q.Row("lookup", []any{name}, &text, &boot)
 	f := fields(text)
+	counter := f.number() // the highest
 	n := lockRecord{
-		counter: f.number(), floor: f.number(), oldestUse: f.number(),
-		queued: f.number() != 0, unqueued: f.number() != 0,
+		floor: max(f.number(), counter), hasCounters: counter != 0, queued: f.number() != 0,
 		sem: semaphore{capacity: int(f.number()), used: int(f.number())},
 		hold: hold{
 			kind: driver.Kind(f.number()), state: state(f.number()), token: f.number(),

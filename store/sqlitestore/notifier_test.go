@@ -71,10 +71,10 @@ func TestPolling(t *testing.T) {
 	}
 	odb.notifier.Close() // prevents the watcher from starting
 	b.DisableRecheck()
-	busy := mustBeBusy(t, b, "n")
+	q := enqueue(t, b, "n")
 	before := requests(b)
 	done := make(chan error)
-	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
+	go func() { done <- b.Wait(t.Context(), q.r, q.busy) }()
 	testutil.Eventually(t, "the waiter has polled once", func() bool { return requests(b) >= before+2 })
 	if _, err := a.Release(t.Context(), g.Hold); err != nil {
 		t.Fatal(err)
@@ -109,9 +109,9 @@ func TestEndingHoldWakesWaiter(t *testing.T) {
 			a, b := testStore(t, dir), testStore(t, dir)
 			b.DisableRecheck()
 			g := mustTry(t, a, "n", time.Hour)
-			busy := mustBeBusy(t, b, "n")
+			q := enqueue(t, b, "n")
 			done := make(chan error)
-			go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
+			go func() { done <- b.Wait(t.Context(), q.r, q.busy) }()
 			testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 			if err := free(t, a, g.Hold); err != nil {
 				t.Fatal(err)
@@ -130,9 +130,9 @@ func TestDelayedFlockRelease(t *testing.T) {
 	a, b := testStore(t, dir), testStore(t, dir)
 	b.DisableRecheck()
 	mustTry(t, a, "n", time.Hour)
-	busy := mustBeBusy(t, b, "n")
+	q := enqueue(t, b, "n")
 	done := make(chan error)
-	go func() { done <- b.Wait(t.Context(), newRequest("n", time.Minute), busy) }()
+	go func() { done <- b.Wait(t.Context(), q.r, q.busy) }()
 	holder := a.current.Load().liveness
 	testutil.Eventually(t, "the waiter watches the holder", b.WatchesHolder)
 	filewatch.Touch(a.dir, liveness.FileName(holder.ID))

@@ -207,13 +207,10 @@ func (odb *openDB) close(ctx context.Context) error {
 		if err := q.Exec("close_shares", odb.liveness.ID); err != nil {
 			return err
 		}
-		if err := q.Exec("delete_client_tickets", odb.liveness.ID); err != nil {
-			return err
-		}
-		return q.Exec("delete_client_waiters", odb.liveness.ID)
+		return q.Exec("delete_client_tickets", odb.liveness.ID)
 	})
 	if err != nil && odb.mayHaveShares(ctx) {
-		odb.liveness.KeepUntilExit() // an older client's sweep would delete the shares
+		odb.liveness.KeepUntilExit() // The sweep of v0.1.0 would free the shares, and admit a second holder.
 	} else {
 		odb.liveness.Discard()
 	}

@@ -173,19 +173,18 @@ func TestRemovedClient(t *testing.T) {
 	execSQL(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients")
 	g := mustTry(t, s, "n", time.Hour)
 	other := open(t, dir)
-	b := mustBeBusy(t, other, "n")
+	mustBeBusy(t, other, "n")
 	if err := renew(t, s, g.Hold); err != nil {
 		t.Error(err)
 	}
 	// The same applies to a client that is about to wait.
 	execSQL(t, filepath.Join(dir, "locks.db"), "DELETE FROM clients WHERE id NOT IN (SELECT client FROM holds)")
-	if err := other.Wait(t.Context(), request("n", time.Minute), b); err != nil {
-		t.Error(err)
-	}
-	b = mustBeBusy(t, other, "n")
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
-	go func() { done <- other.Wait(ctx, request("n", time.Minute), b) }()
+	go func() {
+		_, err := acquire(ctx, other, request("n", time.Minute))
+		done <- err
+	}()
 	awaitWaiters(t, s, "n", 1)
 	cancel()
 	<-done

@@ -26,11 +26,11 @@ const (
 
 // ticket is a row of the tickets table.
 type ticket struct {
-	owner, client   string
-	kind            driver.Kind
-	floor, block    int64
-	boot            string
-	expires, yields int64
+	owner, client string
+	kind          driver.Kind
+	floor, block  int64
+	boot          string
+	expires       int64
 
 	permits, capacity int // for Kind Permit only
 }
@@ -80,7 +80,7 @@ func (t ticket) left(odb *openDB, now int64) time.Duration {
 
 // columns returns the destinations for scanning a row of list_tickets.sql.
 func (t *ticket) columns() []any {
-	return []any{&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.yields, &t.permits, &t.capacity}
+	return []any{&t.owner, &t.client, &t.kind, &t.floor, &t.block, &t.boot, &t.expires, &t.permits, &t.capacity}
 }
 
 // front returns the first tickets. It deletes expired tickets and those of dead clients
@@ -231,21 +231,4 @@ func (c *change) wakeTickets(chosen func(position int) bool) error {
 		}
 		return err
 	})
-}
-
-// yield leaves the free lock to waiters without tickets for a moment. t is the first
-// ticket.
-func (c *change) yield(t ticket) error {
-	c.notify(t, pipe.Retry)
-	return c.q.Exec("yield_ticket", t.client, c.name, t.owner, c.now+int64(c.odb.store.timing.yield))
-}
-
-// yieldLeft returns how much longer t yields. A counter shows that an older client has
-// had its turn.
-func (c *change) yieldLeft(t ticket) time.Duration {
-	left := time.Duration(t.yields - c.now)
-	if c.counter != 0 || left > c.odb.store.timing.yield { // the latter is from another boot
-		return 0
-	}
-	return left
 }

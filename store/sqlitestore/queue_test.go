@@ -23,7 +23,6 @@ func quietStore(t *testing.T, d statedir.Dir) *Store {
 	s := testStore(t, d.Path)
 	s.DisableRecheck()
 	s.KeepOffers()
-	s.timing.yield = time.Hour
 	return s
 }
 
@@ -166,31 +165,6 @@ func TestOfferFromOtherBoot(t *testing.T) {
 	}
 }
 
-func TestTicketYieldsOnceToOlderClients(t *testing.T) {
-	s, h, qs := newQueue(t, 1)
-	const wait = "INSERT INTO waiters VALUES ('n', 'old:1', 'old')"
-	execSQL(t, s, "INSERT INTO clients VALUES ('old', '', '', 0, '', '', 0);"+wait)
-	if r, err := s.Release(t.Context(), h); err != nil || r.Waiters != 2 || r.Unqueued != 1 {
-		t.Errorf("Release = %+v, %v; want 2 waiters, 1 of them without a ticket", r, err)
-	}
-	qs[0].mustWait()
-	h = mustTry(t, s, "n", time.Hour).Hold
-	execSQL(t, s, wait)
-	mustRelease(t, s, h)
-	qs[0].mustClaim()
-}
-
-func TestOlderClientWakesTicket(t *testing.T) {
-	s, _, qs := newQueue(t, 1)
-	await := qs[0].watch()
-	testutil.Eventually(t, "the waiter watches the holder", qs[0].s.WatchesHolder)
-	wantRows(t, s, "waiters", 1) // or the older client would not touch the file
-	execSQL(t, s, "DELETE FROM holds; DELETE FROM waiters")
-	filewatch.Touch(s.dir, filewatch.WakeFile("n"))
-	await()
-	qs[0].mustClaim()
-}
-
 func TestTicketWithoutPipePolls(t *testing.T) {
 	s, h, qs := newQueue(t, 1)
 	other := quietStore(t, s.dir)
@@ -225,7 +199,7 @@ func TestFullPipe(t *testing.T) {
 func TestSweepRemovesPipes(t *testing.T) {
 	s, _, qs := newQueue(t, 3)
 	crash(t, qs[0].s)
-	qs[1].s.current.Load().liveness.Discard() // as if an older client had found it dead
+	qs[1].s.current.Load().liveness.Discard() // as if it had closed without removing its pipe
 	s.current.Load().sweep(t.Context())
 	if ids, err := pipe.Clients(s.dir); err != nil || len(ids) != 1 {
 		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)

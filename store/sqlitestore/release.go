@@ -33,7 +33,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 }
 
 func (c *change) release(h driver.Hold) (r driver.Released, err error) {
-	r.Token = max(c.counter, c.hold.token)
+	r.Token = c.hold.token
 	if r.Token == 0 && h.Token == c.floor { // nothing has been granted since
 		r.Token = h.Token
 	}
@@ -57,7 +57,7 @@ func (c *change) release(h driver.Hold) (r driver.Released, err error) {
 	if err != nil {
 		return r, err
 	}
-	r.Waiters, r.Unqueued, err = c.passOn(freed)
+	r.Waiters, err = c.passOn(freed)
 	return r, err
 }
 
@@ -75,51 +75,28 @@ func (c *change) free(minHold time.Duration) error {
 }
 
 // passOn serves the waiters after the lock's last hold has ended (freed), or after a
-// ticket or one of several shares has left. It returns the counts for driver.Released.
-func (c *change) passOn(freed bool) (waiters, unqueued int, err error) {
-	clients, err := c.unqueuedClients(freed)
-	if err != nil {
-		return 0, 0, err
-	}
+// ticket or one of several shares has left. It returns driver.Released.Waiters.
+func (c *change) passOn(freed bool) (waiters int, err error) {
 	ts, err := c.front()
 	switch {
 	case err != nil, len(ts) == 0:
 	case ts[0].kind == driver.Read && c.hasReaders():
 		err = c.offer(ts)
-	case ts[0].kind == driver.Permit && c.canShare(ts[0]): // after a yield it would get a KindError
+	case ts[0].kind == driver.Permit && c.canShare(ts[0]):
 		err = c.offer(ts)
 	case !freed, c.hold.state == tombstone:
 		c.alert(ts)
-	case len(clients) > 0 && ts[0].yields == 0: // each ticket yields only once
-		err = c.yield(ts[0])
 	default:
 		err = c.offer(ts)
 	}
-	unqueued = len(clients)
 	if len(ts) == frontSize {
-		return -1, unqueued, err
+		return -1, err
 	}
+	var clients []string
 	for _, t := range ts {
 		if t.client != c.odb.liveness.ID && !slices.Contains(clients, t.client) {
 			clients = append(clients, t.client)
 		}
 	}
-	return len(clients), unqueued, err
-}
-
-// unqueuedClients returns the other live clients that wait without a ticket. If wake is
-// set, it wakes all waiters without tickets.
-func (c *change) unqueuedClients(wake bool) ([]string, error) {
-	if !c.unqueued {
-		return nil, nil
-	}
-	ids, err := c.q.Strings("list_waiting_clients", c.name)
-	if err == nil && wake {
-		c.touch = true
-		err = c.q.Exec("delete_lock_waiters", c.name)
-	}
-	slices.Sort(ids)
-	return slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
-		return id == c.odb.liveness.ID || c.odb.isDead(id)
-	}), err
+	return len(clients), err
 }

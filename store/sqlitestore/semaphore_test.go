@@ -204,17 +204,6 @@ func TestReleaseOffersOnlyPermitsThatFit(t *testing.T) {
 	wantUsed(t, s, 6)
 }
 
-func TestPermitsDoNotYieldToOlderClients(t *testing.T) {
-	t.Parallel()
-	ss, hs := newHolders(t, 1, 1)
-	q := enqueuePermits(t, ss[0], 1, 1)
-	execSQL(t, ss[0], `INSERT INTO clients VALUES ('old', '', '', 0, '', '', 0);
-		INSERT INTO waiters VALUES ('n', 'old:1', 'old')`)
-	mustRelease(t, ss[0], hs[0])
-	wantRows(t, ss[0], "holds", 1)
-	q.mustClaim()
-}
-
 // A container may have its own boot ID.
 func TestPermitOfferFromOtherBoot(t *testing.T) {
 	t.Parallel()

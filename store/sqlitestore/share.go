@@ -9,7 +9,7 @@ import (
 )
 
 // Read, write and permit holds are shares. The lock's row in the holds table is then their
-// cover, which is all that older clients look at. See schema_shares.sql.
+// cover, which is all that a request for a mutex looks at, also in v0.9.0. See schema_shares.sql.
 
 // The owners of covers.
 const (
@@ -79,7 +79,7 @@ func (c *change) addShare(s hold, t ticket) error {
 		if err := c.deleteHold(); err != nil {
 			return err
 		}
-		// An older client deletes a cover without its shares.
+		// v0.1.0 deletes a cover without its shares, which must not count as holders again.
 		if err := c.q.Exec("delete_lock_shares", c.name); err != nil {
 			return err
 		}
@@ -159,8 +159,6 @@ func (c *change) deleteShare(owner string) (freed bool, err error) {
 	if freed = before.isCover() && !c.hold.isCover(); freed {
 		c.deleted = true
 	}
-	// Waiters without tickets must watch the cover's new client, or may fit now.
-	c.touch = c.touch || c.unqueued && (c.hold.client != before.client || c.sem.exists())
 	return freed, nil
 }
 
@@ -214,7 +212,7 @@ func (c *change) downgrade(owner string) error {
 	if err := c.extendCover(s); err != nil {
 		return err
 	}
-	c.hold.owner, c.touch = readersOwner, c.unqueued
+	c.hold.owner = readersOwner
 	ts, _, err := c.admit()
 	c.alert(ts)
 	return err

@@ -265,6 +265,35 @@ func TestRevokedReaderCannotRejoin(t *testing.T) {
 	}
 }
 
+// No release notifies an owner without a ticket.
+func TestRevokedReaderPollsForItsTurn(t *testing.T) {
+	s := quietStore(t, privateDir(t))
+	r := shareRequest(driver.Read, time.Hour)
+	r.Queue = true
+	g, err := s.Try(t.Context(), r)
+	if err == nil {
+		err = s.Break(t.Context(), "n", r.Owner, g.Last, false)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = s.Try(t.Context(), r)
+	b, ok := errors.AsType[*driver.Busy](err)
+	if !ok || b.Position != 0 {
+		t.Fatalf("Try = %#v, want Busy without a ticket", err)
+	}
+	woken := make(chan struct{})
+	defer s.Watch(r, b, func() { close(woken) })()
+	odb := s.current.Load()
+	odb.waits.mu.Lock()
+	checked := len(odb.waits.byKey)
+	odb.waits.mu.Unlock()
+	if checked > 0 { // A check would find no ticket, and wake the waiter again and again.
+		t.Error("the waiter is checked as if it had a ticket")
+	}
+	testutil.Receive(t, "the wake-up", woken)
+}
+
 // Inspection must not add the tables, because the user may not be allowed to write.
 func TestDatabaseWithoutShares(t *testing.T) {
 	for name, drop := range map[string]string{

@@ -89,13 +89,14 @@ func TestNoRowsLeak(t *testing.T) {
 		other := testStore(t, dir)
 		other.AwaitCleanup()
 		g := mustTry(t, other, "n", time.Hour)
-		b := mustBeBusy(t, s, "n")
+		q := enqueue(t, s, "n")
 		done := make(chan error)
-		go func() { done <- s.Wait(t.Context(), newRequest("n", time.Hour), b) }()
+		go func() { done <- s.Wait(t.Context(), q.r, q.busy) }()
 		mustRelease(t, other, g.Hold)
 		if err := <-done; err != nil {
 			t.Fatal(err)
 		}
+		mustRelease(t, s, q.mustClaim())
 		if err := other.Close(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -79,7 +79,7 @@ func (odb *openDB) sweep(ctx context.Context) {
 			liveness.RemoveProxy(dir, id)
 		}
 	}
-	pipes, _ := pipe.Clients(dir) // older clients leave the pipes of the dead
+	pipes, _ := pipe.Clients(dir) // A killed proxy leaves its pipe.
 	for _, id := range liveness.Closed(dir, pipes) {
 		pipe.Remove(dir, id)
 	}

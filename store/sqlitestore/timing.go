@@ -17,7 +17,6 @@ const (
 type timing struct {
 	ticket time.Duration // how long a ticket lasts without a refresh, at most
 	claim  time.Duration // how long an offer lasts
-	yield  time.Duration // how long a ticket leaves a free lock to waiters without tickets
 
 	rival time.Duration // how long a grant waits for a later one in a neighbor to be given back
 
@@ -32,7 +31,6 @@ type timing struct {
 var defaultTiming = timing{
 	ticket: 6 * time.Second,
 	claim:  2 * time.Second,
-	yield:  50 * time.Millisecond,
 	rival:  100 * time.Millisecond,
 	first:  25 * time.Millisecond,
 	step:   500 * time.Millisecond,

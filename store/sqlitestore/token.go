@@ -1,23 +1,19 @@
 package sqlitestore
 
 import (
-	"database/sql"
 	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
-// All names take their tokens from the floor, so a free name needs no row. Older clients
-// keep a counter for each name, and use the floor only for a name that has none.
+// All names take their tokens from the floor, so a free name needs no row. A database may also
+// have the counters that v0.1.0 stored for each name. A grant continues above them all, and deletes
+// them. Doing so only when a client registers would repeat the tokens of a counter written later.
 
 // maxToken is the largest integer that JSON parsers in all languages represent
 // exactly.
 const maxToken = 1<<53 - 1
-
-// idleRetention is how long older clients keep the counter of a free name.
-const idleRetention = 24 * time.Hour
 
 // maxBlock keeps tokens from running ahead of the clock when clients take turns. The
 // transactions of a grant and its release take more than this many microseconds, and all
@@ -41,30 +37,20 @@ func blockSize(r driver.Request) int64 { return int64(min(max(r.Block, 1), maxBl
 // nextToken returns the last of the next block of tokens. Tokens are at least the Unix
 // time in microseconds, so that they keep increasing after the database is deleted.
 func (n lockRecord) nextToken(floor, block int64) (int64, error) {
-	last := max(n.counter, n.floor, floor, time.Now().UnixMicro()-1)
+	last := max(n.floor, floor, time.Now().UnixMicro()-1)
 	if last > maxToken-block {
 		return 0, fmt.Errorf("%w: token %d has reached the limit of %d; move all clients to another directory", driver.ErrCorrupt, last, int64(maxToken))
 	}
 	return last + block, nil
 }
 
-// saveToken records a granted token. It also purges a few counters of idle names.
-func saveToken(q *database.Queries, name string, n lockRecord, token int64) error {
-	if n.counter != 0 {
-		if err := q.Exec("delete_name", name); err != nil {
+// saveToken makes a granted token the floor.
+func (c *change) saveToken(token int64) error {
+	if c.hasCounters {
+		if err := c.q.Exec("delete_counters"); err != nil {
 			return err
 		}
 	}
-	if cutoff := time.Now().Add(-idleRetention).Unix() / 3600; n.oldestUse < cutoff {
-		err := q.Each("purge_names", []any{cutoff}, func(row *sql.Rows) error {
-			var purged int64
-			err := row.Scan(&purged)
-			token = max(token, purged)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return q.Exec("raise_floor", token)
+	c.floor, c.hasCounters = token, false // for the next share
+	return c.q.Exec("raise_floor", token)
 }

@@ -13,7 +13,7 @@ import (
 // futureToken is far ahead of the clock, like a token from before the clock was set back.
 const futureToken int64 = 8e15
 
-// An older client reads the name's counter, or the floor if there is none.
+// The counter is written while the client is running, as v0.1.0 may do.
 func TestGrantMovesCounterToFloor(t *testing.T) {
 	s := testStore(t, privateDir(t).Path)
 	execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('n', %d, unixepoch() / 3600)", futureToken))
@@ -35,18 +35,15 @@ func TestGrantMovesCounterToFloor(t *testing.T) {
 	}
 }
 
-// The counters that older clients left are deleted, and their tokens keep increasing.
-func TestIdleNamesArePurged(t *testing.T) {
+func TestTokensGrowAfterCountersOfOtherNamesAreDeleted(t *testing.T) {
 	s := testStore(t, privateDir(t).Path)
 	for i := range int64(10) {
-		execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('old%d', %d, unixepoch() / 3600 - 25)", i, futureToken+100*i))
+		execSQL(t, s, fmt.Sprintf("INSERT INTO names VALUES ('old%d', %d, unixepoch() / 3600)", i, futureToken+100*i))
 	}
-	for i := range 3 {
-		mustRelease(t, s, mustTry(t, s, fmt.Sprint("new", i), time.Hour).Hold)
-	}
+	mustTry(t, s, "new", time.Hour)
 	wantRows(t, s, "names", 0)
 	if g := mustTry(t, s, "old9", time.Hour); g.First <= futureToken+900 {
-		t.Errorf("a purged name got token %d, want more than %d", g.First, futureToken+900)
+		t.Errorf("a name whose counter was deleted got token %d, want more than %d", g.First, futureToken+900)
 	}
 }
 

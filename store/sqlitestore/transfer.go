@@ -13,7 +13,7 @@ import (
 )
 
 // A detached hold has a row in clients of its own, which describes the client that detached
-// it. That row has no liveness file. Older clients therefore take it for a closed client, whose
+// it. That row has no liveness file. Other clients therefore take it for a closed client, whose
 // holds last until they expire. Its ID is detachedPrefix, the hold's expiry on the wall clock in
 // Unix milliseconds, a hyphen and a random text. That expiry applies after a reboot.
 
@@ -78,12 +78,8 @@ func (c *change) transfer(t driver.Transfer) error {
 	if err := c.reassign(t.To, t.TTL, t.Detached); err != nil {
 		return err
 	}
-	// The waiters must watch the new client.
-	if _, err := c.unqueuedClients(true); err != nil {
-		return err
-	}
 	ts, err := c.front()
-	c.alert(ts)
+	c.alert(ts) // The waiters must watch the new client.
 	return err
 }
 

@@ -143,12 +143,7 @@ func (c *change) tryQueued(r driver.Request, own ticket) (*driver.Busy, error) {
 	if err := mismatch(r, ts[0].kind, ts[0].capacity); err != nil {
 		return nil, err
 	}
-	switch left := c.yieldLeft(ts[0]); {
-	case left > 0 && (r.Queue || r.Fair):
-		return c.busy(r, ts[0].owner, ts[0].kind, left)
-	case left > 0:
-		return nil, c.grant(own, r.TTL)
-	case ts[0].owner == r.Owner:
+	if ts[0].owner == r.Owner {
 		return nil, c.grantFirst(ts, r.TTL)
 	}
 	if err := c.offer(ts); err != nil {

@@ -2,11 +2,9 @@ package sqlitestore
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 )
 
 // seen is the value of Busy.Seen.
@@ -27,9 +25,6 @@ func (odb *openDB) replaces(b *driver.Busy) bool {
 	return ok && last.odb != odb
 }
 
-// errChanged means that the lock has changed since the waiter's last Try.
-var errChanged = errors.New("lock state changed")
-
 // Wait implements driver.Store.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
 	if ctx.Err() == nil {
@@ -44,8 +39,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	return ctx.Err()
 }
 
-// Watch implements driver.Watcher. For a waiter without a ticket, Watch and stop each
-// write to the database.
+// Watch implements driver.Watcher.
 func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func()) {
 	if waitsForRival(b) {
 		t := time.AfterFunc(rivalPoll(), wake)
@@ -56,47 +50,15 @@ func (s *Store) Watch(r driver.Request, b *driver.Busy, wake func()) (stop func(
 		wake()
 		return func() {}
 	}
-	odb := last.odb
+	if b.Position == 0 { // Only tickets are notified. An owner whose share was revoked gets none.
+		delay := pollInterval
+		if b.Left > 0 {
+			delay = min(delay, b.Left)
+		}
+		t := time.AfterFunc(delay, wake)
+		return func() { t.Stop() }
+	}
 	w := newWaiter(r, b, wake)
-	if !w.hasTicket() {
-		if err := odb.insertWaiter(w, last.hold); errors.Is(err, errChanged) || errors.Is(err, database.ErrReplaced) {
-			wake()
-			return func() {}
-		} else if err != nil {
-			t := time.AfterFunc(pollInterval, wake)
-			return func() { t.Stop() }
-		}
-	}
-	odb.waits.add(w, last, b.Left)
-	return func() {
-		odb.waits.remove(w)
-		if !w.hasTicket() {
-			odb.deleteWaiter(w)
-		}
-	}
-}
-
-// insertWaiter registers a waiter that has no ticket, or returns errChanged. Freeing the
-// lock deletes the row, so no release is missed.
-func (odb *openDB) insertWaiter(w *waiter, last holdVersion) error {
-	ctx, cancel := context.WithTimeout(context.Background(), odb.store.timing.cleanup)
-	defer cancel()
-	err := odb.change(ctx, database.Routine, w.name, func(c *change) error {
-		if c.hold.version() != last {
-			return errChanged
-		}
-		return c.q.Exec("insert_waiter", w.name, w.owner, odb.liveness.ID)
-	})
-	if errors.Is(err, database.ErrReplaced) {
-		odb.store.discardDB(ctx, odb)
-	}
-	return err
-}
-
-func (odb *openDB) deleteWaiter(w *waiter) {
-	ctx, cancel := context.WithTimeout(context.Background(), odb.store.timing.cleanup)
-	defer cancel()
-	_ = odb.db.WriteCleanup(ctx, func(q *database.Queries) error {
-		return q.Exec("delete_waiter", w.name, w.owner)
-	})
+	last.odb.waits.add(w, last, b.Left)
+	return func() { last.odb.waits.remove(w) }
 }

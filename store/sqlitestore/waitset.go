@@ -11,13 +11,11 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
-// waiter is the state of one call to Watch.
+// waiter is the state of one call to Watch for a ticket.
 type waiter struct {
 	name, owner string
 	key         pipe.Message
 	kind        driver.Kind
-	permits     int
-	queued      bool
 	resting     string // the owner of the tombstone that Try reported, if any
 	wake        func()
 
@@ -37,16 +35,14 @@ type waiter struct {
 
 func newWaiter(r driver.Request, b *driver.Busy, wake func()) *waiter {
 	w := &waiter{
-		name: r.Name, owner: r.Owner, key: pipe.Key(r.Name, r.Owner), kind: r.Kind, permits: r.Permits,
-		wake: wake, queued: b.Position > 0, position: b.Position,
+		name: r.Name, owner: r.Owner, key: pipe.Key(r.Name, r.Owner), kind: r.Kind,
+		wake: wake, position: b.Position,
 	}
 	if b.Resting && !b.Reserved {
 		w.resting = b.Owner
 	}
 	return w
 }
-
-func (w *waiter) hasTicket() bool { return w.queued }
 
 // never is the due time of a waiter that has no check scheduled.
 const never = math.MaxInt64

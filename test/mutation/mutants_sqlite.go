@@ -2,13 +2,13 @@ package main
 
 var sqliteMutants = []mutant{
 	{"a SQLite grant does not raise the floor", test{sqlite, "TestGrantMovesCounterToFloor"}, []edit{
-		{sqlite + "token.go", "q.Exec(\"raise_floor\", token)", "nil"},
+		{sqlite + "token.go", "c.q.Exec(\"raise_floor\", token)", "nil"},
 	}},
-	{"a SQLite grant keeps an older client's counter", test{sqlite, "TestGrantMovesCounterToFloor"}, []edit{
-		{sqlite + "token.go", "if n.counter != 0 {", "if false {"},
+	{"a SQLite grant keeps the counters of v0.1.0", test{sqlite, "TestGrantMovesCounterToFloor"}, []edit{
+		{sqlite + "token.go", "if c.hasCounters {", "if false {"},
 	}},
-	{"SQLite forgets purged counters", test{sqlite, "TestIdleNamesArePurged"}, []edit{
-		{sqlite + "token.go", "token = max(token, purged)", ""},
+	{"SQLite forgets deleted counters", test{sqlite, "TestTokensGrowAfterCountersOfOtherNamesAreDeleted"}, []edit{
+		{sqlite + "lookup.go", "max(f.number(), counter)", "f.number()"},
 	}},
 	{"a SQLite claim does not extend the offer", test{sqlite, "TestClaimExtendsOffer"}, []edit{
 		{sqlite + "try.go", "c.now, expires, int64(ttl))", "c.now, 0, int64(ttl))"},

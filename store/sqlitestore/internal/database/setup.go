@@ -124,7 +124,7 @@ func (q *Queries) ExtendSchema() error {
 }
 
 // HasTable reports whether an optional table exists. It does not in a database that only
-// older clients have used.
+// earlier releases have used.
 func (q *Queries) HasTable(name string) (bool, error) {
 	return q.Row("has_table", []any{name}, new(int))
 }

@@ -16,7 +16,7 @@ import (
 // homeDir. The former therefore leaves a link to its own directory there.
 const (
 	otherDefaultsDir = "other-defaults"
-	otherDefaultFile = "other-default" // where older clients leave a single path
+	otherDefaultFile = "other-default" // where v0.9.0 leaves a single path
 
 	// maxLinks is the number of links beyond which those to missing directories are removed. A
 	// sandbox may merely hide a directory, so they are not removed at once.

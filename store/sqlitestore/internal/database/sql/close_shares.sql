@@ -1,5 +1,5 @@
--- ?1 client. Makes its shares and their covers outlast its row, which an older client's
--- sweep may delete.
+-- ?1 client. Makes its shares and their covers outlast its row, which the sweep of v0.1.0
+-- may delete. That would admit a second holder.
 UPDATE shares SET closed = 1 WHERE client = ?1;
 UPDATE holds SET
     client = (SELECT client FROM shares WHERE name = holds.name AND NOT closed

@@ -1,2 +1,2 @@
--- ?1 token. Names without a counter continue above it.
+-- ?1 token
 UPDATE meta SET value = max(value, ?1) WHERE key = 'floor';

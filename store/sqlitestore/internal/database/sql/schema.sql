@@ -14,7 +14,7 @@ CREATE TABLE clients (
     started INTEGER NOT NULL  -- wall clock, Unix milliseconds; 0 if unknown
 ) STRICT, WITHOUT ROWID;
 
--- Only older clients add counters. A name without one continues above the floor.
+-- The counters of v0.1.0. A grant moves them into the floor. The statements of v0.9.0 name this table.
 CREATE TABLE names (
     name  TEXT PRIMARY KEY,
     token INTEGER NOT NULL,   -- the latest token granted for the name
@@ -37,8 +37,7 @@ CREATE TABLE holds (
     PRIMARY KEY (name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- One row for each waiting acquisition. A waiter retries when it finds its row missing.
--- Freeing a lock deletes the rows of waiters without tickets (see schema_queue.sql).
+-- One row for each ticket (see schema_queue.sql). A waiter retries when it finds its row missing.
 CREATE TABLE waiters (
     name   TEXT NOT NULL,
     owner  TEXT NOT NULL,
@@ -60,5 +59,5 @@ CREATE TABLE meta (
 ) STRICT, WITHOUT ROWID;
 
 INSERT INTO meta (key, value) VALUES
-    ('floor', 0), -- the highest token of any name without a counter
+    ('floor', 0), -- the highest token, apart from those in names
     ('swept', 0); -- wall clock of the latest sweep, Unix seconds

@@ -17,7 +17,7 @@ CREATE TABLE semaphores (
     used     INTEGER NOT NULL -- the sum of shares.permits
 ) STRICT, WITHOUT ROWID;
 
--- Older clients delete shares too.
+-- A trigger keeps the count right whichever statement deletes a share.
 CREATE TRIGGER permits_delete AFTER DELETE ON shares WHEN old.permits > 0 BEGIN
     UPDATE semaphores SET used = used - old.permits WHERE name = old.name;
     DELETE FROM semaphores WHERE name = old.name AND used = 0;

@@ -1,4 +1,4 @@
--- The queue is an optional part of format 1. Clients that do not know it ignore it.
+-- The queue is an optional part of format 1.
 
 CREATE TABLE IF NOT EXISTS tickets (
     name    TEXT NOT NULL,
@@ -10,13 +10,13 @@ CREATE TABLE IF NOT EXISTS tickets (
     block   INTEGER NOT NULL, -- number of tokens to reserve
     boot    TEXT NOT NULL,
     expires INTEGER NOT NULL, -- instant from which the ticket is skipped
-    yields  INTEGER NOT NULL, -- instant until which waiters without tickets go first, or 0
+    yields  INTEGER NOT NULL, -- 0; only the statements of v0.9.0 use it
     PRIMARY KEY (name, seq),
     UNIQUE (client, name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- A ticket also has a row in waiters, so that clients without a queue count it and touch
--- the wake file. The prefix sorts these rows after all owner IDs.
+-- A ticket also has a row in waiters, which the statements of v0.9.0 need too. Without
+-- the prefix, they would take it for a waiter that has no ticket.
 CREATE TRIGGER IF NOT EXISTS tickets_delete AFTER DELETE ON tickets BEGIN
     DELETE FROM waiters WHERE name = old.name AND owner = '~' || old.owner;
 END;

@@ -1,12 +1,12 @@
 -- Read-write locks are an optional part of format 1. This file runs once, after
 -- schema_queue.sql.
 --
--- Older clients know only one row in holds for each name. Read and write holds are
+-- A request for a mutex looks only at holds, also in v0.9.0. Read and write holds are
 -- therefore rows in shares, and one row in holds, the cover, stands for all of a name's
 -- shares. It looks like a mutex of the owner 'readers' or 'writer'. Its token is the latest
 -- one, and it does not expire before any share. A share without a cover has ended.
 --
--- The triggers also run in older clients.
+-- The triggers run in the clients of every release, so none of them can free a live share.
 
 ALTER TABLE tickets ADD COLUMN since INTEGER NOT NULL DEFAULT 0; -- instant of arrival, or 0
 
@@ -17,7 +17,7 @@ CREATE TABLE shares (
     kind    INTEGER NOT NULL, -- 2 read, 3 write, 4 permit
     state   INTEGER NOT NULL, -- 1 held, 2 revoked
     token   INTEGER NOT NULL,
-    client  TEXT NOT NULL,    -- has no row in clients if it closed and an older client swept it
+    client  TEXT NOT NULL,    -- has no row in clients if it closed and v0.1.0 swept it
     closed  INTEGER NOT NULL, -- 1 if the client has closed; the share then lasts until it expires
     boot    TEXT NOT NULL,
     since   INTEGER NOT NULL,
@@ -50,9 +50,9 @@ CREATE TRIGGER shares_delete AFTER DELETE ON shares BEGIN
     WHERE name = old.name AND owner IN ('readers', 'writer');
 END;
 
--- Only older clients revoke a cover. They notify one client, and may then delete the cover,
--- so this must fail if there are other shares. They would mistake RAISE for a replaced
--- database, but report an invalid JSON path as a refusal, with its text.
+-- Only v0.1.0 revokes a cover. It notifies one client, and may then delete the cover, which
+-- would admit a second holder beside the other shares. It would mistake RAISE for a replaced
+-- database, but reports an invalid JSON path as a refusal, with its text.
 CREATE TRIGGER cover_revoke BEFORE UPDATE OF state ON holds
 WHEN new.state = 2 AND old.owner IN ('readers', 'writer') BEGIN
     SELECT json_extract('{}', 'the lock has several holders; upgrade Holdfast to revoke them')

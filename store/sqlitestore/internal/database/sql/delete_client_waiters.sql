@@ -1,2 +1,0 @@
--- ?1 client
-DELETE FROM waiters WHERE client = ?1;
