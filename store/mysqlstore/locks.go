@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -207,12 +206,7 @@ func nameRange(name string) []any {
 }
 
 func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, error) {
-	rows, err := b.inspect(ctx, "inspect", name)
-	for i, r := range rows {
-		// A row has nothing about its waiters, so the holder's version stands for theirs.
-		rows[i].HiddenWaiters = !strings.Contains(r.Client, sqlstore.NotesField)
-	}
-	return rows, err
+	return b.inspect(ctx, "inspect", name)
 }
 
 func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlstore.Row, err error) {
@@ -239,11 +233,6 @@ func (b *backend) Break(ctx context.Context, name, owner string, token int64, no
 func (b *backend) Pin(ctx context.Context, ops []*sqlstore.Op) error {
 	_, err := b.write(ctx, plain("pin", acquireMacros(ops)))
 	return err
-}
-
-func (b *backend) Floor(ctx context.Context) (floor int64, err error) {
-	err = b.query(ctx, plain("floor", nil), nil, &floor)
-	return floor, err
 }
 
 func (b *backend) Sweep(ctx context.Context, after string) (next string, err error) {

@@ -37,7 +37,7 @@ type backend struct {
 var _ sqlstore.Listener = (*backend)(nil)
 
 func newStore(db database, t table, timeout time.Duration, fromURL bool) *locks.Store {
-	// A negative ID tells inspect.sql that this client leaves notes while it waits.
+	// The ID is negative, or v0.9.0 would not count the waiters of a lock for which this client waits.
 	b := &backend{database: db, table: t, fromURL: fromURL, id: strconv.FormatInt(^rand.Int64(), 10)}
 	b.timeout = cmp.Or(timeout, engine.DefaultTimeout)
 	var place string
@@ -260,7 +260,6 @@ func (b *backend) inspect(ctx context.Context, file, name string) ([]sqlstore.Ro
 	for i, r := range records {
 		row := r.row()
 		row.Name, row.Owner, row.Age, row.Client, row.Permits = r.fromHex(0), r[4], r.duration(5), r[6], int(r.int(7))
-		row.HiddenWaiters = len(r) > 8 && r.int(8) == 1
 		rows[i] = row
 	}
 	return rows, err
@@ -274,14 +273,6 @@ func (b *backend) Break(ctx context.Context, name, owner string, token int64, no
 func (b *backend) Pin(ctx context.Context, ops []*sqlstore.Op) error {
 	_, err := b.query(ctx, b.statements.Load().load("pin"), names(ops), ttls(ops))
 	return err
-}
-
-func (b *backend) Floor(ctx context.Context) (int64, error) {
-	meta, err := b.query(ctx, b.statements.Load().load("floor"))
-	if len(meta) == 0 {
-		return 0, err
-	}
-	return meta[0].int(0), nil
 }
 
 func (b *backend) Sweep(ctx context.Context, after string) (string, error) {

@@ -118,9 +118,6 @@ type Backend interface {
 	// remaining time to Op.TTL. The write need not be durable.
 	Pin(ctx context.Context, ops []*Op) error
 
-	// Floor returns the highest token of the rows that Sweep has deleted, or 0.
-	Floor(ctx context.Context) (int64, error)
-
 	// Ping checks that the server replies and accepts writes. It needs no table.
 	Ping(ctx context.Context) error
 
@@ -285,10 +282,6 @@ type Row struct {
 	Watched bool          // the release of this hold will notify listeners
 	Permits int           // of a shared hold, or the count of a semaphore's cover; otherwise meaningless
 	Table   int64         // changes when the table is replaced; 0 if the server cannot tell
-
-	// HiddenWaiters means that clients of v0.2.0, which leave no notes, may be waiting.
-	// Only Inspect sets it.
-	HiddenWaiters bool
 
 	SharedFrom int64 // see Sharing; only for a backend's own use
 

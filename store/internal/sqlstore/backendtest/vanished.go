@@ -79,11 +79,9 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 // Pins checks that the cleanup leaves a pinned row. Age makes all rows with a token long idle.
 func Pins(t *testing.T, b sqlstore.Backend, age func()) {
 	ctx, names := t.Context(), []string{"expired", "none", "pinned é"}
-	var tokens []int64
 	for _, name := range names {
 		op := &sqlstore.Op{Name: name, Owner: "o", TTL: time.Hour, NotAfter: time.Now().Add(time.Hour)}
 		check(t, b.Acquire(ctx, "", []*sqlstore.Op{op}))
-		tokens = append(tokens, op.Row.Token)
 	}
 	pin := sqlstore.PinName(names[2])
 	check(t, b.Pin(ctx, []*sqlstore.Op{{Name: sqlstore.PinName(names[0])}}))
@@ -98,9 +96,6 @@ func Pins(t *testing.T, b sqlstore.Backend, age func()) {
 	}
 	if rows, err := b.Poll(ctx, []string{pin}); len(rows) != 1 || rows[0].Left < time.Hour {
 		t.Errorf("the pin is %+v, %v", rows, err)
-	}
-	if floor, err := b.Floor(ctx); floor != tokens[1] {
-		t.Errorf("Floor = %d, %v, want %d", floor, err, tokens[1])
 	}
 	if rows, err := b.Inspect(ctx, ""); len(rows) != 0 || err != nil {
 		t.Errorf("Inspect = %+v, %v", rows, err)

@@ -81,9 +81,6 @@ func (gd *Guard) readRows(ctx context.Context, names []string, read func(context
 		rows[row.Name] = row
 	}
 	if err == nil {
-		err = gd.findSwept(ctx, names, rows)
-	}
-	if err == nil {
 		compare(rows)
 		gd.pinLongHolds(found)
 	}
@@ -125,40 +122,4 @@ func (gd *Guard) pinLongHolds(rows []sqlstore.Row) {
 			})
 		}
 	}
-}
-
-// findSwept finishes the sightings whose rows were cleaned up by a client that ignores pins, as
-// those up to v0.4.0 do. The evidence is the hold's own token in the table's floor, and a pin that
-// shows that the table was not restored. A higher floor proves nothing: any name may have raised it.
-func (gd *Guard) findSwept(ctx context.Context, names []string, rows map[string]sqlstore.Row) error {
-	missing := make(map[string]peak)
-	for _, name := range names {
-		if rows[name].State == "" {
-			gd.update(name, func(g *sighting, now time.Time) {
-				if g.until.IsZero() && g.wasAway(now) && now.Before(g.expiry) {
-					missing[name] = g.peak
-				}
-			})
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	floor, err := gd.backend.Floor(ctx)
-	if err != nil {
-		return err
-	}
-	for name, seen := range missing {
-		if seen.token != floor {
-			continue
-		}
-		pin, err := gd.backend.Poll(ctx, []string{sqlstore.PinName(name)})
-		if err != nil {
-			return err
-		}
-		if len(pin) == 1 && pin[0].Table == seen.table && pin[0].Left >= time.Until(seen.expiry) {
-			gd.update(name, func(g *sighting, _ time.Time) { g.finish(floor) })
-		}
-	}
-	return nil
 }

@@ -36,7 +36,7 @@
 //   - Behind a hold of over a second, all race. A take-over then waits for nobody, and so few races
 //     cost no more than the polls.
 //   - All give way, for up to a second, to a waiter that came 3 s earlier, because a distant client
-//     loses every race. Older releases follow this rule too.
+//     loses every race.
 //
 // No rule here affects exclusion or tokens. A waiter gets the lock only from the ordinary statement.
 //

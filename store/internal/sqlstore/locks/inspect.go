@@ -89,15 +89,11 @@ func (s *Store) holdings(ctx context.Context, name string) (holdings []driver.Ho
 }
 
 func holding(r sqlstore.Row, kind driver.Kind, now time.Time) driver.Holding {
-	h := driver.Holding{
+	return driver.Holding{
 		Name: r.Name, Kind: kind, Owner: r.Owner, Client: clientInfo(r.Owner, r.Client), Token: r.Token,
 		Since: now.Add(-r.Age), Left: r.Left, Resting: r.State == sqlstore.Resting, Revoked: r.State == sqlstore.Revoked,
 		Detached: strings.HasPrefix(r.Client, detachedPrefix),
 	}
-	if r.HiddenWaiters {
-		h.Waiters = -1
-	}
-	return h
 }
 
 // Break implements driver.Store. The holder finds out at its next renewal.

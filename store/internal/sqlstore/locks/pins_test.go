@@ -13,24 +13,14 @@ import (
 
 func (*oneLock) Pin(context.Context, []*sqlstore.Op) error { return nil }
 
-// sweptLock is a oneLock with a pin and a floor.
+// sweptLock is a oneLock with a pin.
 type sweptLock struct {
 	*oneLock
 	pinned time.Time
-	floor  int64
 }
 
 func (l *sweptLock) Pin(_ context.Context, ops []*sqlstore.Op) error {
 	return l.do("pin", func() { l.pinned = time.Now().Add(ops[0].TTL) })
-}
-
-func (l *sweptLock) Floor(context.Context) (int64, error) { return l.floor, nil }
-
-func (l *sweptLock) Poll(ctx context.Context, names []string) ([]sqlstore.Row, error) {
-	if names[0] == sqlstore.PinName("a") {
-		return []sqlstore.Row{{State: sqlstore.Free, Left: time.Until(l.pinned)}}, nil
-	}
-	return l.oneLock.Poll(ctx, names)
 }
 
 // withIdleWaiter runs test with a waiter that reads the held lock only when test calls look.
@@ -49,7 +39,7 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 }
 
 func TestPausedWaiterTellsCleanupFromLoss(t *testing.T) {
-	sweepRow := func(l *sweptLock) { l.floor, l.row = l.row.Token, sqlstore.Row{} }
+	deleteRow := func(l *sweptLock) { l.row = sqlstore.Row{} }
 	for name, tt := range map[string]struct {
 		pause     time.Duration
 		meanwhile func(*sweptLock)
@@ -57,14 +47,11 @@ func TestPausedWaiterTellsCleanupFromLoss(t *testing.T) {
 	}{
 		"a release and a cleanup": {59 * time.Minute, func(l *sweptLock) {
 			if l.row.State = sqlstore.Free; time.Now().After(l.pinned) {
-				l.floor, l.row = 99, sqlstore.Row{}
+				deleteRow(l)
 			}
 		}, false},
-		"an older client's cleanup":      {2 * sqlstore.Retention, sweepRow, false},
-		"a deletion":                     {2 * sqlstore.Retention, func(l *sweptLock) { l.row = sqlstore.Row{} }, true},
-		"a deletion and other cleanups":  {2 * sqlstore.Retention, func(l *sweptLock) { l.floor, l.row = 99, sqlstore.Row{} }, true},
-		"a cleanup of a restored row":    {2 * sqlstore.Retention, func(l *sweptLock) { sweepRow(l); l.pinned = time.Now() }, true},
-		"a deletion before any cleanups": {time.Second, sweepRow, true},
+		"a deletion":                     {2 * sqlstore.Retention, deleteRow, true},
+		"a deletion before any cleanups": {time.Second, deleteRow, true},
 	} {
 		withIdleWaiter(t, func(t *testing.T, l *sweptLock, s *Store, look func()) {
 			look()

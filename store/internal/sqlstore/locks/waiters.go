@@ -27,7 +27,8 @@ func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver
 		maps.Copy(counts, notes)
 	}
 	for i, h := range holdings {
-		if holdings[i].Waiters = -1; err == nil && h.Waiters == 0 {
+		holdings[i].Waiters = -1
+		if err == nil {
 			holdings[i].Waiters = counts[h.Name] + counts[sqlstore.NotesName(h.Name)]
 		}
 	}

@@ -1,1 +1,0 @@
-SELECT token_floor FROM {meta} WHERE id = 1
