@@ -114,7 +114,7 @@ func waitsFor(name string, calls []deadlock.Call) []deadlock.Call {
 
 // waitsBehind returns the calls that wait for h inside its own client, of which the store knows nothing.
 func (f *callerFinder) waitsBehind(ctx context.Context, h driver.Holding) []deadlock.Call {
-	recordsCalls := ownerid.IsOfAgent(h.Owner) || strings.HasSuffix(h.Client.Program, agentSuffix) // The latter is for v0.5.0.
+	recordsCalls := ownerid.IsOfAgent(h.Owner) || strings.HasSuffix(h.Client.Program, agentSuffix) // Holds that v0.5.0 stored show only the latter.
 	if h.Kind != driver.Mutex || !recordsCalls {
 		return nil
 	}

@@ -21,7 +21,7 @@ func init() {
 	}
 }
 
-// A Replica is one "holdfast cron" of a group. Those of v0.5.0 and earlier are not on record.
+// A Replica is one "holdfast cron" of a group.
 // Anyone who can write to the store controls its strings.
 type Replica struct {
 	Host    string
@@ -38,7 +38,7 @@ type Replica struct {
 	Live, Stopped bool
 
 	// ReloadRefused means that it keeps an earlier crontab, because the file has errors or looks
-	// damaged. Replicas of v0.6.0 never say so.
+	// damaged.
 	ReloadRefused bool
 }
 

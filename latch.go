@@ -97,7 +97,7 @@ func (l *Latch) Count(ctx context.Context) (int, error) {
 
 // Exists reports whether the latch is closed, or has opened in about the last hour. Before
 // [Latch.Wait], it tells a latch whose events have happened from one that nobody has set, as with
-// a mistyped name. On Redis, a latch that Redisson or Holdfast v0.2.0 has opened does not exist.
+// a mistyped name. On Redis, a latch that Redisson has opened does not exist.
 func (l *Latch) Exists(ctx context.Context) (exists bool, err error) {
 	if err = l.check(ctx); err == nil {
 		exists, err = l.client.records.LatchExists(ctx, l.name, l.patience())

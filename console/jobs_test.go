@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/url"
 	"os"
 	"regexp"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -174,20 +172,6 @@ func TestJobStaysFailedUntilARunSucceeds(t *testing.T) {
 		e.endRun(next, nil)
 		e.pass(refresh)
 		e.get("/metrics").shows(`job_failed{name="job"} 0`)
-	})
-}
-
-func TestJobStaysFailedWhileAReleasedClientRunsIt(t *testing.T) {
-	inBubble(t, func(e *env) {
-		e.start(console.Options{})
-		token, store := e.hold("job", "").Token(), drivertest.NewFaulty(e.server.Store())
-		for i, step := range []struct{ outcome, failed string }{{"", "0"}, {"failed", "1"}, {"", "1"}, {"succeeded", "0"}, {"", "0"}} {
-			data := fmt.Appendf(nil, `{"kind":"once","token":%d,"period_ns":1000000000,"outcome":%q}`, token, step.outcome)
-			_, err := store.Put(e.Context(), driver.Put{Name: "job", IfAtMost: int64(i), Version: int64(i + 1), Data: data})
-			e.check(err)
-			e.pass(3 * refresh)
-			e.get("/metrics").shows(`job_failed{name="job"} `+step.failed, `job_overdue{name="job"} 0`)
-		}
 	})
 }
 

@@ -75,8 +75,8 @@ func (g *Group) outlivedProbation(m member) bool { return time.Since(m.Since) > 
 // count. The newcomers with tokens above after may all be one worker in a crash loop, so they
 // count as one, or as the number of them that are known to be alive.
 //
-// Leaving out members never lowers a share. Workers whose views differ, such as those of v0.4.0,
-// can therefore only want too many shards, and none gives up a shard that nobody wants.
+// Leaving out members never lowers a share. Workers whose views differ can therefore only want
+// too many shards, and none gives up a shard that nobody wants.
 func (g *Group) share(members []member, after int64) int {
 	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.aside && !m.own })
 	pooled := func(m member) bool { return m.newcomer && !m.own && m.Token > after }

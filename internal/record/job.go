@@ -46,14 +46,14 @@ type JobState struct {
 	Failure JobRun    `json:"failure,omitzero"`
 	Alerts  []Alert   `json:"alerts,omitempty"`
 
-	// Clients of v0.5.0 drop these fields when they write. The job then has no known replicas.
+	// A state that v0.5.0 stored lacks these fields. The job then has no known replicas.
 	Group    string    `json:"group,omitempty"`
 	Origin   Origin    `json:"origin,omitzero"`
 	Crontabs []string  `json:"crontabs,omitempty"` // the digests of those that have the job
 	Removed  time.Time `json:"removed,omitzero"`   // when that was found; it outlasts the group's evidence
 	Wait     Wait      `json:"wait,omitzero"`      // the latest
 
-	// Returned is the first tick that needs a run after the job's last removal. Clients of v0.6.0 drop it.
+	// Returned is the first tick that needs a run after the job's last removal.
 	Returned time.Time `json:"returned,omitzero"`
 }
 

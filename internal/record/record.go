@@ -44,7 +44,7 @@ type Record struct {
 	Outcome string        `json:"outcome,omitempty"` // empty until it has finished
 	Took    time.Duration `json:"took_ns,omitempty"` // from its first record to this one
 
-	// Runs only. Earlier releases drop these fields when they write.
+	// Runs only. A record that an earlier release stored may lack these fields.
 	Starting bool          `json:"starting,omitempty"` // the work has not begun, so the run may still be undone
 	Program  string        `json:"program,omitempty"`
 	Schedule string        `json:"schedule,omitempty"`

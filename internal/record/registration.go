@@ -87,7 +87,7 @@ func (s *JobState) yieldsTo(r Registration, g *GroupState, now time.Time) bool {
 	switch {
 	case r.First || s.Schedule == "":
 		return true
-	case s.Origin.Crontab == "": // An older daemon has written last, and may still be live.
+	case s.Origin.Crontab == "": // The states that v0.5.0 stored have no origin.
 		return s.Schedule == r.Schedule
 	}
 	return g != nil && s.Origin.Crontab != r.Crontab && !g.InUse(s.Origin.Crontab, now)

@@ -92,7 +92,7 @@ func (r Record) Duration() time.Duration {
 	if r.Outcome != Succeeded && r.Outcome != Failed {
 		return r.Ran
 	}
-	return cmp.Or(r.Ran, r.Took) // earlier releases write only Took
+	return cmp.Or(r.Ran, r.Took) // The runs that earlier releases stored have only Took.
 }
 
 // StartTime returns when the last run started on the clock of its machine or, if the record

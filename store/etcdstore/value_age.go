@@ -29,7 +29,7 @@ type storedValue struct {
 	kv, stamp *mvccpb.KeyValue // nil if missing
 }
 
-// parseStamp reports false for a value of v0.2.0, which leaves no stamp or that of an earlier write.
+// parseStamp reports false for a value that v0.2.0 stored, with no stamp or that of an earlier write.
 func (v storedValue) parseStamp() (term uint64, written time.Time, ok bool) {
 	var millis int64
 	_, err := fmt.Sscanf(string(rpc.OrZero(v.stamp).Value), "%d %d", &term, &millis)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-// Tickets implements driver.Store. Other libraries and v0.1.0 leave nothing to list.
+// Tickets implements driver.Store. Other libraries leave nothing to list.
 func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
 	n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedHandshake)
 	if err != nil {
@@ -78,7 +78,7 @@ func decodeWaiters(n *transport.Node, members []string, notes []redis.Z) (waiter
 }
 
 // countWaiters sets Waiters in holdings on n, which are grouped by name. To the waiters that can
-// be listed, it adds the clients that have only subscribed, as Redisson and v0.1.0 do.
+// be listed, it adds the clients that have only subscribed, as Redisson does.
 func (s *Store) countWaiters(ctx context.Context, n *transport.Node, holdings []driver.Holding) {
 	var names, channels []string
 	foreign := make(map[string]bool)

@@ -35,7 +35,7 @@ func (s *settings) locate(cfg aws.Config) (*url.URL, string, error) {
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(endpoint, "@?#"):
 		return nil, "", lockerr.Invalid("the endpoint must be https://HOST[:PORT] or http://HOST[:PORT]; check the parameter endpoint, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL and the profile")
-	case u.Path == "/"+s.bucket: // v0.3.0 could lock with the bucket elsewhere in the endpoint.
+	case u.Path == "/"+s.bucket: // That would name the bucket twice, and so select other locks.
 		return nil, "", lockerr.Invalid("the endpoint ends with the bucket; give only the server there, and the other clients' place as s3://BUCKET/PREFIX")
 	case s.conn.TLS != nil && u.Scheme == "http":
 		return nil, "", lockerr.Invalid("the tls parameters have no effect without TLS; start the endpoint with https://")

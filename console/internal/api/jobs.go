@@ -25,7 +25,6 @@ func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total in
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
 		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(j.NextTick()), j.NextTicks(), j.Group.IsAbandoned()}
 		entry.Stored = lockjson.NewStoredInFull(*j.Record)
-		entry.Failed = j.Failed
 		return []any{entry}
 	})
 }

@@ -13,7 +13,6 @@ func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, s
 	var content lockjson.Stored
 	if l.Record != nil {
 		content = stored(*l.Record)
-		content.Failed = l.Job != nil && l.Job.Failed
 	}
 	for _, h := range l.Holds {
 		hold := lockjson.NewHold(h, l.ReadAt)

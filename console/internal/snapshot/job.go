@@ -19,15 +19,12 @@ type Job struct {
 	ReadAt time.Time
 	Group  *timeline.Group // nil unless its replicas are known
 
-	// Failed is that of the Record, but also lasts while a client of v0.2.0 runs the job again.
-	Failed bool
-
 	place int                                // the result of rank
 	parse func() (*schedule.Schedule, error) // shared by the jobs with the same schedule
 }
 
-// indexJobs builds Jobs and Totals.Attention from Locks. The snapshot before is the preceding one.
-func (s *Snapshot) indexJobs(before *Snapshot) {
+// indexJobs builds Jobs and Totals.Attention from Locks.
+func (s *Snapshot) indexJobs() {
 	parsers := make(map[string]func() (*schedule.Schedule, error))
 	for _, l := range s.Locks {
 		if l.Record == nil || l.Record.Kind != "once" {
@@ -37,7 +34,7 @@ func (s *Snapshot) indexJobs(before *Snapshot) {
 		if parsers[text] == nil {
 			parsers[text] = sync.OnceValues(func() (*schedule.Schedule, error) { return schedule.ParseIn(text, time.UTC) })
 		}
-		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, Failed: hasFailed(l.Record, before), parse: parsers[text]}
+		l.Job = &Job{Record: l.Record, ReadAt: s.ReadAt, parse: parsers[text]}
 		l.Job.Group = timeline.GroupOf(*l.Record, s.CronGroups)
 		l.Job.place = l.Job.rank()
 		if s.Jobs = append(s.Jobs, l.Job); l.Job.NeedsAttention() {
@@ -68,15 +65,6 @@ func (j *Job) origin() (group string, line int) {
 	return j.State.Group, j.State.Line
 }
 
-func hasFailed(r *holdfast.Record, before *Snapshot) bool {
-	// Clients of v0.2.0 know no ticks, and erase the earlier runs.
-	if run := r.LastRun; !r.Failed && run.Outcome == holdfast.RunInProgress && run.Tick.IsZero() && len(r.Runs()) == 1 {
-		l := before.Find(r.Name)
-		return l != nil && l.Job != nil && l.Job.Failed
-	}
-	return r.Failed
-}
-
 func (j *Job) timeline() timeline.Timeline {
 	s, _ := j.parse() // a program may describe its ticks in any way
 	return timeline.New(*j.Record, s, j.ReadAt)
@@ -98,11 +86,7 @@ func (j *Job) Current() holdfast.RunInfo { return timeline.Current(*j.Record) }
 func (j *Job) NeedsAttention() bool { return j.Overdue || j.Failed }
 
 // InState is [timeline.InState].
-func (j *Job) InState(state string) bool {
-	r := *j.Record
-	r.Failed = j.Failed
-	return timeline.InState(r, j.Group, state)
-}
+func (j *Job) InState(state string) bool { return timeline.InState(*j.Record, j.Group, state) }
 
 // urgent are the states whose jobs come first, in that order.
 var urgent = []string{"overdue", "failed", "paused", "waiting", "abandoned"}

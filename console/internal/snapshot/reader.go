@@ -169,7 +169,7 @@ func (r *Reader) read(ctx context.Context) *Snapshot {
 	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
 	s.index(list.Holders, records)
 	s.CronGroups = timeline.Groups(records)
-	s.indexJobs(r.latest.Load())
+	s.indexJobs()
 	s.indexGroups(r.latest.Load())
 	r.readQueues(ctx, s)
 	s.sum()

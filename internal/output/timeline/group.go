@@ -24,7 +24,7 @@ type Group struct {
 	Paused bool // all its jobs are
 
 	// Abandoned means that no replica is live, that no tick has run since, and that the group is not
-	// Paused. A tick that has run shows a daemon that is too old to be on record.
+	// Paused. A tick that has run shows that another program has taken over.
 	Abandoned bool
 }
 

@@ -83,7 +83,7 @@ func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bo
 	case r.Overdue && hasRegisteredSchedule(s.Job, r):
 		return true
 	}
-	// This is all that a daemon of v0.5.0 records.
+	// The states that v0.5.0 stored have only this sign of a wait.
 	unstarted := slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Attempt == 0 && run.Tick.Equal(tick) })
 	return unstarted || d.store.IsWaiting(ctx, s.Job.Name, tick, 0)
 }

@@ -76,7 +76,7 @@ func (w *watcher) check() time.Duration {
 	_, outage := w.store.Outage()
 	unlogged := !s.planned && w.logged < s.attempts
 	overdue := !w.overdue && s.attempts == 0 && w.isOverdue()
-	// The tick may have run elsewhere since, and an older client or a loss of data erases the wait.
+	// The tick may have run elsewhere since, and a loss of data erases the wait.
 	stale := w.confirmed.Before(s.since) || time.Since(w.confirmed) >= confirmInterval
 	refresh := stale && outage == nil
 	if !unlogged && !overdue && !refresh {

@@ -118,7 +118,7 @@ func (t *Transport) initWrappedCluster(ctx context.Context, m *masterState) erro
 	}
 	m.batch, m.epoch = t.config.Batch, Epoch{Offset: offsetFromNode}
 	m.batch.Pinned = false
-	// Earlier versions keep an epoch record in this setup, and tokens must not fall below it.
+	// Earlier releases stored an epoch record in this setup, and tokens must not fall below it.
 	record, err := t.rdb.Get(ctx, t.config.EpochKey).Result()
 	if err != nil && !errors.Is(err, redis.Nil) && !redis.HasErrorPrefix(err, "NOPERM ") {
 		return err

@@ -144,7 +144,7 @@ func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
 	case in.JSON:
 		return output.WriteRecords(lockjson.NewCronGroups(groups)...)
 	case len(groups) == 0:
-		in.Out.Warnf("no replica was found%s; those of v0.5.0 and earlier are not on record", in.Store.LocationSuffix())
+		in.Out.Warnf("no replica was found%s", in.Store.LocationSuffix())
 		return nil
 	}
 	defer in.explainGroups(groups)

@@ -62,7 +62,7 @@ func TestReplicasAndTheirLossAreShownBesideTheJobs(t *testing.T) {
 		wantText(t, runJobs(t, in, "*/report"), `"cron":{"group":"shop","file":"/etc/crontab","line":2}`, `"abandoned":true`)
 
 		time.Sleep(time.Hour)
-		runTick(t, in, "shop/sync", holdfast.RunSucceeded, "") // as an older daemon does
+		runTick(t, in, "shop/sync", holdfast.RunSucceeded, "") // as another program may
 		if text := runJobs(t, in, "shop/report") + runJobs(t, in, "*/report"); strings.Contains(text, "abandoned") {
 			t.Errorf("the run of another job has not counted:\n%s", text)
 		}

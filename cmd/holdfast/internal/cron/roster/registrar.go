@@ -89,8 +89,8 @@ func (r *registrar) restoreBeforeStop(ctx context.Context) {
 	}
 }
 
-// findsLoss checks the next job in turn. That finds what the group does not announce, such as the
-// change of an older client, and renews each registration long before it expires.
+// findsLoss checks the next job in turn. That finds what the group does not announce, such as a
+// loss of data, and renews each registration long before it expires.
 func (r *registrar) findsLoss(ctx context.Context, v view) bool {
 	if len(v.table.Shared) == 0 {
 		return false

@@ -47,10 +47,9 @@ func (r *registrar) restateSchedule(ctx context.Context, t *table, group *record
 	})
 }
 
-// reviewOther looks at a job that this replica lacks. It forgets none, because older replicas may still have it.
+// reviewOther looks at a job that this replica lacks. It forgets none, because other replicas may still have it.
 func (r *registrar) reviewOther(ctx context.Context, t *table, group *record.GroupState, job holdfast.Record, first bool) {
-	// An older client erases which jobs have --each, so a replica without others leaves this to the rest.
-	canRemove := job.Removed && group != nil && len(t.Shared) > 0
+	canRemove := job.Removed && group != nil
 	justRemoved := canRemove && r.noteRemoval(ctx, job.Name, group)
 	dropped, text := t.previous[job.Name] != nil, ""
 	needsReview := (first || dropped || justRemoved) && !t.warned[job.Name]

@@ -6,7 +6,7 @@
 -- Whatever stays unset is read for each operation.
 seen = {}
 if existsAllowed == nil then
-  -- The ACL of earlier releases lacks EXISTS, and only Redis 7 can tell without logging a refusal.
+  -- The documented ACL lacks EXISTS, and only Redis 7 can tell without logging a refusal.
   existsAllowed = select(2, pcall(redis.acl_check_cmd, 'EXISTS', KEYS[k])) == true
   mgetAllowed = select(2, pcall(redis.acl_check_cmd, 'MGET', KEYS[k])) ~= false
 end

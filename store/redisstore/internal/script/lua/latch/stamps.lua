@@ -1,5 +1,5 @@
 -- Stamps tell a latch that has opened from one that was lost; see driver.Latch. They have a key
--- of their own, because Redisson and earlier releases leave no lasting sign of an opening.
+-- of their own, because Redisson leaves no lasting sign of an opening.
 --
 -- The value is a state and the stamps, newest first. The state is the round of the newest
 -- stamp, or "open" once that round has ended.

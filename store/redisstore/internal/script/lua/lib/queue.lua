@@ -230,7 +230,8 @@ local function passOn(op)
     callFirst(op.queue, first, op.headStart == 2 and ' try 50' or ' try 25')
     return not hasUnqueued(op)
   end
-  -- A grantable ticket expects the default token options, and one of v0.2.0 its whole block.
+  -- A grantable ticket expects the default token options. One of v0.2.0 uses its whole block,
+  -- so a smaller one would give two holders the same token.
   -- Another program's field may have kept the key. A grant is never undone, because a
   -- message can reach a client that the server does not count.
   local token = first.grantable and first.kind == 'mutex' and not counterTTL and redis.call('PTTL', op.lock) == -2

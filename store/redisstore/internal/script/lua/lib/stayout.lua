@@ -7,7 +7,7 @@ end
 local current, content = readLock(op.lock, op.queue)
 local latest = tonumber(try('GET', op.counter) or '')
 
--- Older clients and other libraries leave no trace, but their holds can be seen. A restored hold is
+-- Other libraries leave no trace, but their holds can be seen. A restored hold is
 -- no evidence. Where either token is 0, the lock has been free since the loss.
 local exclusive = current or content == 'write' or content == 'own-write'
 local later = exclusive and (loss.token == 0 or latest == 0 or (latest or 0) > loss.token)

@@ -5,9 +5,9 @@
 --
 -- N is even and grows in order of arrival. EXPIRY is in server ms. LIFE is the time in ms for
 -- which a release may grant the lock. It must grant exactly that, because the waiter counts on
--- it: clients of v0.2.0 state their whole TTL, up to 30 s. The client supplies the fields from
+-- it, and would otherwise work beside a second holder. The client supplies the fields from
 -- FLAGS on. It subscribes to the channel "QUEUE:INBOX", and REQUEST numbers its requests. SINCE is
--- the start of the wait in server ms; a first request and v0.2.0 omit it. The flags are:
+-- the start of the wait in server ms; a first request omits it. The flags are:
 --
 --   1  "s" if the client is subscribed, "f" if it is and the ticket is fair, "p" if it polls
 --   2  "g" if a release may grant it the lock, otherwise "-"

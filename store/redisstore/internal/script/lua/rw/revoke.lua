@@ -6,7 +6,7 @@
 --        Then those of revoke.lua.
 -- Reply  "ok" or "gone"
 --
--- Only the record of Holdfast's hold changes, so Redisson and older clients see the same
+-- Only the record of Holdfast's hold changes, so Redisson sees the same
 -- lock as before. Redisson's hold gets another field, because its renewals need the old one.
 
 local l, owner, atOnce, publishMode = { lock = KEYS[1], stem = KEYS[2] }, ARGV[2], ARGV[4] == 'now', ARGV[8]
