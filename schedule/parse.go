@@ -62,7 +62,7 @@ func parse(words []string, zone *time.Location) (s *Schedule, err error) {
 	if err = cmp.Or(err, checkDialect(words)); err != nil {
 		return nil, err
 	}
-	// Earlier releases could not read the recorded schedule with its year.
+	// The recorded schedule has no year. With one, it would differ from the stored records.
 	s = &Schedule{expression: strings.Join(words[:min(len(words), len(units))], " "), zone: zone, localZone: localZone}
 	if s.fields, err = parseFields(words); err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func hasSetting(s string, own ...string) bool {
 		return false
 	}
 	for _, m := range setting().FindAllStringSubmatch(s, -1) {
-		// Paths and values could contain "epoch=" before it was a parameter.
+		// checkLookalikes judges "epoch=", and gives a spelling that keeps the locks.
 		if isPublicParam(m[1]) && m[1] != EpochParam || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
 			return true
 		}

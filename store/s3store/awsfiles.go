@@ -73,11 +73,12 @@ func (files sharedFiles) paths() (config, credentials []string, _ error) {
 // credentials or another region.
 func checkForSDK(text urlfile.Text) error {
 	plain, marked := strings.CutPrefix(text.Raw, "\ufeff")
-	first := textfile.Lines(plain)[0]
+	isUTF16 := textfile.Decode(plain) != plain
+	markHidesProfile := marked && strings.HasPrefix(strings.TrimLeft(plain, " \t"), "[")
 	switch notText := textfile.Check(text.Decoded, "#", ";"); {
 	case text.Once:
 		return errors.New("the AWS SDK cannot read a pipe or a descriptor again; specify the path of a regular file")
-	case textfile.Decode(plain) != plain, marked && strings.HasPrefix(strings.TrimSpace(first), "["):
+	case isUTF16, markHidesProfile:
 		return errors.New("line 1 has a byte order mark, which the AWS SDK cannot read; save the file as UTF-8 without one")
 	case notText != nil:
 		return notText

@@ -17,7 +17,7 @@ import (
 const weekdayNames = "sun|mon|tue|wed|thu|fri|sat"
 
 var (
-	// timeField also matches the fields of other schedulers, for which the parser has advice.
+	// timeField also matches the fields of other schedulers, so that the parser can name the wrong one.
 	timeField = lazyregexp.New(`(?i)^([\d*?,/#()LWH-]|` + weekdayNames + `|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)+$`)
 	// extraField matches a sixth or seventh field, but not a command such as w or 7z.
 	extraField = lazyregexp.New(`(?i)^([\d*?]|` + weekdayNames + `)([\d*?,/#L-]|` + weekdayNames + `)*$`)
