@@ -81,7 +81,7 @@ func TestCoverOutlastsPermits(t *testing.T) {
 	wantHolder(0)
 	mustRelease(t, s, hs[0])
 	wantHolder(2)
-	execSQL(t, s, fmt.Sprintf("DELETE FROM clients WHERE id = '%s'", clientID(ss[2]))) // as an older client does
+	execSQL(t, s, fmt.Sprintf("DELETE FROM clients WHERE id = '%s'", clientID(ss[2]))) // as v0.1.0 does
 	wantHolder(1)
 	wantUsed(t, s, 1)
 	mustRelease(t, ss[1], hs[1])
@@ -94,7 +94,7 @@ func TestPermitsEndWithTheirCover(t *testing.T) {
 	t.Parallel()
 	ss, hs := newHolders(t, 2, 2)
 	s := ss[0]
-	execSQL(t, s, "DELETE FROM holds") // as an older client does
+	execSQL(t, s, "DELETE FROM holds") // as v0.1.0 does
 	mustRelease(t, s, mustTry(t, s, "n", time.Hour).Hold)
 	mustPermit(t, s, 5, 5, time.Hour)
 	wantUsed(t, s, 5)

@@ -53,7 +53,7 @@ func newReaders(t *testing.T, n int) (ss []*Store, hs []driver.Hold) {
 
 func clientID(s *Store) string { return s.current.Load().liveness.ID }
 
-// wantCover checks the row that older clients see: it is a mutex of holder that lasts for
+// wantCover checks the row that a request for a mutex sees: it is a mutex of holder that lasts for
 // about the given number of hours.
 func wantCover(t *testing.T, s, holder *Store, hours time.Duration) {
 	t.Helper()
@@ -87,7 +87,7 @@ func TestCoverFollowsLastReader(t *testing.T) {
 	wantCover(t, s, s, 4)
 	mustRelease(t, s, hs[0])
 	wantCover(t, s, ss[2], 3)
-	execSQL(t, s, fmt.Sprintf("DELETE FROM clients WHERE id = '%s'", clientID(ss[2]))) // as an older client does
+	execSQL(t, s, fmt.Sprintf("DELETE FROM clients WHERE id = '%s'", clientID(ss[2]))) // as v0.1.0 does
 	wantCover(t, s, ss[1], 2)
 	mustRelease(t, ss[1], hs[1])
 	wantRows(t, s, "holds", 0)
@@ -171,7 +171,7 @@ func TestClosedReaderKeepsItsShare(t *testing.T) {
 	wantCover(t, s, s, 2)
 	s.current.Load().sweep(t.Context())
 	wantRows(t, s, "clients", 2)
-	execSQL(t, s, "DELETE FROM clients WHERE id NOT IN (SELECT client FROM holds)") // an older client's sweep
+	execSQL(t, s, "DELETE FROM clients WHERE id NOT IN (SELECT client FROM holds)") // the sweep of v0.1.0
 	mustRelease(t, s, hs[0])
 	mustBeBusy(t, s, "n")
 	if err := s.Break(t.Context(), "n", hs[1].Owner, hs[1].Token, true); err != nil {
@@ -200,14 +200,14 @@ func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	}
 	runtime.GC()
 	if liveness.IsDead(s.dir, id) || len(liveness.Closed(s.dir, []string{id})) > 0 {
-		t.Error("an older client would remove the reader")
+		t.Error("v0.1.0 would remove the reader")
 	}
 }
 
 func TestSharesEndWithTheirCover(t *testing.T) {
 	ss, hs := newReaders(t, 2)
 	s := ss[0]
-	execSQL(t, s, "DELETE FROM holds") // as an older client does
+	execSQL(t, s, "DELETE FROM holds") // as v0.1.0 does
 	wantHolders(t, s, 0)
 	h := mustShare(t, s, driver.Read, time.Hour)
 	if err := renewHold(t, s, hs[0]); !errors.Is(err, driver.ErrGone) {

@@ -14,8 +14,8 @@ import (
 // waiters spuriously, which costs each waiter one query.
 const numWakeFiles = 64
 
-// WakeFile returns the file that is touched when the named lock may be free, or its value
-// has changed.
+// WakeFile returns the file that is touched when the name's value has changed, or when a message
+// to one of its waiters could not be sent.
 func WakeFile(name string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name))

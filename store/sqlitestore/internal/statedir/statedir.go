@@ -4,7 +4,7 @@
 //	client-ID                              liveness file, locked while the client is alive
 //	proxy-ID                               the same for a proxy, whose client-ID is only a marker
 //	pipe-ID                                named pipe for messages to the client's waiters
-//	wake-XX                                wake file, touched for waiters without tickets and for values
+//	wake-XX                                wake file, touched for values, and if a pipe fails
 //	writers                                on Windows, the file in whose lock writers queue
 //	other-defaults                         links to the user's other default directories
 //
