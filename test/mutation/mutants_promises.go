@@ -91,7 +91,7 @@ var promiseMutants = []mutant{
 		{engine + "patient.go", "a.settled || a.superseded != nil", "true"},
 	}},
 	{"renewals overlap on any store", test{engine, "TestRenewalsOverlapOnlyIfTheStoreAgrees"}, []edit{
-		{engine + "renewer.go", "o.PatientRenewals()", "o.PatientRenewals() + 1"},
+		{engine + "renewer.go", "s.PatientRenewals()", "s.PatientRenewals() + 1"},
 	}},
 	{"Retry-After outlasts a lease", test{engine, "TestRetryAfterPostponesNoRenewalPastTheDeadline"}, []edit{
 		{engine + "hold_renew.go", ", h.validity.deadline.Sub(now)/2", ""},
