@@ -30,7 +30,8 @@ func TestPastedPermissionsGrantWhatTheySay(t *testing.T) {
 				t.Skip("some of the blocks and ACL DRYRUN need Redis 7")
 			}
 			dir := redisCLIFor(t, group.Servers[0], group.Sentinels[0])
-			for _, block := range slices.Concat(redistest.ACLBlocks(t, redisPage), redistest.ACLBlocks(t, sentinelPage)) {
+			blocks := slices.Concat(redistest.ACLBlocks(t, redisPage), redistest.ACLBlocks(t, sentinelPage), redistest.ACLBlocks(t, haproxyPage))
+			for _, block := range blocks {
 				s := group.Servers[0]
 				if block.Sentinel {
 					s = group.Sentinels[0]

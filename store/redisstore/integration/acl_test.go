@@ -24,6 +24,7 @@ import (
 const (
 	redisPage    = "../../../docs/stores/redis.md"
 	sentinelPage = "../../../docs/stores/sentinel.md"
+	haproxyPage  = "../../../examples/haproxy/README.md"
 )
 
 // An aclProfile is a store configuration that has its own ACL rule in
