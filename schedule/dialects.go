@@ -4,19 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
-// dialects are the notations of other schedulers that Parse would misread or cannot read. Each
+// dialects are the notations of other schedulers that Parse would misread. Each
 // function reports whether an expression is in its notation, and translates it if it can.
 var dialects = []struct {
 	what      string
 	translate func(words []string) (string, bool)
 }{
-	{"is an interval, which names no fixed times", fromInterval},
 	{"is in EventBridge's notation, where the sixth field is the year", fromEventBridge},
 	{"is in Quartz's notation, where day 1 of the week is Sunday", fromQuartz},
 }
@@ -37,28 +34,6 @@ func checkDialect(words []string) error {
 		return fmt.Errorf("it %s; write five fields (minute, hour, day, month, weekday), such as \"30 2 * * MON\"", d.what)
 	}
 	return nil
-}
-
-var intervalForm = lazyregexp.New(`(?i)^(?:@every |rate\()([^)]*)\)?$`)
-
-func fromInterval(words []string) (string, bool) {
-	m := intervalForm().FindStringSubmatch(strings.Join(words, " "))
-	if m == nil {
-		return "", false
-	}
-	d, _ := duration.Parse(m[1])
-	divides := func(unit, whole time.Duration) bool { return d > 0 && d < whole && d%unit == 0 && whole%d == 0 }
-	switch {
-	case divides(time.Second, time.Minute):
-		return fmt.Sprintf("*/%d * * * * * *", d/time.Second), true
-	case divides(time.Minute, time.Hour):
-		return fmt.Sprintf("*/%d * * * *", d/time.Minute), true
-	case divides(time.Hour, 24*time.Hour):
-		return fmt.Sprintf("0 */%d * * *", d/time.Hour), true
-	case d == 24*time.Hour:
-		return "@daily", true
-	}
-	return "", true
 }
 
 // fromEventBridge relies on the question mark that one of its day fields must have.

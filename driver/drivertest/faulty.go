@@ -129,19 +129,17 @@ func (f *Faulty) Release(ctx context.Context, h driver.Hold) (driver.Released, e
 // Downgrade implements [driver.Downgrader].
 func (f *Faulty) Downgrade(ctx context.Context, h driver.Hold) error {
 	c := Call{Method: Downgrade, Name: h.Name, Owner: h.Owner, Hold: h}
-	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Downgrader) (struct{}, error) {
-		return struct{}{}, s.Downgrade(ctx, h)
+	return forwardVoid(ctx, f, c, func(ctx context.Context, s driver.Downgrader) error {
+		return s.Downgrade(ctx, h)
 	})
-	return err
 }
 
 // Break implements [driver.Store].
 func (f *Faulty) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	c := Call{Method: Break, Name: name, Owner: owner}
-	_, err := forward(ctx, f, c, func(ctx context.Context, s driver.Store) (struct{}, error) {
-		return struct{}{}, s.Break(ctx, name, owner, token, now)
+	return forwardVoid(ctx, f, c, func(ctx context.Context, s driver.Store) error {
+		return s.Break(ctx, name, owner, token, now)
 	})
-	return err
 }
 
 // Inspect implements [driver.Store].
@@ -160,10 +158,9 @@ func (f *Faulty) Tickets(ctx context.Context, name string) ([]driver.Ticket, err
 
 // Ping implements [driver.Store].
 func (f *Faulty) Ping(ctx context.Context) error {
-	_, err := forward(ctx, f, Call{Method: Ping}, func(ctx context.Context, s driver.Store) (struct{}, error) {
-		return struct{}{}, s.Ping(ctx)
+	return forwardVoid(ctx, f, Call{Method: Ping}, func(ctx context.Context, s driver.Store) error {
+		return s.Ping(ctx)
 	})
-	return err
 }
 
 // Diagnose implements [driver.Store]. Faults do not affect it, so the engine's test lock shows them.
@@ -184,6 +181,12 @@ func forward[S, R any](ctx context.Context, f *Faulty, c Call, call func(context
 		}
 		return call(ctx, s)
 	})
+}
+
+// forwardVoid is forward for a request whose only result is an error.
+func forwardVoid[S any](ctx context.Context, f *Faulty, c Call, call func(context.Context, S) error) error {
+	_, err := forward(ctx, f, c, func(ctx context.Context, s S) (struct{}, error) { return struct{}{}, call(ctx, s) })
+	return err
 }
 
 func innerAs[S any](f *Faulty) (S, error) {

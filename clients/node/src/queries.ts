@@ -4,7 +4,6 @@ import { invalid, nameFrom, optionsFrom, signalFrom } from "./arguments";
 import { hasCode, longestWait } from "./protocol";
 import type { Source } from "./source";
 import type { Holder, Leader, Locks } from "./types";
-import { warnOnce } from "./warnings";
 
 export async function leader(source: () => Source, name: string, options: Parameters<Locks["leader"]>[1]): Promise<Leader | undefined> {
   const query = new URLSearchParams({ name: nameFrom(name) });
@@ -17,7 +16,7 @@ export async function leader(source: () => Source, name: string, options: Parame
 function tokenFrom(after: bigint | number): string {
   const token = String(after);
   if (!/^[+-]?\d+$/.test(token)) throw invalid("after must be the token of a leader, or 0n for none");
-  if (typeof after === "number" && !Number.isSafeInteger(after)) warnOnce("after is a number that may have been rounded; pass the token as a bigint");
+  if (typeof after === "number" && !Number.isSafeInteger(after)) throw invalid("after is a number that may have been rounded; pass the token as a bigint");
   return token;
 }
 

@@ -40,6 +40,7 @@ test("a call that could lock nothing, or the wrong thing, is refused with the re
     [() => holders(["a", "b"]), /name must be a string/],
     [() => leader({ name: "k" }), /name must be a string/],
     [() => leader("k", { after: { token: 1n } }), /after must be/],
+    [() => leader("k", { after: 2 ** 53 }), /may have been rounded/],
   ]) {
     await assert.rejects(async () => call(), { message }, String(call));
   }

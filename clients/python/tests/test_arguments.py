@@ -108,19 +108,20 @@ class Arguments(unittest.TestCase):
             self.assertRaisesRegex(holdfast.Error, message, lock.__enter__)
         self.assertRaisesRegex(holdfast.Error, "token", holdfast.leader, "k", after=holdfast.Leader("", 1))
 
-    def test_calls_that_only_look_wrong_work_and_warn(self):
+    def test_zero_is_not_taken_for_the_default(self):
+        for lock in [holdfast.lock("k", max_hold=0), holdfast.tick("k", "* * * * *", attempts=0)]:
+            self.assertRaisesRegex(holdfast.Error, "is 0", lock.__enter__)
+
+    def test_hook_that_would_never_run_is_refused(self):
         async def hook(event):
             pass
 
-        for message, call in [
-            ("no limit", holdfast.lock("k", max_hold=0)(int)),
-            ("the default", holdfast.tick("k", "* * * * *", attempts=0)(int)),
-            ("not valid Unicode", lambda: holdfast.lock("k\udcff")(int)()),
-            ("never run", lambda: holdfast.on_event(hook)()),
-        ]:
-            with self.subTest(message), self.assertLogs("holdfast") as logs:
-                call()
-                self.assertIn(message, "".join(logs.output))
+        self.assertRaisesRegex(TypeError, "never run", holdfast.on_event, hook)
+
+    def test_name_with_a_surrogate_works_and_warns(self):
+        with self.assertLogs("holdfast") as logs:
+            holdfast.lock("k\udcff")(int)()
+        self.assertIn("not valid Unicode", "".join(logs.output))
 
     def test_member_of_an_enumeration_is_one_name_in_all_calls(self):
         name = enum.Enum("Names", {"JOB": "job"}, type=str).JOB

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
 // NoRun stands in for the outcome of a job that has not run.
@@ -22,14 +21,6 @@ func IsPeriodic(r holdfast.Record) bool {
 
 // IsRegistered reports whether a scheduler has recorded the job's schedule.
 func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Schedule != "" }
-
-var defaultName = lazyregexp.New(`/.+-[0-9a-f]{10}$`)
-
-// HasDefaultName reports whether "holdfast cron" seems to have named the job after its program and a
-// hash of its line, which still exists.
-func HasDefaultName(r holdfast.Record) bool {
-	return IsRegistered(r) && !r.Removed && defaultName().MatchString(r.Name)
-}
 
 // IsPaused reports whether a pause keeps the job from running. A removed job keeps its pause in case
 // it returns, but nobody needs to end it.

@@ -39,7 +39,6 @@ _TYPES: dict[str, tuple[type | tuple[type, ...], str]] = {
     "value": (str, "a string"),
     "schedule": (str, 'a cron expression, such as "0 3 * * *"; for a period, use once'),
 }
-_ZERO_MEANS = {"max_hold": "no limit; give None for that", "attempts": "the default; leave it out for that"}
 
 
 def check_options(options: Mapping[str, object], known: tuple[str, ...]) -> None:
@@ -54,7 +53,7 @@ def check_options(options: Mapping[str, object], known: tuple[str, ...]) -> None
 
 
 def check_spec(spec: Mapping[str, Any]) -> None:
-    """Refuse a value that no agent accepts, and warn of one that means something else than it seems to."""
+    """Refuse a value that no agent accepts, or that means something else than it seems to."""
     for key, value in spec.items():
         if value is None or key not in _TYPES:
             continue
@@ -65,8 +64,8 @@ def check_spec(spec: Mapping[str, Any]) -> None:
             _warn_of_surrogates(key, value)
         elif spec[key] < 0:
             raise Error(f"{key} is negative; give {description}, or None for the default", "invalid")
-        elif value == 0 and key in _ZERO_MEANS:
-            warn_once(f"{key}=0 means {_ZERO_MEANS[key]}")
+        elif value == 0 and key in ("max_hold", "attempts"):  # The agent would take it for the default.
+            raise Error(f"{key} is 0; give more, or leave it out for the default", "invalid")
 
 
 def sorted_names(name: object, several: bool) -> list[str]:

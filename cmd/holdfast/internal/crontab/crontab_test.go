@@ -81,7 +81,7 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"@reboot www-data ./a", "error", "is a user"},
 		{"# holdfast: --attempts 2", "warning", "no effect on a line with @reboot"},
 		{"@reboot ./a"},
-		{"@every 5m ./a", "error", "*/5"},
+		{"@every 5m ./a", "error", "no fixed times"},
 		{"@daily", "error", "no command"},
 		{"@daily www-data ./a", "error", "is a user"},
 		{"@daily ./a # holdfast: --attempts 2", "error", "a line of its own"},
