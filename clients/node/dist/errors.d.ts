@@ -7,7 +7,7 @@ export declare class HoldfastError extends Error {
         cause?: unknown;
     });
 }
-/** Another owner held the lock for the whole of `wait`. */
+/** Another owner held the lock for the whole of `waitMs`. */
 export declare class HeldError extends HoldfastError {
 }
 /** Another caller has run this tick or period, or is running it. */

@@ -370,14 +370,6 @@ function nameFrom(given) {
   warnOnce("a name has half of a surrogate pair, which counts as U+FFFD; do not cut a name inside a character");
   return Buffer.from(name).toString();
 }
-function lenientNameFrom(given) {
-  if (given === void 0 || given === null || typeof given === "string") return nameFrom(given);
-  const text = `${given}`;
-  const several = Array.isArray(given) && given.length > 1;
-  if (several || typeof given === "function" || text.startsWith("[object ")) return nameFrom(given);
-  warnOnce(`a name should be a string, and this one is ${typeOf(given)}`);
-  return nameFrom(text);
-}
 function countFrom(label, given) {
   const count = plain(given);
   if (!Number.isSafeInteger(count) || count < 1) throw invalid(`${label} must be a whole number of at least 1`);
@@ -393,42 +385,14 @@ function signalFrom(given) {
   if (signal === void 0 || typeof signal.throwIfAborted === "function") return signal;
   throw new TypeError("signal must be an AbortSignal, such as controller.signal");
 }
-function warnIgnored(option, reason) {
-  warnOnce(`the option ${JSON.stringify(option)} is ignored; ${reason}`);
-}
-function warnIfNoOptions(given, known) {
-  const isObject = typeof given === "object" && given !== null;
-  if (isObject && (["Object", "Module"].includes(classOf(given)) || known.some((key) => key in given))) return;
-  warnOnce(`${typeOf(given)} as the options is ignored; pass an object with some of ${known.join(", ")}`);
-}
-function lenientOptions(given, known) {
+function optionsFrom(given, known) {
   if (given === void 0 || given === null) return {};
-  warnIfNoOptions(given, known);
-  if (typeof given !== "object") return {};
+  const isPlain = typeof given === "object" && ["Object", "Module"].includes(classOf(given));
+  if (!isPlain) throw new TypeError(`the options are ${typeOf(given)}; pass a plain object with some of ${known.join(", ")}`);
   for (const [key, value] of Object.entries(given)) {
-    if (value !== void 0 && !known.includes(key)) warnIgnored(key, `this call has ${known.join(", ")}`);
+    if (value !== void 0 && !known.includes(key)) throw invalid(`unknown option ${JSON.stringify(key)}; this call has ${known.join(", ")}`);
   }
   return given;
-}
-function warnOfExtra(call, extra) {
-  if (extra.some((argument) => argument !== void 0)) warnOnce(`${call} ignores an argument, because it was given too many`);
-}
-function countingArguments(calls) {
-  const entries = Object.entries(calls);
-  const counting = entries.map(([name, call]) => [
-    name,
-    (...args) => {
-      warnOfExtra(name, args.slice(call.length));
-      return call(...args);
-    }
-  ]);
-  return Object.fromEntries(counting);
-}
-function withoutCallback(name, call) {
-  return function() {
-    if (typeof arguments[0] === "function") warnOnce(`${name} calls no function when it is done; await its result`);
-    return call();
-  };
 }
 function typeOf(value) {
   if (value === void 0 || value === null) return String(value);
@@ -483,23 +447,23 @@ function since(start) {
   const { fine: fine2, coarse: coarse2 } = now();
   return Math.max(fine2 - start.fine, coarse2 - start.coarse - coarseStep);
 }
-function after(seconds2, action) {
-  return setTimeout(action, Math.ceil(Math.max(seconds2, 0) * 1e3));
+function after(seconds, action) {
+  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));
 }
-function sleep(seconds2, background = false) {
+function sleep(seconds, background = false) {
   return new Promise((resolve) => {
-    const timer = after(seconds2, resolve);
+    const timer = after(seconds, resolve);
     if (background) timer.unref();
   });
 }
-function timeLimit(seconds2, action, keepAlive = false) {
+function timeLimit(seconds, action, keepAlive = false) {
   let timer;
   const arm = (delay) => {
     const due = process.uptime() + delay;
     timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());
     if (!keepAlive) timer.unref();
   };
-  arm(seconds2);
+  arm(seconds);
   return () => clearTimeout(timer);
 }
 
@@ -1040,8 +1004,8 @@ ${body}`;
   }
 };
 function namesOthers(body, ids) {
-  const { id, replies = [{ id }] } = body ?? {};
-  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);
+  const { replies = [] } = body ?? {};
+  return replies.some((reply, i) => reply.id !== ids[i]);
 }
 function parse3(text) {
   try {
@@ -1062,9 +1026,7 @@ var Agent = class {
   }
   address;
   quiet;
-  /** False for an agent of v0.4.0, which needs a request for each lease. It is known after greet. */
-  batches = true;
-  /** This is known after greet, too. */
+  /** This is known after greet. */
   features = [];
   /** The agent's process has ended, so no request is worth repeating. */
   gone = false;
@@ -1091,34 +1053,19 @@ var Agent = class {
   }
   async #hello(store, timeout2) {
     const body = JSON.stringify({ store: withoutSecrets(store) });
-    try {
-      const reply = await this.#persist({ method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true }, "version");
-      this.batches = true;
-      this.features = reply.body?.features ?? [];
-    } catch (error) {
+    const request = { method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true };
+    const reply = await this.#persist(request, "version").catch((error) => {
       if (!hasCode(error, "not_found")) throw error;
-      this.batches = false;
-      this.features = [];
-    }
-  }
-  /** Throws unless the agent has a feature that the given call needs. */
-  demand(feature, call) {
-    if (this.features.includes(feature)) return;
-    this.#greeting = void 0;
-    throw new HoldfastError(`${call} needs an agent newer than v0.5.0; upgrade the holdfast command`, "invalid");
+    });
+    if (!reply?.body?.features) throw new HoldfastError("the agent is too old for this client; upgrade the holdfast command", "invalid");
+    this.features = reply.body.features;
   }
   /** Returns the final reply to an operation, or throws its problem. */
   async perform(operation, limits) {
     try {
-      if (this.batches) return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
-      const method = operation.op === "acquire" ? "PUT" : "DELETE";
-      const request = { method, path: `/v1/leases/${operation.id}`, body: JSON.stringify(operation.body), ids: [operation.id], ...limits };
-      for (; ; ) {
-        const reply = await this.#persist(request, "token");
-        if (reply.status !== 202) return reply;
-      }
+      return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
     } catch (error) {
-      if (hasCode(error, "no_agent", "not_found")) this.#greeting = void 0;
+      if (hasCode(error, "no_agent")) this.#greeting = void 0;
       throw error;
     }
   }
@@ -1134,7 +1081,7 @@ var Agent = class {
       } catch (error) {
         request.signal?.throwIfAborted();
         failingSince ??= now();
-        if (!hasCode(error, "no_agent") || request.once || this.gone || since(failingSince) >= patience) throw error;
+        if (!hasCode(error, "no_agent") || this.gone || since(failingSince) >= patience) throw error;
       }
     }
   }
@@ -1256,7 +1203,6 @@ function reasonIn(errorOutput, store) {
 var startLimit = 30;
 var stopLimit = 10;
 var maxLine = 1 << 20;
-var usageExitCode = 64;
 async function startChild(store, cwd) {
   const command = findCommand();
   const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
@@ -1273,7 +1219,6 @@ async function startChild(store, cwd) {
         if (errorOutput.length < maxLine) errorOutput += chunk;
       });
       child.on("close", (code, signal) => {
-        if (code === usageExitCode) return fail("it is too old; install the command of this package's version");
         const reason = reasonIn(errorOutput, store);
         fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
       });
@@ -1351,21 +1296,21 @@ var Deadline = class {
   end() {
     Atomics.store(this.#cells, ended, 1n);
   }
-  /** Reports whether this is the deadline of maxHold. */
+  /** Reports whether this is the deadline of maxHoldMs. */
   isFinal() {
     return this.#read(final) !== 0;
   }
   #read(cell) {
     return Number(Atomics.load(this.#cells, cell));
   }
-  #raise(cell, seconds2) {
-    const microseconds = Math.floor(seconds2 * 1e6);
+  #raise(cell, seconds) {
+    const microseconds = Math.floor(seconds * 1e6);
     if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
   }
 };
 
 // src/renewer.ts
-var longestInterval = { batch: 1, single: 10 };
+var longestInterval = 1;
 var maxOpen3 = 4;
 var maxBatch = 1e4;
 var Renewer = class {
@@ -1375,25 +1320,23 @@ var Renewer = class {
   constructor(report) {
     this.#report = report;
   }
-  add({ id, token, address, batches, valid, sent, deadline }) {
-    const key = batches ? `${address.url} ${address.token}` : id;
+  add({ id, token, address, valid, sent, deadline }) {
+    const key = `${address.url} ${address.token}`;
     let group = this.#groups.get(key);
     if (!group) {
-      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));
+      group = new Group(address, this.#report, () => this.#groups.delete(key));
       this.#groups.set(key, group);
     }
     group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
   }
 };
 var Group = class {
-  constructor(address, batches, report, onEmpty) {
+  constructor(address, report, onEmpty) {
     this.address = address;
-    this.batches = batches;
     this.report = report;
     this.onEmpty = onEmpty;
   }
   address;
-  batches;
   report;
   onEmpty;
   #members = [];
@@ -1407,7 +1350,7 @@ var Group = class {
     this.#renewBy(sent + this.#interval(valid));
   }
   #interval(valid) {
-    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);
+    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);
   }
   #renewBy(due) {
     if (due >= this.#due) return;
@@ -1461,15 +1404,9 @@ var Group = class {
   }
   async #send(members, timeout2, signal) {
     const connections = this.#connections ??= new Connections(this.address, 1);
-    const request = { method: "POST", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
-    if (!this.batches) {
-      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });
-      if (reply2.status !== 200 && reply2.status !== 410) return void 0;
-      connections.close();
-      return [reply2];
-    }
+    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
     const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
-    const reply = await connections.send({ ...request, path: "/v1/batch", body });
+    const reply = await connections.send({ ...request, body });
     return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
   }
 };
@@ -1489,7 +1426,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine2 = fineTime();\n  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };\n  return { fine: fine2, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { id, replies = [{ id }] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== void 0 && reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHold. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = { batch: 1, single: 10 };\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, batches, valid, sent, deadline }) {\n    const key = batches ? `${address.url} ${address.token}` : id;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, batches, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, batches, report, onEmpty) {\n    this.address = address;\n    this.batches = batches;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  batches;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval[this.batches ? "batch" : "single"]), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    if (!this.batches) {\n      const reply2 = await connections.send({ ...request, path: `/v1/leases/${members[0].id}/renew` });\n      if (reply2.status !== 200 && reply2.status !== 410) return void 0;\n      connections.close();\n      return [reply2];\n    }\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, path: "/v1/batch", body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine2 = fineTime();\n  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };\n  return { fine: fine2, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1621,8 +1558,8 @@ function closedError() {
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
 async function leader(source, name, options2) {
-  const query = new URLSearchParams({ name: lenientNameFrom(name) });
-  const { after: after2, signal } = lenientOptions(options2, ["after", "signal"]);
+  const query = new URLSearchParams({ name: nameFrom(name) });
+  const { after: after2, signal } = optionsFrom(options2, ["after", "signal"]);
   if (after2 !== void 0) query.set("token", tokenFrom(after2));
   const { token, value } = await get(source(), `/v1/leader?${query.toString()}`, "token", signalFrom(signal));
   return token === "0" ? void 0 : { value, token: BigInt(token) };
@@ -1630,17 +1567,13 @@ async function leader(source, name, options2) {
 function tokenFrom(after2) {
   const token = String(after2);
   if (!/^[+-]?\d+$/.test(token)) throw invalid("after must be the token of a leader, or 0n for none");
-  if (typeof after2 === "number" && !Number.isSafeInteger(after2)) warnOnce("after is a number that may have been rounded; pass the token as a bigint");
+  if (typeof after2 === "number" && !Number.isSafeInteger(after2)) throw invalid("after is a number that may have been rounded; pass the token as a bigint");
   return token;
 }
 async function holders(source, name, options2) {
-  const query = new URLSearchParams({ name: lenientNameFrom(name) });
-  const { signal } = lenientOptions(options2, ["signal"]);
-  try {
-    return (await get(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
-  } catch (error) {
-    throw hasCode(error, "not_found") ? new HoldfastError("holders needs an agent newer than v0.4.0; upgrade it", "not_found") : error;
-  }
+  const query = new URLSearchParams({ name: nameFrom(name) });
+  const { signal } = optionsFrom(options2, ["signal"]);
+  return (await get(source(), `/v1/holders?${query.toString()}`, "holders", signalFrom(signal))).holders;
 }
 async function get(source, path, field, signal) {
   const limits = { timeout: longestWait, signal };
@@ -1671,9 +1604,8 @@ var import_node_crypto2 = __toESM(require_node_crypto());
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
 var hooks = /* @__PURE__ */ new Set();
-function onEvent(hook, ...extra) {
+function onEvent(hook) {
   if (typeof hook !== "function") throw new TypeError("the hook must be a function of one event");
-  warnOfExtra("onEvent", extra);
   const entry = (event) => hook(event);
   hooks.add(entry);
   return () => void hooks.delete(entry);
@@ -2385,18 +2317,13 @@ async function recordOutcome(agent, id, report, signal) {
   }
 }
 async function awaitRecord(agent, operation, signal) {
-  while (!signal?.aborted) {
-    try {
-      await agent.perform(operation, { timeout, signal, patient: true });
-      return;
-    } catch (error) {
-      if (signal?.aborted) break;
-      if (!hasCode(error, "unavailable")) throw error;
-    }
-    await sleep(retryDelay);
+  try {
+    await agent.perform(operation, { timeout, signal, patient: true });
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+    const { status } = await agent.perform(operation, briefly);
+    if (status === 202) throw unconfirmedError();
   }
-  const { status } = await agent.perform(operation, briefly);
-  if (status === 202) throw unconfirmedError();
 }
 async function detach(agent, id) {
   try {
@@ -2439,8 +2366,7 @@ var RenewedLease = class {
     this.tick = grant.tick ? new Date(grant.tick) : void 0;
     this.attempt = grant.attempt;
     this.#deadline.extend(grant, sent);
-    const { address, batches } = agent;
-    const order = { id, token: grant.token, address, batches, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
+    const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
     startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
@@ -2460,7 +2386,7 @@ var RenewedLease = class {
     const left = this.#deadline.left();
     if (left > 0 || this.#end) return left;
     collectLosses();
-    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHold", "max_hold");
+    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
     else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
     return 0;
   };
@@ -2472,7 +2398,7 @@ var RenewedLease = class {
   detach = async () => {
     if (this.#handle) return this.#handle;
     if (!this.#detachable) {
-      throw new HoldfastError("this lease cannot be detached; that needs a mutex, an agent newer than v0.5.0, and neither ZooKeeper nor Redlock", "invalid");
+      throw new HoldfastError("this lease cannot be detached; that needs a mutex, and neither ZooKeeper nor Redlock", "invalid");
     }
     this.check();
     this.#handle = Promise.resolve().then(() => this.#handOver());
@@ -2673,7 +2599,7 @@ async function waitForGrant(spec, call, start) {
   for (let wait = spec.wait; ; wait = spec.wait && Math.max(0, spec.wait - since(start))) {
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
-    const [id, batches] = [(0, import_node_crypto2.randomUUID)(), agent.batches];
+    const id = (0, import_node_crypto2.randomUUID)();
     const operation = operationFor(agent, id, { ...spec, wait }, call);
     try {
       if (spec.kind !== "election") startWorker();
@@ -2688,7 +2614,6 @@ async function waitForGrant(spec, call, start) {
       }
       signal?.throwIfAborted();
       if (agent.gone && hasCode(error, "no_agent") && replacements++ < maxReplacements) continue;
-      if (batches && hasCode(error, "not_found") && !(await source.agent(limits)).batches) continue;
       if (!(error instanceof LostError) || operation.op === "adopt") throw error;
       if (!hasCode(error, "abandoned", "expired")) {
         throw new UnavailableError(`the lease ended before it could be used: ${error.message}`, error.code);
@@ -2698,13 +2623,8 @@ async function waitForGrant(spec, call, start) {
 }
 function operationFor(agent, id, spec, call) {
   const { held, earlier = [], handle } = call;
-  const atExit = call.releaseAtExit && agent.features.includes("release_at_exit") ? true : void 0;
-  if (call.releaseAtExit && !atExit) warnOnce("releaseAtExit has no effect, because it needs an agent newer than v0.5.0; upgrade the holdfast command");
-  if (handle !== void 0) {
-    agent.demand("handles", "adopt");
-    return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
-  }
-  if (spec.every !== void 0) agent.demand("every", "withOnce");
+  const atExit = call.releaseAtExit || void 0;
+  if (handle !== void 0) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
   return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };
@@ -2859,84 +2779,27 @@ var options = {
   ttlMs: { field: "ttl", read: milliseconds(1, 36e5) },
   waitMs: { field: "wait", read: milliseconds(0, 1e12) },
   maxHoldMs: { field: "max_hold", read: milliseconds(100, 1e12) },
-  ttl: { field: "ttl", read: seconds(0, 3600) },
-  wait: { field: "wait", read: seconds(0, 1e9) },
-  maxHold: { field: "max_hold", read: seconds(0.1, 1e9) },
   signal: { field: "signal", read: (_, value) => signalFrom(value) },
   fair: { field: "fair", read: flagFrom },
   permits: { field: "permits", read: countFrom },
   attempts: { field: "attempts", read: countFrom }
 };
-var agentSpellings = new Map(["ttl", "wait", "maxHold", "fair", "permits", "attempts"].map((option) => [options[option].field, option]));
-var neutralValues = new Map(Object.entries({ fair: false, permits: 1, attempts: 0, limit: 0, value: "", schedule: "" }));
-function parseOptions(given, known, fixed) {
-  if (given === void 0 || given === null) return {};
+function parseOptions(given, known) {
   if (typeof given === "function") throw new TypeError("the options are a function; to run a function under a lock, call withLock(name, fn, options)");
-  if (typeof given !== "object") throw new TypeError("the options must be an object, as in { ttlMs: 5000, waitMs: 10_000 }");
-  const accepted = known.flatMap((option) => option.endsWith("Ms") ? [option, option.slice(0, -2)] : [option]);
+  const values = optionsFrom(given, known);
   const settings = {};
-  const own = ownOptions(given, accepted);
-  for (const [key, value] of Object.entries(own)) {
+  for (const option of known) {
+    const value = values[option];
     if (value === void 0) continue;
-    const option = accepted.includes(key) ? key : respelled(key, accepted);
-    if (typeof value === "function" || typeof value === "symbol") {
-      warnIgnored(key, option ? "give its value" : "no option is a callback; to learn of a loss, use lease.signal");
-    } else if (!option) {
-      checkUnknown(key, value, known, fixed);
-    } else if (value === null) {
-      settings[options[option].field] ??= void 0;
-    } else {
-      if ((own[`${key}Ms`] ?? null) !== null) throw new TypeError(`both ${key} and ${key}Ms are given; use one`);
-      settings[options[option].field] = valueOf(option, value);
-    }
+    settings[options[option].field] = value === null ? void 0 : options[option].read(option, value);
   }
   return settings;
-}
-function ownOptions(given, accepted) {
-  warnIfNoOptions(given, accepted);
-  const own = { ...given, signal: given.signal };
-  for (const option of accepted) {
-    const inherited = !(option in own) && given[option] !== void 0;
-    if (inherited) warnIgnored(option, "it is inherited, so pass a plain object");
-  }
-  return own;
-}
-function respelled(key, accepted) {
-  const option = agentSpellings.get(key.toLowerCase());
-  if (!option || !accepted.includes(option)) return void 0;
-  warnOnce(`write the option ${JSON.stringify(key)} as ${option}`);
-  return option;
-}
-function checkUnknown(key, value, known, fixed) {
-  const field = key.toLowerCase();
-  if (fixed.includes(field)) return warnIgnored(key, "the call or another of its arguments sets that");
-  if (neutralValues.has(field) && (value === null || value === neutralValues.get(field))) return;
-  throw invalid(`unknown option ${JSON.stringify(key)}; this call has ${known.join(", ")}`);
-}
-function valueOf(option, value) {
-  if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${option} is ${value}; leave it out for the default`);
-  if (value !== 0 || !["maxHold", "attempts"].includes(option)) return options[option].read(option, value);
-  warnIgnored(option, "0 selects the default, so leave it out");
-  return void 0;
 }
 function milliseconds(min, max) {
   return (option, ms) => {
     if (typeof ms === "number" && ms >= min && ms <= max) return ms / 1e3;
     throw invalid(`${option} must be a number from ${min} to ${max}; leave it out for the default`);
   };
-}
-function seconds(min, max) {
-  return (option, given) => {
-    const value = plain(given);
-    if (typeof value !== "number" || value < min || value > max) {
-      throw invalid(`${option} must be a number in seconds, from ${min} to ${max}; for milliseconds, use ${option}Ms`);
-    }
-    if (looksLikeMilliseconds(value)) warnOnce(`${option} is in seconds, but ${value} looks like milliseconds; use ${option}Ms`);
-    return value;
-  };
-}
-function looksLikeMilliseconds(value) {
-  return value >= 500 && (value % 60 !== 0 || value % 500 === 0);
 }
 
 // src/target.ts
@@ -2957,23 +2820,20 @@ function wishOf(target, optionLists) {
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec = { name: names?.[0] ?? nameFrom(name), kind };
   for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
-  const fixed = Object.keys(spec);
   const known = [...commonOptions, ...kindsOptions[kind] ?? []];
-  for (const options2 of optionLists) Object.assign(spec, parseOptions(options2, known, fixed));
+  for (const options2 of optionLists) Object.assign(spec, parseOptions(options2, known));
   const { signal, ...rest } = spec;
   return { spec: rest, names, signal };
 }
 function adoptionOf(handle, options2) {
   if (typeof handle !== "string") throw invalid(`the handle is ${typeOf(handle)}; pass the string that await lease.detach() returns`);
-  const { signal, ...settings } = parseOptions(options2, ["ttlMs", "maxHoldMs", "signal"], []);
+  const { signal, ...settings } = parseOptions(options2, ["ttlMs", "maxHoldMs", "signal"]);
   return { spec: { ...settings, name: "", kind: "mutex" }, signal, handle };
 }
 function valueFrom(given) {
   const value = plain(given) ?? void 0;
   if (value === void 0 || typeof value === "string") return value;
-  if (typeof value !== "function" && typeof value !== "symbol") throw invalid("an election's value must be a string, such as the leader's address");
-  warnOnce("an election's value is ignored, because it is no string");
-  return void 0;
+  throw invalid("an election's value must be a string, such as the leader's address");
 }
 function scheduleFrom(given) {
   const schedule = plain(given);
@@ -3059,7 +2919,7 @@ async function explicit(lease, watched = true) {
   let released;
   const releaseOnce = () => released ??= release2(lease);
   if (watched) watchExplicit(leasesOf(lease), releaseOnce);
-  const additions = { tokens: lease.tokens, release: withoutCallback("release", releaseOnce), [Symbol.asyncDispose]: releaseOnce };
+  const additions = { tokens: lease.tokens, release: releaseOnce, [Symbol.asyncDispose]: releaseOnce };
   const copy = Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(lease)), additions);
   return lease instanceof LeaseSet ? Object.defineProperty(copy, "token", { get: () => lease.token }) : copy;
 }
@@ -3071,7 +2931,7 @@ function leasesOf(lease) {
 var standIns = [];
 function locksOn(source, releaseAtExit = false) {
   const target = (name, kind, fields) => ({ source, releaseAtExit, name, kind, fields });
-  return countingArguments({
+  return {
     withLock: (name, work, options2) => run(target(name, "mutex"), work, options2),
     withReadLock: (name, work, options2) => run(target(name, "read"), work, options2),
     withWriteLock: (name, work, options2) => run(target(name, "write"), work, options2),
@@ -3089,26 +2949,25 @@ function locksOn(source, releaseAtExit = false) {
     election: (name, value, options2) => reusable(target(name, "election", { value }), options2),
     leader: (name, options2) => leader(source, name, options2),
     holders: (name, options2) => holders(source, name, options2)
-  });
+  };
 }
 var takesNoLock = "this call returns a lock object, and takes no lock; use that object's run or acquire, or call withLock(name, fn) or acquire(name, { ttlMs })";
 var awaited = `a lock object was awaited: ${takesNoLock}; to return the object from an async function, wrap it, as in { lock }`;
 function reusable(target, options2) {
   if (options2 !== void 0 && typeof options2 !== "object") throw new TypeError(takesNoLock);
   wishOf(target, [options2]);
-  const lock2 = countingArguments({
+  const lock2 = {
     run: (work, more) => run(target, work, options2, more),
     acquire: (more) => hold(target, options2, more)
-  });
+  };
   return Object.defineProperty(lock2, "then", { get: refuseAwait });
 }
 function refuseAwait() {
   const error = new TypeError(awaited);
   return (onValue, onError) => Promise.reject(error).then(onValue, onError);
 }
-function connect2(url, options2, ...extra) {
-  warnOfExtra("connect", extra);
-  const releaseAtExit = flagFrom("releaseAtExit", lenientOptions(options2, ["releaseAtExit"]).releaseAtExit ?? false);
+function connect2(url, options2) {
+  const releaseAtExit = flagFrom("releaseAtExit", optionsFrom(options2, ["releaseAtExit"]).releaseAtExit ?? false);
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
@@ -3120,7 +2979,7 @@ function connect2(url, options2, ...extra) {
     if (closing) throw closedError();
     return standIns.at(-1) ?? store;
   };
-  return { ...locksOn(source, releaseAtExit), close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+  return { ...locksOn(source, releaseAtExit), close, [Symbol.asyncDispose]: close };
 }
 
 // src/source.ts
@@ -3178,10 +3037,9 @@ function sourceInEnvironment() {
 // src/testing.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-function testStore(options2, ...extra) {
-  warnOfExtra("testStore", extra);
+function testStore(options2) {
   const store = new PrivateStore("memory:", true);
-  const { maxWaitMs } = lenientOptions(options2, ["maxWaitMs"]);
+  const { maxWaitMs } = optionsFrom(options2, ["maxWaitMs"]);
   if (maxWaitMs !== void 0) store.maxWait = milliseconds(0, 1e12)("maxWaitMs", maxWaitMs);
   standIns.push(store);
   let closing;
@@ -3191,18 +3049,20 @@ function testStore(options2, ...extra) {
     await Promise.all([store.stop(), ...losses]);
   };
   const close = () => closing ??= shutDown();
-  const controls = countingArguments({
+  return {
+    ...locksOn(() => store),
     busy: (name, options3) => busy(store, name, options3),
-    lose: (name) => lose(store, name)
-  });
-  return { ...locksOn(() => store), ...controls, close: withoutCallback("close", close), [Symbol.asyncDispose]: close };
+    lose: (name) => lose(store, name),
+    close,
+    [Symbol.asyncDispose]: close
+  };
 }
 async function busy(store, name, options2) {
-  const { limit, kind } = lenientOptions(options2, ["limit", "kind"]);
+  const { limit, kind } = optionsFrom(options2, ["limit", "kind"]);
   const source = () => store;
-  if (limit === void 0) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { wait: 0 });
-  if (kind !== void 0) warnIgnored("kind", "a name with a limit is a semaphore");
-  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { wait: 0, permits: limit });
+  if (limit === void 0) return holdAsOther({ source, name, kind: kind ?? "mutex" }, { waitMs: 0 });
+  if (kind !== void 0) throw invalid("both limit and kind are given; for a semaphore, give only limit");
+  return holdAsOther({ source, name, kind: "permit", fields: { limit } }, { waitMs: 0, permits: limit });
 }
 async function lose(store, given) {
   const name = nameFrom(given);

@@ -7,6 +7,4 @@ import type { TestStore, TestStoreOptions } from "./types";
  * A test on a real server must release its locks. All clients of one URL share an agent, so a forgotten lease
  * can make the next test wait, even after FLUSHDB and a new connect.
  */
-export declare function testStore(): TestStore;
-/** The same with options. */
 export declare function testStore(options?: TestStoreOptions): TestStore;

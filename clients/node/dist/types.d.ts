@@ -89,12 +89,6 @@ export interface Options {
     waitMs?: number;
     /** When the lease ends even if it is renewed. The default is never. */
     maxHoldMs?: number;
-    /** Like ttlMs, in seconds. */
-    ttl?: number;
-    /** Like waitMs, in seconds. */
-    wait?: number;
-    /** Like maxHoldMs, in seconds. */
-    maxHold?: number;
     /** Ends the wait for the lease, and that for the record of a run. It does not end the lease. */
     signal?: AbortSignal;
 }
@@ -111,7 +105,7 @@ export interface TickOptions extends Options {
     attempts?: number;
 }
 /** The default TTL is that of the detached lease. A shorter one applies only once the lock's remaining time has passed. */
-export type AdoptOptions = Omit<Options, "wait" | "waitMs">;
+export type AdoptOptions = Omit<Options, "waitMs">;
 export interface ConnectOptions {
     /**
      * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
