@@ -74,7 +74,8 @@ func (r *rerelease) findSuccessor(ctx context.Context) error {
 	r.mu.Lock()
 	reply := r.reply
 	r.mu.Unlock()
-	if reply.Freed || reply.Token != 0 || !e.profile.Has(driver.TokensRestart) || e.profile.Has(driver.LosesOnFailover) {
+	applies := e.profile.Has(driver.TokensRestart) && !e.profile.Has(driver.LosesOnFailover)
+	if !applies || reply.Freed || reply.Token != 0 {
 		return nil
 	}
 	holders, err := e.store.Inspect(ctx, own.Name)

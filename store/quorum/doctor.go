@@ -57,7 +57,8 @@ func diagnoseNode(ctx context.Context, n *node) (r nodeReport, err error) {
 	}
 	r.uncertainty = time.Since(sent) / 2
 	r.offset = r.standing.Clock.Sub(sent.Add(r.uncertainty).Round(0)) // Round(0) selects the wall clock
-	if r.findings, err = n.Diagnose(ctx); err != nil {
+	r.findings, err = n.Diagnose(ctx)
+	if err != nil {
 		r.findings = []driver.Finding{{Check: "settings", Severity: driver.Unchecked, Found: "cannot check the node's settings: " + oneLine(err)}}
 	}
 	return r, nil

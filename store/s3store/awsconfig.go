@@ -55,7 +55,8 @@ func (a *awsSource) load(ctx context.Context) (cfg aws.Config, bundle *urlfile.T
 		Region: a.region, Logger: logging.Nop{},
 		HTTPClient: awshttp.NewBuildableClient().WithTimeout(a.timeout),
 	}
-	if o.SharedConfigFiles, o.SharedCredentialsFiles, err = a.files.paths(); err != nil {
+	o.SharedConfigFiles, o.SharedCredentialsFiles, err = a.files.paths()
+	if err != nil {
 		return cfg, nil, err
 	}
 	readTokenFiles(&o)
