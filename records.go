@@ -224,9 +224,12 @@ func (c *Client) checkRecordCall(name string, kind record.Kind) error {
 	if err := c.checkName(name); err != nil {
 		return err
 	}
+	_, hasValues := c.store.(driver.ValueStore)
 	switch {
 	case c.records.Supports(kind):
 		return nil
+	case !hasValues && c.profile.Values != driver.NoValues:
+		return lockerr.Invalid("the store's profile has values, but %T lacks a method of driver.ValueStore", c.store)
 	case kind == record.Election:
 		return c.unsupported("elections")
 	case kind == record.Once:

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// pinger gives Ping the time limit that a real store has.
+// pinger sends Ping through the simulated network, so that a health check sees faults.
 type pinger struct {
 	*drivertest.Faulty
 	timeout time.Duration
@@ -23,8 +23,11 @@ func newPinger(net *drivertest.Faulty, o *holdfast.Options) pinger {
 	return pinger{net, o.Timeout}
 }
 
-// Ping implements driver.Store.
+// Ping implements driver.Store. A memory store that replies can always grant locks.
 func (p pinger) Ping(ctx context.Context) error {
 	limit := lockerr.Limit{Duration: p.timeout, Setting: lockerr.LocalRequestSetting}
-	return lockerr.ForRead(limit.Do(ctx, p.Faulty.Ping))
+	return lockerr.ForRead(limit.Do(ctx, func(ctx context.Context) error {
+		_, err := p.Inspect(ctx, "ping")
+		return err
+	}))
 }

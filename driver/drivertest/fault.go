@@ -18,7 +18,6 @@ const (
 	Release Method = "Release"
 	Break   Method = "Break"
 	Inspect Method = "Inspect"
-	Ping    Method = "Ping"
 
 	Downgrade Method = "Downgrade"
 	Tickets   Method = "Tickets"

@@ -156,14 +156,10 @@ func (f *Faulty) Tickets(ctx context.Context, name string) ([]driver.Ticket, err
 	})
 }
 
-// Ping implements [driver.Store].
-func (f *Faulty) Ping(ctx context.Context) error {
-	return forwardVoid(ctx, f, Call{Method: Ping}, func(ctx context.Context, s driver.Store) error {
-		return s.Ping(ctx)
-	})
-}
+// Ping implements [driver.Store]. Faults do not affect it, because its context may have no deadline.
+func (f *Faulty) Ping(ctx context.Context) error { return f.inner.Ping(ctx) }
 
-// Diagnose implements [driver.Store]. Faults do not affect it, so the engine's test lock shows them.
+// Diagnose implements [driver.Store]. Faults affect only the engine's test lock.
 func (f *Faulty) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	return f.inner.Diagnose(ctx)
 }

@@ -83,6 +83,9 @@ func TestInvalidCallsSendNothing(t *testing.T) {
 		for _, err := range errs {
 			e.wantErr(err, holdfast.ErrInvalid)
 		}
+		if _, err := plain.Election("k", nil).Leader(ctx); !strings.Contains(err.Error(), "driver.ValueStore") {
+			e.Errorf("a wrapper without values gave %q, which does not name the interface", err)
+		}
 		if calls := c.net.Calls(); len(calls) > 0 {
 			e.Errorf("requests were sent: %+v", calls)
 		}

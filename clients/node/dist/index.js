@@ -387,8 +387,8 @@ function signalFrom(given) {
 }
 function optionsFrom(given, known) {
   if (given === void 0 || given === null) return {};
-  const isPlain = typeof given === "object" && ["Object", "Module"].includes(classOf(given));
-  if (!isPlain) throw new TypeError(`the options are ${typeOf(given)}; pass a plain object with some of ${known.join(", ")}`);
+  const isOptions = typeof given === "object" && (["Object", "Module"].includes(classOf(given)) || known.some((key) => key in given));
+  if (!isOptions) throw new TypeError(`the options are ${typeOf(given)}; pass a plain object with some of ${known.join(", ")}`);
   for (const [key, value] of Object.entries(given)) {
     if (value !== void 0 && !known.includes(key)) throw invalid(`unknown option ${JSON.stringify(key)}; this call has ${known.join(", ")}`);
   }

@@ -44,11 +44,11 @@ export function signalFrom(given: unknown): AbortSignal | undefined {
   throw new TypeError("signal must be an AbortSignal, such as controller.signal");
 }
 
-/** Returns a call's options, which must be a plain object with only the known keys. */
+/** Returns a call's options, which must be an object with only the known keys. An AbortController is one. */
 export function optionsFrom<T extends object>(given: T | undefined, known: (keyof T & string)[]): Partial<T> {
   if (given === undefined || given === null) return {};
-  const isPlain = typeof given === "object" && ["Object", "Module"].includes(classOf(given));
-  if (!isPlain) throw new TypeError(`the options are ${typeOf(given)}; pass a plain object with some of ${known.join(", ")}`);
+  const isOptions = typeof given === "object" && (["Object", "Module"].includes(classOf(given)) || known.some((key) => key in given));
+  if (!isOptions) throw new TypeError(`the options are ${typeOf(given)}; pass a plain object with some of ${known.join(", ")}`);
   for (const [key, value] of Object.entries(given)) {
     if (value !== undefined && !(known as string[]).includes(key)) throw invalid(`unknown option ${JSON.stringify(key)}; this call has ${known.join(", ")}`);
   }

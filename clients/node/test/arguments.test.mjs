@@ -124,3 +124,10 @@ test("a test store's limit ends longer waits, and lengthens none", { timeout: 60
   }
   assert.throws(() => holdfast.testStore({ maxWaitMs: -1 }), /maxWaitMs must be/);
 });
+
+test("an object of any class gives the options that it has", async () => {
+  const controller = new AbortController();
+  controller.abort(new Error("stopped"));
+  await assert.rejects(withLock("k", nothing, controller), /stopped/);
+  await assert.rejects(holders("k", controller), /stopped/);
+});

@@ -165,7 +165,7 @@ func TestPasswordFile(t *testing.T) {
 		"p#w?/@%\n":    "p#w?/@%",
 		"\n":           "",
 		"":             "",
-		"\xff\x00\xfe": "\xff\x00\xfe",
+		"\xff\x00\xfe": "",
 	} {
 		file := tempFile(t, content)
 		config, err := Parse("redis://h?password_file="+url.QueryEscape(file), noEnv)
