@@ -50,7 +50,7 @@ def on_event(hook: Hook) -> Callable[[], None]:
     if not callable(hook):
         raise TypeError("the hook must be a function of one event")
     if inspect.iscoroutinefunction(hook) or inspect.isgeneratorfunction(hook):
-        raise TypeError("the body of this hook would never run, because nothing awaits it; use a plain function")
+        raise TypeError("this hook would never run, because nothing awaits it; use a plain function")
     hooks[key := object()] = hook
 
     def remove() -> None:
