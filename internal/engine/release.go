@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -205,10 +206,7 @@ func (h *hold) releaseLost(loss error, now time.Time) {
 	}
 	h.engine.reaper.add(time.Now(), p)
 	if errors.Is(loss, driver.ErrGone) {
-		select {
-		case <-tried.Done():
-		case <-time.After(min(unlockLimit.Duration, h.remaining(now))):
-		}
+		backoff.Sleep(tried, min(unlockLimit.Duration, h.remaining(now)))
 	}
 	h.emit(Released, loss)
 	h.untrack(driver.Released{})

@@ -46,11 +46,12 @@ func (s *Server) schedule(l *lock, now time.Time) {
 	if end := l.queue.tickets[0].expires(); (h == nil || isShared(h.kind)) && end.Before(due) {
 		due = end // the tickets behind that one may fit
 	}
+	delay := max(due.Sub(now), 1) // see backoff.Sleep
 	if l.timer != nil {
-		l.timer.Reset(due.Sub(now))
+		l.timer.Reset(delay)
 		return
 	}
-	l.timer = time.AfterFunc(due.Sub(now), func() {
+	l.timer = time.AfterFunc(delay, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.settle(l, time.Now())
