@@ -40,6 +40,9 @@ func tlsPortIsRecognized(r route) {
 	_, rest, _ := strings.Cut(strings.Replace(r.URL, "https:", "http:", 1), ":")
 	r.URL = r.Store.Name + ":" + regexp.MustCompile(`\b(tls\w*|sslrootcert)=[^&]*&?`).ReplaceAllString(rest, "")
 	r.URL = strings.TrimRight(strings.Replace(r.URL, "verify-full", "disable", 1), "?&")
+	if r.Store.Name == "mysql" { // Its default uses TLS if the server has it.
+		r = r.with("tls=false")
+	}
 	r.wantFailure(r.Store.TLSAdvice, "proxy")
 }
 
