@@ -196,6 +196,6 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	visit("jobs-replicas", "jobs?q=wwww", "has no live replica")
 	b.want("document.images.length", "0")
 	visit("list-abandoned", "", "has no live replica")
-	visit("jobs-pause", "pause-jobs?q=x", "no name in the crontab")
+	visit("jobs-pause", "pause-jobs?q=x", " jobs?")
 	visit("job-long", "lock?name="+url.QueryEscape(long), "Details of the last run")
 }

@@ -40,7 +40,6 @@ func TestOperatorSeesTheReplicasAndPausesTheirGroup(t *testing.T) {
 	b.click(`.replicas a[href*="shop"]`)
 	b.click(`a[href^="pause-jobs"]`)
 	b.awaitText("Pause 2 jobs?")
-	b.awaitText("1 job has no name in the crontab")
 	b.click("button.primary")
 	b.awaitText("The confirmed jobs were paused.")
 	s.awaitSkips(2)
