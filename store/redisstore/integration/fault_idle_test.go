@@ -18,8 +18,9 @@ import (
 )
 
 // Hosted services close connections whose credentials have expired.
+//
+// The test is not parallel, because TLS handshakes must fit into the fixed limit of Unlock.
 func TestClosedIdleConnectionsFailNoCall(t *testing.T) {
-	t.Parallel()
 	spec := redistest.Spec{TLS: true}
 	t.Run("server", func(t *testing.T) {
 		t.Parallel()
