@@ -83,7 +83,9 @@ func (p *plugin) run(ctx context.Context, cl cluster, cr *credentials) error {
 		}
 	}
 	s := &reply.Status
-	if json.Unmarshal([]byte(textfile.Decode(string(stdout))), &reply) != nil || s.Token == "" && s.ClientCertificateData == "" {
+	parsed := json.Unmarshal([]byte(textfile.Decode(string(stdout))), &reply) == nil
+	hasCredential := s.Token != "" || s.ClientCertificateData != ""
+	if !parsed || !hasCredential {
 		return failed("printed no ExecCredential with a token or certificate")
 	}
 	cr.token, cr.cert, cr.key, cr.expires = s.Token, s.ClientCertificateData, s.ClientKeyData, s.ExpirationTimestamp
