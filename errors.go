@@ -89,6 +89,13 @@ type HeldError struct {
 	Waited  time.Duration // how long this call waited
 	Count   int           // for a latch, the count-downs that remain
 
+	// Host, PID, Program and Label describe Owner as in a [Holder]. They are set after a wait that
+	// has timed out, if the store has named the holder in time.
+	Host    string
+	PID     int
+	Program string
+	Label   string
+
 	// WriterWaiting means that only readers hold the lock, and that this call, also a
 	// reader, had to queue behind a writer.
 	WriterWaiting bool

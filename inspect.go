@@ -39,6 +39,10 @@ type Holder struct {
 	// Unrecognized means that what is stored under the name has the format of no known lock
 	// library, so it may be other data. Foreign is set too. See [RevokeOptions].
 	Unrecognized bool
+
+	// SilentSince is the time of the last renewal if the next one is overdue, and otherwise zero.
+	// Such a holder has died, is stopped or cut off, or has given up a lease that it has not unlocked.
+	SilentSince time.Time
 }
 
 // Holder returns the first holder of the named lock, or [ErrNotHeld] if it is free. It

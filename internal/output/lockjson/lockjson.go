@@ -26,13 +26,15 @@ type Client struct {
 	Since    time.Time `json:"since,omitzero"`
 	Resting  bool      `json:"resting,omitempty"`  // released, but the minimum hold has not passed
 	Detached bool      `json:"detached,omitempty"` // the other fields describe the client that detached the lock
+
+	SilentSince time.Time `json:"silent_since,omitzero"` // the holder's last renewal, if the next is overdue
 }
 
 // NewClient returns the client of h.
 func NewClient(h holdfast.Holder) *Client {
 	return &Client{
 		Host: h.Host, PID: h.PID, Program: h.Program, Label: h.Label, Owner: h.Owner,
-		Since: Time(h.Since), Resting: h.Resting, Detached: h.Detached,
+		Since: Time(h.Since), Resting: h.Resting, Detached: h.Detached, SilentSince: Time(h.SilentSince),
 	}
 }
 
