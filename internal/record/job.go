@@ -192,6 +192,22 @@ func (s *JobState) Add(run JobRun, now time.Time) {
 	s.Runs = kept
 }
 
+// Abandon makes the manual run that a silent host has begun between two times count as interrupted now.
+// It adds a run if the host has reported none. A later report of the host corrects that of its own.
+func (s *JobState) Abandon(host string, from, to, now time.Time) {
+	run := JobRun{Attempt: 1, Manual: true, Host: host, Started: from}
+	for _, r := range s.Runs {
+		inTime := !r.Started.Before(from) && !r.Started.After(to)
+		if r.Manual && r.Host == host && inTime {
+			run = r
+		}
+	}
+	if run.Outcome == "" {
+		run.Expires = now.Add(-time.Millisecond)
+		s.Add(run, now)
+	}
+}
+
 // TTL returns how long the store must keep the state.
 func (s *JobState) TTL(now time.Time) time.Duration {
 	switch wait := max(s.Due.Sub(now), 0); {

@@ -22,6 +22,9 @@ const (
 	Waits    Kind = "waits" // see package deadlock
 	Job      Kind = "job"   // the state of a scheduled job; see JobPrefix
 	Group    Kind = "group" // the replicas of "holdfast cron"; see GroupPrefix
+
+	Requests Kind = "requests" // for manual runs of one job; see RequestPrefix
+	Inbox    Kind = "inbox"    // the latest of those requests in one group
 )
 
 // Record is the decoded form of a driver.Value. It is stored as JSON, and readers ignore the
@@ -74,6 +77,10 @@ type Record struct {
 
 	// A group only.
 	Group *GroupState `json:"group,omitempty"`
+
+	// A job's requests and a group's inbox only. The latest comes first.
+	Requests []RunRequest `json:"requests,omitempty"`
+	Notices  []Notice     `json:"notices,omitempty"`
 }
 
 // IdleTTL is how long the record of an open latch or an election without a leader is kept. It

@@ -1,0 +1,79 @@
+package jobrequest
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/record"
+)
+
+// Look returns the request with the given ID, or the job's latest for "". It returns ErrGone an hour
+// after the job's last request, or after 20 later ones. It ends a request that has passed its
+// deadline, and so needs the right to write.
+func Look(ctx context.Context, c *holdfast.Client, job, id string) (Request, error) {
+	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	if err != nil {
+		return Request{}, err
+	}
+	return look(ctx, records, job, id, record.ReportGrace)
+}
+
+// look gives a silent replica up only if the store has been reachable for grace, because an outage
+// silences a live one too.
+func look(ctx context.Context, records *record.Store, job, id string, grace time.Duration) (Request, error) {
+	var abandonErr error
+	r, err := change(ctx, records, job, id, 0, func(r record.RunRequest, age time.Duration) record.RunRequest {
+		next := endIfLate(r, age)
+		if next == r || State(next.State) != Lost {
+			return next
+		}
+		if records.ReachableFor() < grace {
+			return r
+		}
+		// This comes first, because nobody looks at a request again once it has ended.
+		abandonErr = records.UpdateJob(ctx, job, 0, func(s *record.JobState, now time.Time) {
+			s.Abandon(r.Host, r.Claimed, r.Claimed.Add(MaxSilence), now)
+		})
+		if abandonErr != nil {
+			return r
+		}
+		return next
+	})
+	if err == nil {
+		err = abandonErr
+	}
+	return r, err
+}
+
+// change returns the request with the given ID, or the latest for "". If that is the latest, the result
+// of step replaces it. An earlier one has ended, and a write to it would move the latest's deadline.
+func change(ctx context.Context, records *record.Store, job, id string, patience time.Duration,
+	step func(r record.RunRequest, age time.Duration) record.RunRequest,
+) (Request, error) {
+	var found *record.RunRequest
+	err := records.UpdateRequests(ctx, job, patience, func(all []record.RunRequest, age time.Duration) []record.RunRequest {
+		if id == "" && len(all) > 0 {
+			id = all[0].ID
+		}
+		i := indexOf(all, id)
+		if found = nil; i < 0 {
+			return nil
+		}
+		if found = &all[i]; i > 0 {
+			return nil
+		}
+		before := *found
+		if *found = step(before, age); *found == before {
+			return nil
+		}
+		return all
+	})
+	switch {
+	case err != nil:
+		return Request{}, err
+	case found == nil:
+		return Request{}, ErrGone
+	}
+	return newRequest(job, *found), nil
+}

@@ -1,0 +1,91 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
+)
+
+// These come before a job's name in that of its requests, and before a group's in that of its inbox.
+// They are no longer than JobPrefix and GroupPrefix, so they fit every name that those fit.
+const (
+	RequestPrefix = "holdfast:run:"
+	InboxPrefix   = "holdfast:inbox:"
+)
+
+// ServesRequests ends the ID of a replica that reads its group's inbox. A field would not do, because
+// a released replica drops the fields that it does not know when it rewrites the group.
+const ServesRequests = "r"
+
+const (
+	// maxRequests is how many outcomes a slow requester can still find.
+	maxRequests = 20
+
+	maxNotices = 256
+	inboxTTL   = 10 * time.Minute
+)
+
+// A RunRequest asks the replicas for a manual run. It must never have a field that reaches the job.
+type RunRequest struct {
+	ID    string `json:"id"`
+	By    string `json:"by,omitempty"`
+	State string `json:"state"` // a jobrequest.State
+
+	// The replica that has claimed it.
+	Replica string    `json:"replica,omitempty"`
+	Host    string    `json:"host,omitempty"`
+	PID     int       `json:"pid,omitempty"`
+	Claimed time.Time `json:"claimed,omitzero"` // on its clock
+
+	// Its end.
+	Code   int           `json:"code,omitempty"`
+	Ran    time.Duration `json:"ran_ns,omitempty"`
+	Text   string        `json:"text,omitempty"`
+	Output string        `json:"output,omitempty"`
+}
+
+// A Notice tells a group's replicas to look at a job's requests.
+type Notice struct {
+	Job string `json:"job"`
+	ID  string `json:"id"`
+}
+
+// UpdateRequests calls change with a job's requests, the latest first, and the time since they were
+// written, on the store's clock. It writes the result unless that is nil. See update for the rule that
+// change must follow.
+func (s *Store) UpdateRequests(ctx context.Context, job string, patience time.Duration, change func(all []RunRequest, age time.Duration) []RunRequest) error {
+	return s.update(ctx, RequestPrefix+job, Requests, patience, func(r *Record, _ time.Time) (time.Duration, bool) {
+		r.Requests = change(r.Requests, r.Age)
+		r.Requests = r.Requests[:min(len(r.Requests), maxRequests)]
+		for i := len(r.Requests) - 1; i > 0 && len(r.encode()) > driver.MaxValueBytes; i-- {
+			r.Requests = r.Requests[:i]
+		}
+		return IdleTTL, r.Requests != nil
+	})
+}
+
+// GetInbox returns the notices of a group, the latest first.
+func (s *Store) GetInbox(ctx context.Context, group string) ([]Notice, error) {
+	r, err := s.Get(ctx, InboxPrefix+group, 0)
+	return r.Notices, cmp.Or(err, r.Check(Inbox))
+}
+
+// Notify puts n into a group's inbox, unless it is there.
+func (s *Store) Notify(ctx context.Context, group string, n Notice, patience time.Duration) error {
+	return s.update(ctx, InboxPrefix+group, Inbox, patience, func(r *Record, _ time.Time) (time.Duration, bool) {
+		if slices.Contains(r.Notices, n) {
+			return 0, false
+		}
+		r.Notices = prepend(n, r.Notices, maxNotices)
+		for len(r.encode()) > driver.MaxValueBytes {
+			r.Notices = r.Notices[:len(r.Notices)-1]
+		}
+		return inboxTTL, true
+	})
+}
+
+// ReachableFor returns for how long all of the client's requests for records have succeeded.
+func (s *Store) ReachableFor() time.Duration { return s.engine.ReachableFor() }
