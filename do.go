@@ -13,7 +13,7 @@ import (
 // the lease ends. Everything that needs the lock, including a commit, belongs in fn.
 //
 // Do returns fn's error. If the lease ended before fn returned, Do returns the reason
-// ([ErrLost], [ErrMaxHold], [ErrRevoked] or [ErrClosed]) joined with fn's error, but
+// ([ErrLost], [ErrMaxHold], [ErrNoProgress], [ErrRevoked] or [ErrClosed]) joined with fn's error, but
 // without the context.Canceled that this caused. It does not call fn if the lease has
 // ended already. An unconfirmed release is reported only to the observer, because an error
 // might make the caller repeat finished work.

@@ -135,7 +135,7 @@
 //	the lock is held           ErrHeld (see HeldError), ErrDeadlock, ErrTooManyWaiters
 //	the run was skipped        ErrNotDue (see NotDueError)
 //	no attempt is left         ErrExhausted (see ExhaustedError)
-//	the lease has ended        ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld
+//	the lease has ended        ErrLost, ErrMaxHold, ErrNoProgress, ErrRevoked, ErrNotHeld
 //	the store did not reply    ErrUnavailable
 //	the store refused          ErrRefused, ErrKind, ErrCorrupt
 //	too few servers confirmed  ErrNoQuorum, ErrNotReplicated

@@ -29,7 +29,8 @@ const MaxValueBytes = 4096
 //
 // While a plain Mutex or another library holds that mutex, there is no leader.
 type Election struct {
-	lock Mutex
+	lock            Mutex
+	progressTimeout time.Duration
 }
 
 // ElectionOptions configures an [Election]. A nil *ElectionOptions selects the defaults. The
@@ -40,6 +41,12 @@ type ElectionOptions struct {
 
 	// MaxHold ends a leader's lease this long after it was elected.
 	MaxHold time.Duration
+
+	// ProgressTimeout ends a leader's lease with [ErrNoProgress] if this long passes without a
+	// call of [Lease.Progress], so that a leader that hangs is replaced. It first counts from the
+	// return of Campaign. As after MaxHold, renewals stop, and the lock stays held until Unlock
+	// or its expiry. Zero means no limit.
+	ProgressTimeout time.Duration
 
 	// Margin is how long before the lock expires a leader's lease ends if renewals fail.
 	Margin time.Duration
@@ -70,7 +77,7 @@ func (c *Client) Election(name string, o *ElectionOptions) *Election {
 		o = new(ElectionOptions)
 	}
 	// Observers match the lease's token with the lock's, so a grant must have only one.
-	return &Election{Mutex{client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
+	return &Election{progressTimeout: o.ProgressTimeout, lock: Mutex{client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
 		TTL: o.TTL, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: electionPatience(o), NoHandoff: true,
 	}}}
 }
@@ -103,7 +110,7 @@ func (e *Election) TryCampaign(ctx context.Context, value string) (*Lease, error
 }
 
 // Do campaigns, runs fn as the leader and resigns. See [Mutex.Do]. To campaign again after a
-// loss, call Do in a loop.
+// loss, call Do in a loop. It returns only after fn, so a call that hangs is not started again.
 func (e *Election) Do(ctx context.Context, value string, fn func(ctx context.Context, lease *Lease) error) error {
 	l, err := e.Campaign(ctx, value)
 	if err != nil {
@@ -125,6 +132,9 @@ func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Leas
 	if err := cmp.Or(checkText("value", value), e.check(ctx)); err != nil {
 		return nil, wrapContext(ctx, "campaign for", e.Name(), err)
 	}
+	if err := checkProgressTimeout(e.progressTimeout); err != nil {
+		return nil, wrap("campaign for", e.Name(), err)
+	}
 	lock := e.lock.TryLock
 	if wait {
 		lock = e.lock.Lock
@@ -136,6 +146,7 @@ func (e *Election) campaign(ctx context.Context, value string, wait bool) (*Leas
 		}
 		if err = e.publish(ctx, l, value); err == nil {
 			l.inseparable = true
+			e.watchProgress(ctx, l)
 			return l, nil
 		}
 		_ = l.unlock() // a failed release continues in the background

@@ -16,8 +16,8 @@ import (
 // A Lease is the right to work under a lock for a limited time. It is safe for
 // concurrent use. Call Unlock when the work is done.
 //
-// A lease ends early if it is lost or revoked, if it reaches MaxHold, or if the client
-// is closed. Its contexts are then canceled, with the reason as their cause. The lock
+// A lease ends early if it is lost or revoked, if it reaches MaxHold or ProgressTimeout, or if
+// the client is closed. Its contexts are then canceled, with the reason as their cause. The lock
 // stays held until Unlock or its expiry, which gives the holder time to stop, unless
 // the store lost the lock or an operator freed it.
 //
@@ -97,7 +97,7 @@ func (l *Lease) Fingerprint() string {
 
 // Context returns a context that is canceled when the lease ends. It has the values of
 // the context given to Lock, but not its cancellation. [context.Cause] matches
-// [ErrLost], [ErrMaxHold], [ErrRevoked], [ErrClosed] or, after Unlock, [ErrNotHeld].
+// [ErrLost], [ErrMaxHold], [ErrNoProgress], [ErrRevoked], [ErrClosed] or, after Unlock, [ErrNotHeld].
 //
 // Its Err method reads the clock, so it is correct even right after a pause of the
 // process. Contexts derived from it may lag by a few milliseconds.
@@ -136,7 +136,7 @@ func (l *Lease) Check() error {
 }
 
 // Deadline returns when the lease ends unless it is renewed. Each confirmed renewal
-// moves it forward.
+// moves it forward, but not beyond MaxHold or ProgressTimeout.
 func (l *Lease) Deadline() time.Time {
 	if !l.acquired() {
 		return time.Time{}
@@ -162,8 +162,8 @@ func (l *Lease) SessionTimeout() time.Duration {
 	return l.handle.SessionTimeout()
 }
 
-// Extend makes the lease last at least d from now, but not beyond MaxHold. It never
-// shortens the lease. After any error except [ErrInvalid], the store may still have
+// Extend makes the lease last at least d from now, but not beyond MaxHold or ProgressTimeout.
+// It never shortens the lease. After any error except [ErrInvalid], the store may still have
 // applied the extension; [Lease.Deadline] reports what is confirmed.
 //
 // ZooKeeper can promise only about half of the session timeout. A longer extension returns

@@ -15,8 +15,8 @@ import (
 //
 //	held ──► ended, with a cause ──► released, or passed to the reaper
 //
-// A hold ends at its deadline or at MaxHold, when the store reports it lost or revoked,
-// and on Close or Unlock. Only Unlock releases it, because the holder may still be
+// A hold ends at its deadline, at MaxHold or without progress, when the store reports it lost or
+// revoked, and on Close or Unlock. Only Unlock releases it, because the holder may still be
 // working. Without Unlock the lock of an ended hold expires. Unlock may instead pass a hold
 // that has not ended to another caller; see handoff.go.
 type hold struct {
@@ -39,11 +39,12 @@ type hold struct {
 	values         context.Context // the current caller's context without its cancellation
 	turn           turn
 	validity       validity
-	cause          error      // why the hold ended; nil while it is held
-	handles        []*Handle  // the handles that are not unlocked yet
-	handleBuf      [1]*Handle // saves an allocation for handles
-	lossUnreported bool       // the Lost event has yet to be emitted
-	untracked      bool       // the engine no longer renews the hold or waits for it
+	progress       *progressLimit // nil unless it is a leader's with a progress timeout
+	cause          error          // why the hold ended; nil while it is held
+	handles        []*Handle      // the handles that are not unlocked yet
+	handleBuf      [1]*Handle     // saves an allocation for handles
+	lossUnreported bool           // the Lost event has yet to be emitted
+	untracked      bool           // the engine no longer renews the hold or waits for it
 	downgrade      downgradePhase
 	lag            timerLag // how late the timer has fired since the last confirmed request
 	renewal        renewalState
@@ -76,10 +77,14 @@ func (h *hold) err(now time.Time) error {
 
 // endsAtLocked returns when the hold ends unless it is renewed, and with which cause.
 func (h *hold) endsAtLocked() (time.Time, error) {
-	if limit, ok := h.maxHoldEndLocked(); ok && limit.Before(h.validity.deadline) {
-		return limit, lockerr.ErrMaxHold
+	at, cause := h.validity.deadline, lockerr.ErrLost
+	if limit, ok := h.maxHoldEndLocked(); ok && limit.Before(at) {
+		at, cause = limit, lockerr.ErrMaxHold
 	}
-	return h.validity.deadline, lockerr.ErrLost
+	if h.progress != nil && h.progress.endsAt.Before(at) {
+		at, cause = h.progress.endsAt, lockerr.ErrNoProgress
+	}
+	return at, cause
 }
 
 // maxHoldEndLocked returns when the hold reaches MaxHold, if that limit applies.

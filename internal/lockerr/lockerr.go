@@ -16,6 +16,7 @@ var (
 	ErrTooManyWaiters = errors.New("too many waiters")
 	ErrLost           = errors.New("lock lost")
 	ErrMaxHold        = errors.New("maximum hold time reached")
+	ErrNoProgress     = errors.New("no progress within the timeout")
 	ErrNotHeld        = errors.New("not held")
 	ErrInvalid        = errors.New("invalid")
 )
