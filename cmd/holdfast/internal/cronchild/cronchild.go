@@ -6,10 +6,12 @@
 package cronchild
 
 import (
+	"errors"
 	"io"
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // TickFlag is the name of the hidden flag. Its value is a Unix time in seconds.
@@ -38,6 +40,18 @@ const LocalZoneFlag = "cron-local-zone"
 // SettleFlag is the name of a hidden flag that makes the success of a manual run count for its tick.
 // Its value is the job's schedule.
 const SettleFlag = "cron-settle"
+
+// StartByFlag is the name of a hidden flag for a requested run. Its value is the Unix time in seconds
+// after which the job must not start, because the requester may have been told of a failure.
+const StartByFlag = "cron-start-by"
+
+// CheckStartBy returns an error if the value of StartByFlag, which may be 0, has passed.
+func CheckStartBy(unix int64) error {
+	if unix != 0 && time.Now().Unix() >= unix {
+		return errors.New("the replica was too slow to start the job; ask again")
+	}
+	return nil
+}
 
 // eventsFD is the first of exec.Cmd.ExtraFiles.
 const eventsFD = 3
