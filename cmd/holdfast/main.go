@@ -32,7 +32,7 @@ import (
 )
 
 func main() {
-	connect.HidePasswords()
+	connect.HideSecrets()
 	if len(os.Args) > 1 && os.Args[1] == "run" && os.Getenv("GOGC") == "" {
 		delayFirstCollection()
 	}

@@ -36,6 +36,8 @@ func (p *parser) setCommand(j *Job, text string) error {
 		return errors.New("a job cannot continue on the next line; join the lines")
 	case trailingFlags().MatchString(text):
 		return errors.New(`"# holdfast:" needs a line of its own, before the job`)
+	case strings.HasPrefix(word, "--"):
+		return errors.New(`the command starts with a flag; put a job's flags on the line before it, after "# holdfast:"`)
 	case strings.ContainsAny(word[:1], ",-"):
 		return errors.New("the command starts like a part of the schedule; remove the spaces within a field")
 	case p.isUserColumn(j, text):

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
 	"github.com/holdfast-go/holdfast/internal/textfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -31,7 +32,8 @@ type Job struct {
 	Line     int
 	Schedule *schedule.Schedule // nil for @reboot
 	Command  string
-	Env      []string // the file's variables before Line, as NAME=VALUE
+	Env      []string  // the file's variables before Line, as NAME=VALUE
+	Ping     *ping.URL // nil without --ping
 }
 
 // Getenv returns the value that the file gives a variable for this job, or "".
@@ -189,7 +191,8 @@ func (p *parser) parseJob(line string) (err error) {
 	times, command := splitTimes(line)
 	reboot := isReboot(times)
 	if d := p.directive; d != nil {
-		job.Options, name, p.directive = d.Options, d.name, nil
+		job.Options, job.Ping, name = d.Options, d.ping, d.name
+		p.directive = nil
 		p.warnAboutIdleFlags(d, reboot)
 	}
 	list := &p.Jobs

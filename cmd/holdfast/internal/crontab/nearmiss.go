@@ -33,7 +33,7 @@ func within(n int, a, b string) bool {
 // similarFlag returns the flag of a job that word resembles, or "".
 func similarFlag(word string) string {
 	word = letters(word)
-	for _, name := range append([]string{"name"}, jobFlags...) {
+	for _, name := range directiveFlags {
 		if within(min(len(name)/4, 2), word, letters(name)) {
 			return name
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 )
@@ -22,8 +23,11 @@ import (
 // runFlags are the flags of "holdfast run" that a job can have.
 var runFlags = []string{"attempts", "finishes-on-stop", "max-hold", "ttl", "kill-grace"}
 
-// jobFlags are all flags of a job but --name.
+// jobFlags are the flags of a job whose defaults the command line gives.
 var jobFlags = slices.Concat(runFlags, []string{"on-lost", "catch-up", "overlap", "each", "label-output", "keep-output"})
+
+// directiveFlags are all flags of a job.
+var directiveFlags = slices.Concat([]string{"name"}, jobFlags, []string{"ping"})
 
 const maxDefaultTTL = 5 * time.Minute
 
@@ -108,13 +112,18 @@ func (j *Job) Flags() []string {
 	if o.Each {
 		o.CatchUp = 0
 	}
-	return o.Args(jobFlags...)
+	flags := o.Args(jobFlags...)
+	if j.Ping != nil {
+		flags = append(flags, "--ping=xxxxx")
+	}
+	return flags
 }
 
 // A directive is a comment with flags for the next job.
 type directive struct {
 	Options
 	name  string
+	ping  *ping.URL
 	line  int // the first
 	given []givenFlag
 }
@@ -144,14 +153,15 @@ func (p *parser) parseComment(text string) error {
 	}
 	p.directive = cmp.Or(p.directive, &directive{Options: p.Defaults, line: p.line})
 	flags, _, _ := strings.Cut(m[1]+m[2], " #")
-	return p.directive.parse(p.line, quotedWord().FindAllString(flags, -1))
+	return p.directive.parse(p.line, quotedWord().FindAllString(flags, -1), p.parsePing)
 }
 
-func (d *directive) parse(line int, words []string) error {
+func (d *directive) parse(line int, words []string, parsePing func(string) (*ping.URL, error)) error {
 	s := pflag.NewFlagSet("", pflag.ContinueOnError)
 	s.SetOutput(io.Discard)
 	d.Register(s)
 	s.StringVar(&d.name, "name", d.name, "")
+	s.String("ping", "", "")
 	var invalid error
 	err := s.ParseAll(words, func(f *pflag.Flag, value string) error {
 		f.Changed = true
@@ -161,6 +171,8 @@ func (d *directive) parse(line int, words []string) error {
 			invalid = fmt.Errorf("invalid --%s %s: %w", f.Name, argtext.QuoteValue(value), err)
 		} else if f.Name == "name" {
 			invalid = CheckName("--name", d.name)
+		} else if f.Name == "ping" {
+			d.ping, invalid = parsePing(f.Value.String())
 		}
 		if invalid == nil {
 			d.given = append(d.given, givenFlag{f.Name, f.Value.String(), line})
@@ -169,14 +181,25 @@ func (d *directive) parse(line int, words []string) error {
 	})
 	if err == nil && s.NArg() > 0 {
 		err = fmt.Errorf("%s is not a flag", argtext.Quote(s.Arg(0)))
+		if s.Changed("ping") { // The word may be the rest of the URL.
+			err = errors.New("a word is neither a flag nor its value")
+		}
 	}
 	if invalid == nil && err != nil {
-		return fmt.Errorf("%w; a job can have --name, --%s", err, strings.Join(jobFlags, ", --"))
+		return fmt.Errorf("%s; a job can have --%s", withoutValue(err), strings.Join(directiveFlags, ", --"))
 	}
 	if invalid == nil && d.Unlocked() && d.Run.Attempts > 1 && s.Changed("attempts") {
 		return errors.New("a job with --overlap or --each has one attempt; remove --attempts")
 	}
 	return cmp.Or(invalid, d.Check())
+}
+
+// withoutValue cuts an error of pflag where a value starts, as in "-ping=URL". That may be a secret.
+func withoutValue(err error) string {
+	if i := strings.IndexAny(err.Error(), "=/"); i >= 0 {
+		return err.Error()[:i] + "…"
+	}
+	return err.Error()
 }
 
 // warnAboutIdleFlags warns about the flags that have no effect on the directive's job.

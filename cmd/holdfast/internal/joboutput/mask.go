@@ -31,6 +31,8 @@ var forms = []func() *regexp.Regexp{
 	lazyregexp.New(`\b(?:(?:mysql|mariadb|mongo|sshpass|7z|docker login)[^;&|\n]*? -p|(?:redis|valkey)-cli[^;&|\n]*? -a) *` + value),
 	lazyregexp.New(`(?i)(?:identified by|password) +('[^'\n]*')`),
 	lazyregexp.New(`\b((?:hf1_|gh[pousr]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_|eyJ)[\w.-]{16,})`), // tokens with a known prefix
+	lazyregexp.New(`(?:\bhc-ping\.com/|\s--ping[ =]+["']?https?://)([^\s"']+)`),
+	lazyregexp.New(`/ping/([\w-]{22,})`), // Healthchecks on another host
 	lazyregexp.New(`PRIVATE KEY-----\n([\w+/=\n]*[\w+/=])`),
 }
 

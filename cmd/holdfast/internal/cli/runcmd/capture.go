@@ -55,7 +55,8 @@ func (r *runner) emitFinished(j *job, spec proc.Spec, outcome holdfast.Outcome, 
 	e := output.Event{Event: "finished", Outcome: outcome, Code: &j.code, Message: details}
 	if c := r.output.capture; c != nil {
 		if c.Drain(); r.output.keep && outcome != holdfast.RunSucceeded {
-			e.Output = c.Tail(spec.Env, spec.Args)
+			// This process also has secrets that the job does not get.
+			e.Output = c.Tail(append(os.Environ(), spec.Env...), spec.Args)
 		}
 	}
 	r.Out.Emit(e)

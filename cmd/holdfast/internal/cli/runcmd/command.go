@@ -59,6 +59,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f.StringVar(&r.Flags.CronSettle, cronchild.SettleFlag, "", "")
 	f.Lookup(cronchild.SettleFlag).Hidden = true
 	r.output.register(f)
+	r.ping.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)
 	f.Bool("quiet", false, "print only errors, and nothing if the lock is held")
@@ -67,7 +68,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
 	shorthands := []string{"@hourly", "@daily", "@weekly", "@monthly", "@yearly"}
 	c.RegisterFlagCompletionFunc("schedule", cobra.FixedCompletions(shorthands, cobra.ShellCompDirectiveNoFileComp))
-	for _, name := range []string{"also", "every", "attempts", "skip-exit", "limit", "permits"} {
+	for _, name := range []string{"also", "every", "attempts", "skip-exit", "limit", "permits", "ping"} {
 		c.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
 	}
 	return c
@@ -107,6 +108,9 @@ func (r *runner) parse(c *cobra.Command, args []string) (err error) {
 	}
 	if err := driver.CheckName(r.Name); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
+	}
+	if err := r.ping.parse(c.Flags()); err != nil {
+		return err
 	}
 	if err := r.Resolve(c); err != nil {
 		return err

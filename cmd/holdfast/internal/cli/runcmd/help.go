@@ -36,7 +36,7 @@ Waiting: wait no-wait timeout held-exit fair break-deadlock
 Kind of lock: shared write exclusive limit permits also
 Scheduled jobs: schedule every attempts finishes-on-stop skip-exit
 Holding the lock: ttl max-hold at-least label
-Running the command: command on-lost kill-grace no-group-signals`
+Running the command: command on-lost kill-grace no-group-signals ping`
 
 const electHelp = `Elect campaigns in the election NAME and runs COMMAND while it is the leader.
 Start it on several machines: one runs COMMAND, and the others wait to take

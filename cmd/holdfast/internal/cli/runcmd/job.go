@@ -35,6 +35,7 @@ type job struct {
 	warnOnly bool             // --on-lost warn
 	maxHold  <-chan time.Time // fires at --max-hold; nil without the flag
 	once     *holdfast.Run    // nil without --schedule and --every
+	onStart  func()
 
 	finishesOnStop bool
 	leads          bool // the lock is that of an election
@@ -63,6 +64,7 @@ func (j *job) run(s proc.Spec) (err error) {
 		return err
 	}
 	j.once.Begin()
+	j.onStart()
 	j.statuses, j.nested = j.child.Statuses(), s.Nested
 	j.lender = nesting.NewLender(j.child)
 	j.out.Emit(output.Event{Event: "started", Name: j.leases[0].Name(), Token: j.leases[0].Token(), PID: j.child.PID()})

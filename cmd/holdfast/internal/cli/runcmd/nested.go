@@ -39,11 +39,11 @@ func (r *runner) runNested(borrowed []nesting.Loan) error {
 	if len(r.lockFlags) > 0 {
 		r.Out.Warnf("an outer run already holds lock %q; ignoring %s", r.Name, strings.Join(r.lockFlags, ", "))
 	}
-	if nesting.AllLent(borrowed) {
+	if nesting.AllLent(borrowed) && r.ping.url == nil { // After exec, nothing could report the end.
 		return r.exec(spec)
 	}
 	spec.Nested, spec.Inherit = true, turns.Files()
-	j := &job{out: r.Out, sigs: r.sigs, grace: math.MaxInt64}
+	j := &job{out: r.Out, sigs: r.sigs, grace: math.MaxInt64, onStart: r.pingStart}
 	for _, n := range borrowed {
 		lease, stop := nesting.Follow(r.Store.Client, n)
 		defer stop()

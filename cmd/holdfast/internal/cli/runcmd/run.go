@@ -43,11 +43,14 @@ type runner struct {
 	script        string   // the value of -c
 	lockFlags     []string // the given flags that a nested run of the same lock ignores
 	output        jobOutput
+	ping          jobPing
 
 	argv []string
 	path string // the command's executable
 	sigs chan os.Signal
 	job  *job // set once the command has run under the runner's own locks
+
+	outcome holdfast.Outcome // of job
 }
 
 // run does the subcommand's work and closes the store.
@@ -68,6 +71,7 @@ func (r *runner) run() error {
 		r.Store.Close()
 	}
 	r.awaitWatchdog()
+	r.pingEnd(err)
 	return err
 }
 
@@ -122,6 +126,7 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 func (r *runner) runCommand(g locker.Grant) error {
 	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn", once: r.Run}
 	j.finishesOnStop, j.leads = r.Flags.FinishesOnStop, r.Flags.Elect
+	j.onStart = r.pingStart
 	var own []nesting.Lock
 	var fingerprints []string
 	for _, l := range g.Leases {
@@ -150,8 +155,8 @@ func (r *runner) runCommand(g locker.Grant) error {
 		r.releaseUnused(g.Leases)
 		return err
 	}
-	r.job = j
 	outcome, details := r.judge(j)
+	r.job, r.outcome = j, outcome
 	if r.Flags.FromCron() {
 		r.emitFinished(j, spec, outcome, details)
 	}

@@ -1,0 +1,28 @@
+package crontab
+
+import (
+	"errors"
+	"os"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
+)
+
+var errUnsetInPing = errors.New("a variable in --ping is empty; set it in the environment of holdfast cron, or before this line")
+
+// parsePing expands the variables in the value of --ping, which keep the URL out of the file.
+func (p *parser) parsePing(text string) (*ping.URL, error) {
+	unset := false
+	text = os.Expand(text, func(name string) string {
+		value, _ := p.lookupEnv(name)
+		unset = unset || value == ""
+		return value
+	})
+	switch {
+	case !unset:
+		return ping.Parse(text)
+	case p.Store == "": // --check often runs without the daemon's secrets.
+		p.warnf("%v", errUnsetInPing)
+		return nil, nil
+	}
+	return nil, errUnsetInPing
+}

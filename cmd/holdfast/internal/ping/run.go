@@ -1,0 +1,110 @@
+package ping
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-go/holdfast/internal/backoff"
+)
+
+const (
+	startTimeout = 10 * time.Second
+
+	// These count from the end of the job.
+	startGrace = 2 * time.Second // for the reply to the start
+	endTimeout = 4 * time.Second // for everything
+
+	endTries   = 3
+	retryPause = 200 * time.Millisecond
+)
+
+// A Result is how a run has ended.
+type Result struct {
+	Succeeded bool
+	Code      int  // the exit code, which may be 0 for a failure
+	Retried   bool // after a failure, the tick or period has another attempt
+}
+
+// suffix returns the signal for the result.
+func (r Result) suffix() string {
+	switch {
+	case r.Succeeded:
+		return ""
+	case r.Code >= 1 && r.Code <= 255:
+		return strconv.Itoa(r.Code)
+	}
+	return "fail"
+}
+
+// A Run is a job's run whose start is being reported, or has been.
+type Run struct {
+	url       *URL
+	id        string // lets the monitor pair the signals of runs that overlap
+	transport http.RoundTripper
+	warn      func(text string)
+
+	cancelStart context.CancelFunc
+	startDone   chan struct{}
+}
+
+// Start reports the start of a run in the background. The caller must call End. Each report that
+// fails is passed to warn, which may be called on another goroutine.
+func (u *URL) Start(warn func(text string)) *Run { return u.start(newTransport(), warn) }
+
+func (u *URL) start(transport http.RoundTripper, warn func(text string)) *Run {
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
+	r := &Run{url: u, id: newUUID(), transport: transport, warn: warn, cancelStart: cancel, startDone: make(chan struct{})}
+	go func() {
+		defer close(r.startDone)
+		defer cancel()
+		// A start is sent only once. If a copy came after the end, the job would seem to hang.
+		if f := r.send(ctx, "start"); f != nil {
+			warn("the monitor of --ping may have missed the job's start: " + f.cause)
+		}
+	}()
+	return r
+}
+
+// End reports the result after the start, and takes four seconds at most. It does not report a
+// failure that is retried. If no later attempt succeeds or fails, the monitor notices the silence.
+func (r *Run) End(result Result) {
+	ctx, cancel := context.WithTimeout(context.Background(), endTimeout)
+	defer cancel()
+	defer time.AfterFunc(startGrace, r.cancelStart).Stop()
+	<-r.startDone
+	if !result.Succeeded && result.Retried {
+		return
+	}
+	if f := r.sendWithRetries(ctx, result.suffix()); f != nil {
+		r.warn("the monitor of --ping may have missed the job's end: " + f.cause)
+	}
+}
+
+func (r *Run) sendWithRetries(ctx context.Context, suffix string) *failure {
+	for tries := 1; ; tries++ {
+		f := r.send(ctx, suffix)
+		if f == nil || f.permanent || tries == endTries {
+			return f
+		}
+		if backoff.Sleep(ctx, retryPause); ctx.Err() != nil {
+			return f
+		}
+	}
+}
+
+func (r *Run) send(ctx context.Context, suffix string) *failure {
+	return post(ctx, r.transport, r.url.endpoint(suffix, r.id))
+}
+
+// newUUID returns a random UUID. Healthchecks accepts no other form of run ID.
+func newUUID() string {
+	var b [16]byte
+	rand.Read(b[:])
+	b[6] = b[6]&0x0f | 0x40 // the version
+	b[8] = b[8]&0x3f | 0x80 // the variant
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
