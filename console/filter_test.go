@@ -43,7 +43,7 @@ func TestProblemsComeFirst(t *testing.T) {
 		e.start(console.Options{})
 
 		const problems = "left right stopped failing wait-2 wait-1"
-		page := e.get("/").rows(problems+" boss brief").shows("Problems 6", "wait-2 long wait: 2m20s")
+		page := e.get("/").rows(problems+" boss brief").shows("Problems 6", "wait-2 blocks callers: 2m20s")
 		e.get(page.link("./?state=problem")).rows(problems)
 		e.get("/api/v1/locks?limit=2").lists("boss brief")
 		for state, want := range map[string]string{"deadlock": "left right", "overdue": "stopped", "failed": "failing", "long-wait": "wait-2 wait-1"} {

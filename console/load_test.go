@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -168,7 +169,7 @@ func TestIdleConsoleReadsALargeStoreRarely(t *testing.T) {
 				e.get(target).status(200).omits("store_up 0", `"stale":true`)
 				e.pass(5 * time.Second)
 			}
-			return len(e.network.Calls(drivertest.Inspect))
+			return len(slices.DeleteFunc(e.network.Calls(drivertest.Inspect), func(c drivertest.Call) bool { return c.Name != "" }))
 		}
 		if n := reads("/metrics"); n != 1 {
 			t.Errorf("read %d times in 40 s without a visitor, want 1", n)

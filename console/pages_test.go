@@ -42,7 +42,7 @@ func TestEveryKind(t *testing.T) {
 		e.holdEveryKind()
 		e.start(console.Options{})
 		e.get("/").status(200).shows(
-			"Problems 1 Held locks 4 Waiters 2 Oldest hold 1m30s", "payroll long wait: 1m30s mutex monthly", "digest resting", "prices read 2 readers",
+			"Problems 1 Held locks 4 Waiters 2 Oldest hold 1m30s", "payroll blocks callers: 1m30s mutex monthly", "digest resting", "prices read 2 readers",
 			"encoders semaphore 4 of 5 permits", "scheduler leader", "migrations closed latch Opens after 3", "report succeeded job",
 		)
 		e.get("/lock?name=payroll").shows("monthly", "2 waiters", "1 first-in-line", "2 second-in-line")
@@ -55,7 +55,7 @@ func TestEveryKind(t *testing.T) {
 			"\nholdfast_store_up 1\n", "\nholdfast_store_waiters 2\n", "\nholdfast_store_deadlocks 0\n",
 			"{kind=\"mutex\"} 2\n", "{kind=\"read\"} 1\n", "{kind=\"write\"} 0\n", "{kind=\"permit\"} 1\n",
 			"\nholdfast_store_oldest_hold_seconds 90\n", "\nholdfast_store_last_read_timestamp_seconds 946684891\n",
-		).omits("payroll")
+		).omits("prices")
 	})
 }
 

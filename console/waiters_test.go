@@ -39,7 +39,7 @@ func TestUnknownWaitersAreNotShownAsZero(t *testing.T) {
 
 		e.queue("backup", "listed")
 		e.pass(2 * time.Minute)
-		e.get("/").shows("backup long wait")
+		e.get("/").shows("backup blocks callers")
 		e.get("/lock?name=backup").shows("more may wait", "1 listed")
 	})
 }

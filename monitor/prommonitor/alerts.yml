@@ -96,6 +96,15 @@ groups:
         annotations:
           summary: "The console on {{ $labels.instance }} shows a deadlock; stop one member or revoke its lock."
 
+      # A lock has this series once one hold has had waiters for a minute, or a job's run for an hour.
+      # Stand-bys count too, unless they wait in an election.
+      - alert: HoldfastLockStuck
+        expr: holdfast_store_lock_blocking_seconds >= 60
+        labels:
+          severity: warning
+        annotations:
+          summary: "One hold of {{ $labels.name }} keeps its callers waiting; holdfast show NAME names the holder."
+
       # On a store that cannot count waiters, every long hold counts.
       - alert: HoldfastLongHold
         expr: holdfast_store_oldest_blocking_hold_seconds > 3600

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,8 +15,11 @@ import (
 // MetricsType is the content type of the result of Metrics.
 const MetricsType = "text/plain; version=0.0.4; charset=utf-8"
 
-// maxJobs limits the jobs that have series of their own.
-const maxJobs = 1000
+// The limits for the jobs, and for the locks that block callers, which have series of their own.
+const (
+	maxJobs     = 1000
+	maxBlocking = 100
+)
 
 // Metrics returns the gauges of s in Prometheus's text format. It leaves out those whose values
 // are stale. They are so few that a client library would only add to a service's binary.
@@ -36,8 +40,9 @@ func Metrics(s *snapshot.Snapshot) []byte {
 	}
 	m.gauge("waiters", "Known waiters for held locks. NaN if it is unknown whether there are any.", waiters)
 	m.gauge("waiters_unknown", "1 if the waiters of some locks are unknown.", oneIf(s.Waiters().Partial))
-	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", age(s.Totals.Oldest))
-	m.gauge("oldest_blocking_hold_seconds", "Age of the oldest hold whose lock has waiters or may have, apart from leaders and minimum holds.", age(s.Totals.OldestBlocking))
+	if s.RecordsErr == nil { // Only its record tells a leader from other holders.
+		m.holds(s)
+	}
 	if s.DeadlocksErr == nil {
 		m.gauge("deadlocks", "Cycles of calls that wait for each other's locks.", float64(len(s.Deadlocks)))
 	}
@@ -51,6 +56,18 @@ func Metrics(s *snapshot.Snapshot) []byte {
 }
 
 type metrics struct{ text []byte }
+
+func (m *metrics) holds(s *snapshot.Snapshot) {
+	m.gauge("oldest_hold_seconds", "Age of the oldest hold, apart from leaders and minimum holds.", age(s.Totals.Oldest))
+	m.gauge("oldest_blocking_hold_seconds", "Age of the oldest hold whose lock has waiters or may have, apart from leaders and minimum holds.", age(s.Totals.OldestBlocking))
+
+	blocking := slices.DeleteFunc(slices.Clone(s.Locks), func(l *snapshot.Lock) bool { return l.BlockingSince.IsZero() })
+	slices.SortStableFunc(blocking, func(a, b *snapshot.Lock) int { return a.BlockingSince.Compare(b.BlockingSince) })
+	m.header("lock_blocking_seconds", "How long one hold has kept callers waiting. Only locks for which that is a problem have a series.")
+	for _, l := range blocking[:min(len(blocking), maxBlocking)] {
+		m.sample("lock_blocking_seconds"+label("name", l.Name), *lockjson.Seconds(l.ReadAt.Sub(l.BlockingSince)))
+	}
+}
 
 // jobs relies on the order of s.Jobs to leave out healthy jobs first.
 func (m *metrics) jobs(s *snapshot.Snapshot) {

@@ -26,6 +26,7 @@ type Lock struct {
 	Queue         []holdfast.Waiter
 	queueRead     bool
 	LongWaitSince time.Time // the start of the longest wait in Queue, if that is a problem
+	BlockingSince time.Time // since when one hold has kept callers waiting, if that is a problem
 }
 
 func newLock(name string, holds []holdfast.Holder, record *holdfast.Record, readAt time.Time) *Lock {
@@ -65,6 +66,16 @@ func (l *Lock) Kind() string {
 
 // MayHaveWaiters reports whether the lock is held, and is not known to be without waiters.
 func (l *Lock) MayHaveWaiters() bool { return len(l.Holds) > 0 && l.Waiters != 0 }
+
+// SilentSince returns the last renewal of the holder that has been silent longest, or zero if none is.
+func (l *Lock) SilentSince() (since time.Time) {
+	for _, h := range l.Holds {
+		if !h.SilentSince.IsZero() && (since.IsZero() || h.SilentSince.Before(since)) {
+			since = h.SilentSince
+		}
+	}
+	return since
+}
 
 // Hold returns the hold with the given fingerprint and token.
 func (l *Lock) Hold(fingerprint string, token int64) (holdfast.Holder, bool) {

@@ -58,16 +58,26 @@ func (l *Lock) blockingAge() time.Duration {
 	return l.age()
 }
 
-func (l *Lock) findLongWait() (since time.Time) {
-	limit := longWait
-	switch l.Kind() {
-	case "election":
-		return since
-	case "once":
-		limit = longWaitForJob
+// patience returns the time after which a wait for the lock is a problem.
+func (l *Lock) patience() time.Duration {
+	if l.Kind() == "once" {
+		return longWaitForJob
 	}
+	return longWait
+}
+
+func (l *Lock) findLongWait() time.Time {
+	since := l.oldestWait()
+	if l.Kind() == "election" || l.ReadAt.Sub(since) < l.patience() {
+		return time.Time{}
+	}
+	return since
+}
+
+// oldestWait returns the start of the longest wait in Queue, or zero if none is known.
+func (l *Lock) oldestWait() (since time.Time) {
 	for _, w := range l.Queue {
-		if !w.Since.IsZero() && l.ReadAt.Sub(w.Since) >= limit && (since.IsZero() || w.Since.Before(since)) {
+		if !w.Since.IsZero() && (since.IsZero() || w.Since.Before(since)) {
 			since = w.Since
 		}
 	}

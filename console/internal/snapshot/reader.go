@@ -41,6 +41,7 @@ type Reader struct {
 	ready    chan struct{}      // closed after the first read
 	requests chan chan struct{} // from Refresh; each is closed after a read
 	history  *history
+	blocked  blockades
 
 	holders  *cache[[]holdfast.Holder]
 	queues   *cache[[]holdfast.Waiter]
@@ -115,9 +116,11 @@ func (r *Reader) pause(ctx context.Context, least time.Duration) (request chan s
 			return request
 		case <-time.After(least):
 		}
-		if s := r.latest.Load(); !r.idle() || time.Since(s.ReadAt) >= s.idlePause() {
+		s := r.latest.Load()
+		if !r.idle() || time.Since(s.ReadAt) >= s.idlePause() {
 			return nil
 		}
+		r.blocked.watch(ctx, s, r.client.HoldersOf)
 	}
 }
 
@@ -172,6 +175,7 @@ func (r *Reader) read(ctx context.Context) *Snapshot {
 	s.indexJobs()
 	s.indexGroups(r.latest.Load())
 	r.readQueues(ctx, s)
+	r.blocked = r.blocked.update(s)
 	s.sum()
 	r.history.update(list.Holders, s.ReadAt)
 	return s

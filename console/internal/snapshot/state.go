@@ -21,6 +21,8 @@ var problems = []State{
 	{"failed", "failed", func(l *Lock) bool { return l.Job != nil && l.Job.Failed }},
 	{"abandoned", "no live replica", func(l *Lock) bool { return l.Job != nil && l.Job.Group.IsAbandoned() }},
 	{"unserved", "unserved shards", (*Lock).LongUnserved},
+	{"silent", "silent holder", func(l *Lock) bool { return !l.SilentSince().IsZero() }},
+	{"blocking", "blocks callers", func(l *Lock) bool { return !l.BlockingSince.IsZero() }},
 	{"long-wait", "long wait", func(l *Lock) bool { return !l.LongWaitSince.IsZero() }},
 }
 
@@ -64,5 +66,5 @@ func (l *Lock) rank() (i int) {
 }
 
 func byProblem(a, b *Lock) int {
-	return cmp.Or(cmp.Compare(a.rank(), b.rank()), a.LongWaitSince.Compare(b.LongWaitSince))
+	return cmp.Or(cmp.Compare(a.rank(), b.rank()), a.BlockingSince.Compare(b.BlockingSince), a.LongWaitSince.Compare(b.LongWaitSince))
 }

@@ -79,6 +79,14 @@ func age(since, now time.Time) string {
 	return duration.Brief(now.Sub(since))
 }
 
+// silence formats the time since the last renewal of a silent holder. It returns "" for any other.
+func silence(since, now time.Time) string {
+	if since.IsZero() {
+		return ""
+	}
+	return age(since, now)
+}
+
 // left formats the time until a hold expires.
 func left(until time.Time, session bool, now time.Time) string {
 	switch {

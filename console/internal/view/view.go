@@ -93,7 +93,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
-		"setting": shellquote.Setting,
+		"setting": shellquote.Setting, "silence": silence,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)

@@ -88,6 +88,15 @@ tests:
           - {labels: '{alertname="HoldfastStoreDeadlock", instance="deadlocked"}', value: 1}
           - {labels: '{alertname="HoldfastLongHold", instance="hung"}', value: 1}
 
+  - name: a stuck lock alerts until its hold ends
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_store_lock_blocking_seconds{name="item"}', values: _ 61+60x2 stale}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 0m}
+      - {expr: *firing, eval_time: 1m, exp_samples: [{labels: '{alertname="HoldfastLockStuck", name="item"}', value: 1}]}
+      - {expr: *firing, eval_time: 4m}
+
   - name: shards alert if they are mostly unserved
     interval: 1m
     input_series:
