@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 )
 
@@ -127,8 +128,13 @@ func TestProgressOutlastsNeitherMaxHoldNorALoss(t *testing.T) {
 }
 
 func TestSuspendCountsAgainstProgress(t *testing.T) {
-	onMachine(t, 0, func(e *env, a *client, m *machine) {
-		l := e.lead(a, holdfast.ElectionOptions{})
+	onMachine(t, 0, func(e *env, _ *client, m *machine) {
+		store := e.srv.Store()
+		remote := struct {
+			withProfile
+			driver.ValueStore
+		}{withProfile{store, func(p *driver.Profile) { p.Clock = driver.WallClock }}, store.(driver.ValueStore)}
+		l := e.lead(e.openOn(remote, nil), holdfast.ElectionOptions{})
 		m.suspend(progressTimeout)
 		e.wantErr(l.Progress(), holdfast.ErrNoProgress)
 	})
