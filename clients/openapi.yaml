@@ -219,6 +219,10 @@ components:
         permits: { type: integer, minimum: 1, maximum: 1000, default: 1 }
         value: { type: string, maxLength: 4096, description: What the leader of an election publishes. The limit is in bytes. }
         schedule: { type: string, description: "A cron expression. The kind once takes its current tick, and requires either this or every." }
+        tick: { type: string, format: date-time, description: "The tick to take, if the caller's scheduler knows it. It requires next and schedule, which may then be any text." }
+        next: { type: string, format: date-time, description: The tick after that one }
+        local_zone: { type: boolean, description: "The tick depends on the machine's zone, which is the first word of schedule. A tick that only this zone has is refused." }
+        job: { type: string, description: What the kind once runs. A call that would skip because of another job's run is refused. It is stored. }
         every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
         release_at_exit: { type: boolean, description: A private agent releases the lease once its program has exited. Other agents ignore it. }

@@ -4,6 +4,7 @@ import { countFrom, invalid, nameFrom, plain, typeOf } from "./arguments";
 import { parseOptions } from "./options";
 import type { Kind, Spec } from "./protocol";
 import type { Source } from "./source";
+import { NamedTick } from "./tick";
 import { warnOnce } from "./warnings";
 
 /** What all calls of a client share. */
@@ -50,7 +51,8 @@ export function wishOf(target: Target | Adoption, optionLists: unknown[]): Wish 
   const names = Array.isArray(name) && kindsWithLists.includes(kind) ? Array.from(name, nameFrom) : undefined;
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec: Spec & { signal?: AbortSignal } = { name: names?.[0] ?? nameFrom(name), kind };
-  for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
+  if (fields.schedule instanceof NamedTick) Object.assign(spec, fields.schedule.fields);
+  else for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
   const known = [...commonOptions, ...(kindsOptions[kind] ?? [])];
   for (const options of optionLists) Object.assign(spec, parseOptions(options, known));
   const { signal, ...rest } = spec;

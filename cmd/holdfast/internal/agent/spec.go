@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // The kinds of leases have the names that --json uses.
@@ -55,6 +54,12 @@ type spec struct {
 
 	ReleaseAtExit bool `json:"release_at_exit"`
 
+	// With a tick, the caller's own scheduler has read the schedule, which is then only a description.
+	Tick      string `json:"tick"`
+	Next      string `json:"next"`
+	LocalZone bool   `json:"local_zone"`
+	Job       string `json:"job"` // see OnceOptions.Program
+
 	handle holdfast.Handle // for an adoption
 }
 
@@ -85,12 +90,14 @@ func (s spec) check() *problem {
 		return invalid("schedule, every and attempts need the kind once")
 	case s.Kind == kindOnce && s.Schedule == "" && s.Every == 0:
 		return invalid("the call needs a schedule, or a period of at least a second")
+	case s.Job != "" && s.Kind != kindOnce:
+		return invalid("job needs the kind once")
 	case s.Schedule != "" && s.Every != 0:
 		return invalid("schedule and every cannot be used together")
 	case s.Every != 0 && (s.Every < minEvery || s.Every > maxEvery):
 		return invalid("every %v is out of range; give it in seconds, from 1 to 366 days", s.Every)
 	}
-	return nil
+	return s.checkTick()
 }
 
 // acquire returns the lease, and its run if it is for a tick or a period.
@@ -120,7 +127,7 @@ func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Ti
 		lease, err = waitOrTry(s, e.Campaign, e.TryCampaign)(ctx, s.Value)
 	case kindOnce:
 		// Other callers must not skip a run that is undone because nobody collects it.
-		options := &holdfast.OnceOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Setup: 2 * abandonAfter}
+		options := &holdfast.OnceOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Program: s.Job, Setup: 2 * abandonAfter}
 		var o *holdfast.Once
 		if o, err = s.once(locks, start, options); err != nil {
 			return nil, nil, err
@@ -137,11 +144,11 @@ func (s spec) once(locks *holdfast.Client, start time.Time, o *holdfast.OnceOpti
 	if s.Every != 0 {
 		return locks.Once(s.Name, s.Every.duration(), o), nil
 	}
-	ticks, err := schedule.Parse(s.Schedule)
+	tick, err := s.tickAt(start)
 	if err != nil {
 		return nil, err
 	}
-	return locks.OnceAt(s.Name, ticks.Tick(start), o), nil
+	return locks.OnceAt(s.Name, tick, o), nil
 }
 
 func waitOrTry[F any](s spec, wait, try F) F {

@@ -36,7 +36,7 @@ func (c *call) judge(ctx context.Context, locks *holdfast.Client, err error) ([]
 	if text := cmdline.NameWarning(s.Name); text != "" {
 		list = append(list, text)
 	}
-	if s.Schedule != "" {
+	if s.Schedule != "" && s.Tick == "" {
 		list = append(list, cronstep.Oversized(s.Schedule)...)
 		var doubts []string
 		doubts, err = locker.JudgeTick(ctx, locks, s.Schedule, c.started, c.run, err)
