@@ -19,7 +19,7 @@
 // # Ownership
 //
 // A hold is the store's record of one grant. It belongs to the owner ID in the
-// request, which has the form "<client uuid>:<63 random bits in decimal>". The engine
+// request, which has the form "<client uuid>:<63 bits in decimal>". The engine
 // generates a new owner ID for every acquisition, and never acquires with an ID again
 // after sending a release for it. A store may therefore treat a request with the same
 // owner ID and lock name as a resend of the same acquisition.

@@ -5,12 +5,14 @@ package ownerid
 import (
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"strconv"
 	"strings"
 )
+
+// variant marks the UUID of a client whose owner IDs state their TTL. RFC 9562 reserves it, so
+// neither other libraries nor v0.9.0 have it.
+const variant = 0xe
 
 // NewClientID returns a random (version 4) UUID, the prefix of a client's owner IDs.
 func NewClientID() string { return newUUID(4) }
@@ -30,18 +32,8 @@ func newUUID(version byte) string {
 	var b [16]byte
 	rand.Read(b[:]) // never returns an error
 	b[6] = b[6]&0x0f | version<<4
-	b[8] = b[8]&0x3f | 0x80
+	b[8] = b[8]&0x0f | variant<<4
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-}
-
-// New returns a unique owner ID. The suffix is random because a counter would repeat
-// in a cloned virtual machine.
-func New(clientID string) string {
-	var b [8]byte
-	rand.Read(b[:])
-	id := append(make([]byte, 0, 64), clientID...)
-	id = append(id, ':')
-	return string(strconv.AppendUint(id, binary.BigEndian.Uint64(b[:])>>1, 10))
 }
 
 // Short returns the 8-character display form of an owner ID.

@@ -2,15 +2,12 @@ package quorum
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
@@ -75,7 +72,7 @@ func (s *Store) Leave(string) {}
 // attempt asks the nodes for their votes under a new owner ID. If the vote is split, it
 // waits for the awaited nodes but not for others.
 func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (driver.Grant, error) {
-	d := &dispatcher{s: s, name: r.Name, attempt: protocol.NewAttempt(len(s.nodes), freshOwner(r.Owner), r.TTL, s.tokens.next)}
+	d := &dispatcher{s: s, name: r.Name, attempt: protocol.NewAttempt(len(s.nodes), ownerid.Another(r.Owner), r.TTL, s.tokens.next)}
 	began := time.Now()
 	d.claim = s.claimFor(r)
 	d.attempt.SetFloor(r.Floor)
@@ -140,12 +137,4 @@ func (d *dispatcher) grant(r driver.Request, v driver.Validity) driver.Grant {
 		Hold:  driver.Hold{Name: r.Name, Kind: r.Kind, Owner: d.attempt.Owner(), Token: token, TTL: r.TTL, NotAfter: r.NotAfter},
 		First: token, Last: token, Validity: v,
 	}
-}
-
-// freshOwner returns an unused owner ID with the same client ID as owner.
-func freshOwner(owner string) string {
-	var b [8]byte
-	_, _ = rand.Read(b[:]) // never fails
-	client, _, _ := strings.Cut(owner, ":")
-	return client + ":" + strconv.FormatUint(binary.BigEndian.Uint64(b[:])>>1, 10)
 }

@@ -36,7 +36,7 @@ var ownerPattern = lazyregexp.New(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]
 
 // ClientID returns the client ID in a Holdfast owner ID, or "" if another library
 // created the owner ID. Redisson uses the same format, but its number is a small thread
-// ID, whereas Holdfast's has 63 random bits.
+// ID, whereas Holdfast's has 63 bits.
 func ClientID(owner string) string {
 	if !ownerPattern().MatchString(owner) {
 		return ""
