@@ -185,7 +185,7 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 	if r.After != nil {
 		s.checkForLoss(&op, r)
 	}
-	reply, err := s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name))
+	reply, err := s.transport.Acquire(ctx, n, &op, s.registry.Piggyback(n, r.Name, r.TTL))
 	switch {
 	case err != nil || reply.Resent || reply.Field(0) != "life":
 		return reply, err

@@ -58,7 +58,7 @@ func (s *Store) runPropose(ctx context.Context, n *transport.Node, keys keyspace
 		NodeRecord: s.keys.NodeRecord(), GroupMarks: s.keys.GroupMarks(), Run: run,
 		Lock: keys.Lock, Counter: keys.Counter, Owner: r.Owner, Mode: mode,
 		Millis: script.Millis(r.TTL), NotAfter: notAfter(n, r.NotAfter), Token: token, Group: int64(keyspace.Group(r.Name)),
-	}, s.registry.Piggyback(n, r.Name))
+	}, s.registry.Piggyback(n, r.Name, r.TTL))
 	if reply.Resent && inQuarantine(reply, err) { // an earlier copy may have been granted
 		return script.Reply{}, errResent
 	}

@@ -52,6 +52,8 @@ type Registry struct {
 	paused      bool             // only in tests: the record never becomes due with time
 	dirty       bool             // the listed holds have changed since writtenAt
 	writtenAt   time.Time
+	lastsUntil  time.Time     // when the record that was last written expires
+	longestTTL  time.Duration // of all acquires so far, up to maxCoveredTTL
 	drainedAt   time.Time     // when the writes so far would be complete at writeRate
 	revocations *pubsub.Topic // nil while not needed
 }
@@ -111,6 +113,9 @@ func (r *Registry) Renewed(renewed driver.Hold, sent time.Time, ttl time.Duratio
 		h.recordRenewal(renewed.TTL)
 	}
 	h.expires, h.validUntil = clock.Later(h.expires, expires), clock.Later(h.validUntil, expires)
+	if h.expires.After(r.lastsUntil) { // as after Extend
+		r.changed(h)
+	}
 	return ttl
 }
 

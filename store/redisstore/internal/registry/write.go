@@ -18,7 +18,12 @@ const (
 	holdingInterval = 1100 * time.Millisecond
 	// refreshInterval is how often an unchanged record is rewritten.
 	refreshInterval = 10 * time.Second
-	minRecordTTL    = 3 * refreshInterval
+	// recordMargin is how much longer a record lasts than the holds that it must name. Those may be
+	// acquired or renewed until the next write.
+	recordMargin = 3 * refreshInterval
+	// maxCoveredTTL limits how long the record of a killed client outlasts it for the sake of holds
+	// that may not exist. A longer hold prolongs the record when it is listed.
+	maxCoveredTTL = 24 * time.Hour
 
 	// writeRate limits the average bytes per second for a large record that keeps
 	// changing. Changes wait while the writes are more than maxBacklog ahead of it.
@@ -29,12 +34,13 @@ const (
 )
 
 // Piggyback returns a call that writes the record and is sent with an acquire of name on n.
-// It returns nil unless the client is new or has been idle for long. If the transport
-// cannot combine the calls, Piggyback writes the record in the background instead.
-func (r *Registry) Piggyback(n *transport.Node, name string) *transport.Call {
+// It returns nil unless the client is new, has been idle for long, or has never asked for such a
+// long TTL. If the transport cannot combine the calls, Piggyback writes the record in the background instead.
+func (r *Registry) Piggyback(n *transport.Node, name string, ttl time.Duration) *transport.Call {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !r.writtenAt.IsZero() && (time.Since(r.writtenAt) < 2*refreshInterval || r.paused) {
+	r.longestTTL = max(r.longestTTL, min(ttl, maxCoveredTTL))
+	if r.coversNewHold() {
 		return nil
 	}
 	if r.config.Transport.CanPiggyback() && len(r.holds) <= maxPiggybackHolds {
@@ -43,9 +49,26 @@ func (r *Registry) Piggyback(n *transport.Node, name string) *transport.Call {
 		c, _ := r.writeCall(n, s)
 		return &c
 	}
-	r.writtenAt = time.Now()
+	r.markWritten()
 	r.config.Tasks.Go(func() { r.write(r.config.Tasks.Context(), r.snapshot) })
 	return nil
+}
+
+// coversNewHold reports whether the record would name a hold until it expires, if the client died
+// right after the grant. The caller must hold r.mu.
+func (r *Registry) coversNewHold() bool {
+	if r.writtenAt.IsZero() {
+		return false
+	}
+	return r.paused || time.Since(r.writtenAt) < 2*refreshInterval && time.Until(r.lastsUntil) > r.longestTTL+refreshInterval/2
+}
+
+// markWritten returns the TTL of a record that is about to be written. The caller must hold r.mu.
+func (r *Registry) markWritten() time.Duration {
+	ttl := r.recordTTL()
+	r.writtenAt = time.Now()
+	r.lastsUntil = r.writtenAt.Add(ttl)
+	return ttl
 }
 
 // activate starts the periodic flushes. The caller must hold r.mu.
@@ -244,8 +267,8 @@ type snapshot struct {
 // snapshot returns the current record for n, and marks it as written. The caller must
 // hold r.mu.
 func (r *Registry) snapshot(n *transport.Node) *snapshot {
-	r.writtenAt, r.dirty = time.Now(), false
-	s := &snapshot{r.record(&n.Clock), r.recordTTL()}
+	r.dirty = false
+	s := &snapshot{r.record(&n.Clock), r.markWritten()}
 	s.record.Wanted = r.takeWanted()
 	return s
 }
@@ -268,16 +291,16 @@ func (r *Registry) countWrite(size int) {
 	r.drainedAt = time.Now().Add(min(backlog, maxBacklog+refreshInterval))
 }
 
-// recordTTL returns a TTL that outlasts all listed holds, so that the locks of a crashed
+// recordTTL returns a TTL that outlasts all holds, so that the locks of a crashed
 // client can still be attributed to it. The caller must hold r.mu.
 func (r *Registry) recordTTL() time.Duration {
-	ttl := minRecordTTL
+	ttl := r.longestTTL
 	for _, h := range r.holds {
 		if h.listed {
-			ttl = max(ttl, time.Until(h.expires)+refreshInterval) // it may be renewed before the next write
+			ttl = max(ttl, time.Until(h.expires))
 		}
 	}
-	return ttl
+	return ttl + recordMargin
 }
 
 // FlushRemaining lists the holds that a closing client leaves behind, and reports
