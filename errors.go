@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/output/who"
 )
 
 // Errors that this package returns. Match them with [errors.Is]. Every error matches at
@@ -95,6 +97,7 @@ type HeldError struct {
 	PID     int
 	Program string
 	Label   string
+	Since   time.Time // when the oldest hold began; zero if unknown, and for a semaphore
 
 	// WriterWaiting means that only readers hold the lock, and that this call, also a
 	// reader, had to queue behind a writer.
@@ -158,6 +161,12 @@ func (e *HeldError) Error() string {
 	}
 	if e.own {
 		b.WriteString(" (this client)")
+	} else if process := who.Process(e.Host, e.PID, strconv.Quote); process != "" {
+		separator := ", "
+		if e.Kind == driver.Permit.String() {
+			separator = ", some held by "
+		}
+		b.WriteString(separator + process + who.Program(e.Program, e.Label, strconv.Quote))
 	}
 	// A past expiry may have been renewed, and one holder's permits may not be enough.
 	if left := time.Until(e.Until).Round(time.Millisecond); left > 0 && !e.Reserved && !e.Erased && e.Kind != driver.Permit.String() {
