@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/silence"
 )
 
 // A Holder describes the holder of a lock. Host, PID, Program and Label are empty if the
@@ -40,8 +41,12 @@ type Holder struct {
 	// library, so it may be other data. Foreign is set too. See [RevokeOptions].
 	Unrecognized bool
 
-	// SilentSince is the time of the last renewal if the next one is overdue, and otherwise zero.
-	// Such a holder has died, is stopped or cut off, or has given up a lease that it has not unlocked.
+	// WaitersPending means that Waiters is -1 only for now, because some have just come or gone.
+	WaitersPending bool
+
+	// SilentSince is the time of the last renewal if the next one is overdue by a sixth of the TTL, but
+	// at least 5 s and at most 30 s. Otherwise it is zero. Such a holder has died, is stopped or cut off,
+	// or has not unlocked a lease that has ended. ZooKeeper does not show renewals.
 	SilentSince time.Time
 }
 
@@ -121,7 +126,10 @@ func newHolder(h driver.Holding) Holder {
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
 		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
 		Detached: h.Detached, Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
-		Unrecognized: h.Unrecognized,
+		Unrecognized: h.Unrecognized, WaitersPending: h.WaitersPending,
+	}
+	if d := silence.Of(h); d > 0 {
+		r.SilentSince = time.Now().Add(-d)
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)

@@ -20,6 +20,12 @@ type Holding struct {
 	Votes   string // quorum only: comma-separated nodes that have the hold
 	Unsure  bool   // quorum only: too few nodes replied to determine whether the lock is still held
 
+	// MostLeft is for a quorum: the longest remaining time on any node, which the latest renewal has reached.
+	MostLeft time.Duration
+
+	// WaitersPending means that Waiters is -1 only because some have just come or gone.
+	WaitersPending bool
+
 	Detached bool // the hold belongs to no client; Client may describe the one that detached it
 
 	// Unrecognized means that a Foreign hold has the format of no known library. It blocks the

@@ -100,6 +100,7 @@ func (s *Store) groupHoldings(holdings [][]driver.Holding, errs []error) (all ma
 func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 	slices.SortFunc(votes, func(a, b nodeHolding) int { return cmp.Compare(b.Left, a.Left) })
 	h := votes[min(majority, len(votes))-1].Holding
+	h.MostLeft = votes[0].Left
 	most := 0
 	for _, v := range votes {
 		n := 0
@@ -117,7 +118,7 @@ func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 		h.Revoked = h.Revoked || v.Revoked
 		h.Resting = h.Resting || v.Resting
 	}
-	h.Waiters = -1 // they take no tickets, and listen only to the nodes that refused them
+	h.Waiters, h.WaitersPending = -1, false // they take no tickets, and listen only to the nodes that refused them
 	h.Since = grantTime(votes, h.Token)
 	return h
 }

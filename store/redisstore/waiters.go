@@ -91,19 +91,23 @@ func (s *Store) countWaiters(ctx context.Context, n *transport.Node, holdings []
 	}
 	listed, listErr := s.readWaiters(ctx, n, names)
 	subscribers, countErr := s.countSubscribers(ctx, n, channels)
-	counts := make(map[string]int, len(names))
+	counts, pending := make(map[string]int, len(names)), make(map[string]bool)
 	for i, name := range names {
 		all, queued, readWrite := subscribers[channels[3*i]], subscribers[channels[3*i+1]], subscribers[channels[3*i+2]]
-		unrecorded := queued > 0 && len(listed[name]) == 0 // as on a server that refuses tickets
 		// On the channel of Redisson's read-write lock, its clients cannot be told from ours.
-		if cmp.Or(listErr, countErr) != nil || unrecorded || readWrite > 0 || s.hidesPeers(foreign[name]) {
+		if cmp.Or(listErr, countErr) != nil || readWrite > 0 || s.hidesPeers(foreign[name]) {
 			counts[name] = -1
+			continue
+		}
+		// A subscription outlasts its wait, and a waiter without a ticket is listed only after a second.
+		if queued > 0 && len(listed[name]) == 0 {
+			counts[name], pending[name] = -1, true
 			continue
 		}
 		counts[name] = len(listed[name]) + max(all-max(queued, countClients(listed[name])), 0)
 	}
 	for i, h := range holdings {
-		holdings[i].Waiters = counts[h.Name]
+		holdings[i].Waiters, holdings[i].WaitersPending = counts[h.Name], pending[h.Name]
 	}
 }
 

@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -49,7 +50,7 @@ func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) str
 	rows := [][]string{{strings.ToUpper(noun), "STATE", "HOST", "PID", "WHAT", "SINCE", "LEFT", "TOKEN", "FINGERPRINT"}}
 	for i, h := range hs {
 		rows = append(rows, []string{
-			strconv.Itoa(i + 1), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID), NewHolder(h).what(),
+			strconv.Itoa(i + 1), cmp.Or(silenceNote(h), lockjson.HoldState(h)), quoteField(h.Host), formatInt(h.PID), NewHolder(h).what(),
 			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
 		})
 	}
@@ -98,6 +99,9 @@ func describeKey(h holdfast.Holder) string {
 }
 
 func describeWaiters(h holdfast.Holder) string {
+	if h.WaitersPending {
+		return "not known yet: some have just come or gone"
+	}
 	if h.Waiters < 0 {
 		return "unknown: the store cannot count them"
 	}
@@ -118,6 +122,8 @@ func describeState(h holdfast.Holder) string {
 		return "revoked: the holder was asked to stop and has not released the lock yet"
 	case h.Resting:
 		return "resting: released, but reserved until --at-least has passed"
+	case !h.SilentSince.IsZero():
+		return "held: " + silenceNote(h) + ", so the holder may be dead, paused or cut off"
 	case h.Unsure:
 		return "recently held: too few servers replied to confirm it"
 	case h.Detached:

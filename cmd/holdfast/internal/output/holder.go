@@ -3,12 +3,14 @@ package output
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/who"
 )
 
 // Holder describes the holder of a lock in messages and in JSON.
@@ -31,10 +33,7 @@ func (h *Holder) Summary() string { return h.process() + h.sinceSuffix() + h.pro
 func (h *Holder) Identity() string { return h.process() + h.programSuffix() }
 
 func (h *Holder) process() string {
-	text := fmt.Sprintf("pid %d on %s", h.PID, h.Host)
-	if h.Host == "" && h.PID == 0 {
-		text = "client " + h.Owner
-	}
+	text := cmp.Or(who.Process(h.Host, h.PID, verbatim), "client "+h.Owner)
 	if h.Detached {
 		return "a handle from " + text
 	}
@@ -50,12 +49,30 @@ func (h *Holder) what() string {
 }
 
 // programSuffix goes last in a line, because a narrow terminal truncates the end.
-func (h *Holder) programSuffix() string {
-	program := strings.TrimSpace(h.Program + " " + h.Label)
-	if program == "" {
+func (h *Holder) programSuffix() string { return who.Program(h.Program, h.Label, verbatim) }
+
+// verbatim leaves text to the Printer, which sanitizes whole lines.
+func verbatim(text string) string { return text }
+
+// silentFor returns how long the holder of hold has been silent, or "" if it is not.
+func silentFor(hold holdfast.Holder) string {
+	if hold.SilentSince.IsZero() {
 		return ""
 	}
-	return " (" + program + ")"
+	return duration.Brief(time.Since(hold.SilentSince))
+}
+
+// silenceNote fills the column NOTE for the holds of one lock. It gives the longest silence.
+func silenceNote(hs ...holdfast.Holder) string {
+	silent := slices.DeleteFunc(slices.Clone(hs), func(h holdfast.Holder) bool { return h.SilentSince.IsZero() })
+	if len(silent) == 0 {
+		return ""
+	}
+	first := slices.MinFunc(silent, func(a, b holdfast.Holder) int { return a.SilentSince.Compare(b.SilentSince) })
+	if len(hs) == 1 {
+		return "silent for " + silentFor(first)
+	}
+	return fmt.Sprintf("%d silent for up to %s", len(silent), silentFor(first))
 }
 
 func (h *Holder) sinceSuffix() string {

@@ -110,6 +110,7 @@ func holdRow(e Entry, now time.Time) []string {
 	case h.Detached:
 		note = "detached"
 	}
+	note = cmp.Or(silenceNote(group...), note)
 	if e.Deadlocks.Of(group) != nil {
 		note = "deadlock"
 	}

@@ -31,8 +31,9 @@ func (s *Snapshot) state() string {
 		r := e.Record
 		fmt.Fprintln(&b, e.Name(), r.Kind, recordToken(r), recordState(r), r.Count, jobFlags(r), r.Failed, r.Schedule, len(e.Deadlocks.Of(e.Holds)))
 		for _, h := range e.Holds {
-			h.Since, h.Until = time.Time{}, time.Time{}
-			fmt.Fprintln(&b, h)
+			silent := !h.SilentSince.IsZero()
+			h.Since, h.Until, h.SilentSince = time.Time{}, time.Time{}, time.Time{}
+			fmt.Fprintln(&b, h, silent)
 		}
 	}
 	return b.String()
