@@ -73,10 +73,11 @@ var (
 	ErrClosed = driver.ErrClosed
 )
 
-// sentinels lists the errors above.
+// sentinels lists the errors that callers can match.
 var sentinels = []error{
 	ErrHeld, ErrTooManyWaiters, ErrLost, ErrMaxHold, ErrRevoked, ErrNotHeld, ErrDeadlock, ErrNotDue, ErrExhausted,
 	ErrKind, ErrUnavailable, ErrRefused, ErrNoQuorum, ErrNotReplicated, ErrUnknown, ErrCorrupt, ErrInvalid, ErrClosed,
+	ErrNoProgress,
 }
 
 // A HeldError describes the holder of a lock that could not be acquired; [Client.Holder]
@@ -296,6 +297,8 @@ func remedy(err error) string {
 	switch err {
 	case ErrMaxHold:
 		return "raise MaxHold"
+	case ErrNoProgress:
+		return "call Lease.Progress more often, or raise ProgressTimeout"
 	case ErrNotHeld:
 		return "the lease was already unlocked"
 	case ErrKind:
