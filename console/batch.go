@@ -79,7 +79,7 @@ func (x *exchange) runBatch() {
 	b := x.applyBatch(targets)
 	b.Query = q
 	if b.Done == len(targets) {
-		x.reader.Refresh(x.r.Context(), "")
+		x.refresh("")
 		next := q.Values()
 		next.Set("done", b.Action.Done())
 		x.redirect(&url.URL{Path: "jobs", RawQuery: next.Encode()})

@@ -32,12 +32,15 @@ func (x *exchange) changeContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(x.r.Context()), handlerTime)
 }
 
-// changed logs a success, and leads to the lock's page with the notice that done selects.
-func (x *exchange) changed(name, done string) {
+// changed logs a success, and leads to a page with the notice that the query selects.
+func (x *exchange) changed(page string, query url.Values) {
 	x.logChange(nil)
-	x.reader.Refresh(x.r.Context(), name)
-	x.redirect(&url.URL{Path: "lock", RawQuery: url.Values{"name": {name}, "done": {done}}.Encode()})
+	x.refresh(query.Get("name"))
+	x.redirect(&url.URL{Path: page, RawQuery: query.Encode()})
 }
+
+// refresh makes the next page show a change, also if a second click has canceled this request.
+func (x *exchange) refresh(name string) { x.reader.Refresh(context.WithoutCancel(x.r.Context()), name) }
 
 // logChange records the outcome if the request is an attempt to change the store.
 func (x *exchange) logChange(err error, more ...slog.Attr) {

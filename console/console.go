@@ -95,6 +95,8 @@ type Console struct {
 	reader *snapshot.Reader
 	guard  *access.Guard // nil with NoAuth
 	site   access.Site
+
+	attempts attempts
 }
 
 // New returns a console for the store of locks. It reads the store in the background until

@@ -90,5 +90,6 @@ func (x *exchange) explain(status int, title string, m view.Message) {
 		x.sendJSON(status, api.Error{Error: m.Err.Error()})
 		return
 	}
+	m.AboutJobs = view.IsJobPage(x.path)
 	x.sendPage(status, view.Page{Template: "message", Title: title, Content: m})
 }

@@ -45,7 +45,7 @@ func (x *exchange) jobsPage() {
 	}
 	s := x.reader.Visit(x.r.Context())
 	content := view.NewJobs(s, q, page, x.opts.AllowRevoke)
-	content.Done = x.r.Form.Get("done")
+	content.Done, content.Forgotten = x.r.Form.Get("done"), x.r.Form.Get("name")
 	x.sendLive(s, view.Page{Template: "jobs", Title: "Jobs", Content: content})
 }
 
@@ -73,7 +73,7 @@ func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
 func (x *exchange) lockPage() {
 	s := x.reader.Visit(x.r.Context())
 	if d := x.detail(s); d != nil {
-		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Done: x.r.Form.Get("done")}
+		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Change: view.ParseChange(x.r.Form)}
 		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
 	}
 }

@@ -18,32 +18,43 @@ import (
 type recordChange struct {
 	verb  string
 	kind  string // of the record
+	next  string // the page that shows the result
 	apply func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error
 
 	// unchanged reports whether the state that the visitor saw, which the form repeats, is that of r.
 	unchanged func(form url.Values, r holdfast.Record) bool
+
+	// check says why the change makes no sense for r. It may be nil.
+	check func(r holdfast.Record) error
 }
 
 var (
 	openLatch = recordChange{
-		verb: "Open", kind: "latch",
+		verb: "Open", kind: "latch", next: "lock",
 		unchanged: func(form url.Values, r holdfast.Record) bool { return form.Get("count") == strconv.Itoa(r.Count) },
 		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
 			return locks.Latch(r.Name, nil).Clear(ctx)
 		},
 	}
 	resetJob = recordChange{
-		verb: "Forget", kind: "once",
+		verb: "Forget", kind: "once", next: "jobs",
 		unchanged: func(form url.Values, r holdfast.Record) bool {
 			return form.Get("token") == strconv.FormatInt(r.LastRun.Token, 10) && samePause(form, r)
 		},
 		apply: jobbatch.Forget.Do,
 	}
-	pauseJob  = recordChange{verb: "Pause", kind: "once", unchanged: samePause, apply: jobbatch.Pause.Do}
-	resumeJob = recordChange{verb: "Resume", kind: "once", unchanged: samePause, apply: jobbatch.Resume.Do}
+	pauseJob  = recordChange{verb: "Pause", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Pause.Do}
+	resumeJob = recordChange{verb: "Resume", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Resume.Do, check: checkPaused}
 )
 
 func samePause(form url.Values, r holdfast.Record) bool { return form.Get("paused") == view.PauseID(r) }
+
+func checkPaused(r holdfast.Record) error {
+	if !r.State.Paused() {
+		return errors.New("the job is not paused, so there is nothing to resume")
+	}
+	return nil
+}
 
 // read returns the record from the store, because the snapshot may be behind. Otherwise it replies.
 func (c recordChange) read(x *exchange) (r holdfast.Record, ok bool) {
@@ -58,7 +69,14 @@ func (c recordChange) read(x *exchange) (r holdfast.Record, ok bool) {
 		x.explain(http.StatusServiceUnavailable, "Nothing was changed", m)
 	case r.Kind != c.kind:
 		m.Err = fmt.Errorf("there is no %s to %s under this name; see what it is now", listing.Kind(c.kind), x.path)
+		if r.Kind == "" { // Its page would be that of a free lock.
+			m.Lock = ""
+		}
 		x.explain(http.StatusConflict, "Nothing was changed", m)
+	case c.check != nil:
+		if m.Err = c.check(r); m.Err != nil {
+			x.explain(http.StatusConflict, "Nothing was changed", m)
+		}
 	}
 	return r, m.Err == nil
 }
@@ -85,7 +103,7 @@ func (c recordChange) run(x *exchange) {
 	defer cancel()
 	switch m.Err = c.apply(ctx, x.locks, r); {
 	case m.Err == nil:
-		x.changed(r.Name, x.path)
+		x.changed(c.next, url.Values{"name": {r.Name}, "done": {x.path}})
 	case errors.Is(m.Err, holdfast.ErrRefused), errors.Is(m.Err, holdfast.ErrKind):
 		x.explain(http.StatusConflict, "The store refused the change", m)
 	default:

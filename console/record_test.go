@@ -50,6 +50,7 @@ func TestOpenActsOnlyOnTheLatchShown(t *testing.T) {
 		e.follow(e.post("/open", form)).shows("The latch was opened").omits("open?")
 		e.logged("latch opened", "lock=shards", "count=2")
 		e.check(<-opened)
+		form.Del("confirmation") // Otherwise it is a double click.
 		e.post("/open", form).status(409).shows("There is no latch to open")
 	})
 }
@@ -68,9 +69,10 @@ func TestResetActsOnlyOnTheRunShown(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		form := e.get(e.get("/lock?name=report").link("reset?")).shows("may run again in this period").form()
 		start(1)
-		e.follow(e.post("/reset", form)).shows("The job was forgotten")
+		e.follow(e.post("/reset", form)).shows("The job report was forgotten")
 		e.logged("job reset", "lock=report")
 		start(2)
+		form.Del("confirmation") // Otherwise it is a double click.
 		e.post("/reset", form).status(409).shows("The job has changed")
 		e.post("/open", form).status(409)
 		start(2)
@@ -80,6 +82,7 @@ func TestResetActsOnlyOnTheRunShown(t *testing.T) {
 func TestChangesOfRecordsHaveTheSameRefusals(t *testing.T) {
 	inBubble(t, func(e *env) {
 		e.holdEveryKind()
+		e.check(e.client("").Job("report").Pause(e.Context()))
 		for path, name := range map[string]string{"/open": "migrations", "/reset": "report", "/pause": "report", "/resume": "report"} {
 			e.start(console.Options{AllowRevoke: true})
 			form := e.get(path + "?name=" + name).form()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 
 	"github.com/holdfast-go/holdfast"
@@ -62,7 +63,7 @@ func (x *exchange) revoke() {
 	m := view.Message{Err: err, Lock: h.Name}
 	switch {
 	case err == nil:
-		x.changed(h.Name, done)
+		x.changed("lock", url.Values{"name": {h.Name}, "done": {done}, "hold": {h.Fingerprint}})
 	case errors.Is(err, holdfast.ErrNotHeld):
 		x.explain(http.StatusConflict, "That hold has ended, so nothing was revoked", m)
 	case errors.Is(err, holdfast.ErrInvalid):

@@ -130,7 +130,7 @@ func (x *exchange) serve() {
 	case x.reader.Closed():
 		x.refuse(http.StatusServiceUnavailable, snapshot.ErrClosed)
 	case x.parseForm():
-		route[method](x)
+		x.handleOnce(route[method])
 	}
 }
 

@@ -83,9 +83,8 @@ func TestEveryStore(t *testing.T) {
 			}
 
 			if !s.Has(stores.Quorum) {
-				for path, name := range map[string]string{"/open": "migrations", "/reset": `"report\`} {
-					e.follow(e.post(path, e.get(path+"?name="+name).form())).shows("Nobody holds")
-				}
+				e.follow(e.post("/open", e.get("/open?name=migrations").form())).shows("Nobody holds")
+				e.follow(e.post("/reset", e.get(`/reset?name="report\`).form())).shows("was forgotten", "No job is on record")
 			}
 			confirmation, _ := strings.CutPrefix(e.get(page).link("revoke?"), "/revoke")
 			e.get("/revoke" + confirmation).status(200).shows("the-holder")

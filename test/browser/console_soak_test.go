@@ -70,7 +70,7 @@ func TestWatchSearchAndRevoke(t *testing.T) {
 		if err := testutil.Receive(t, "the holder's end", stopped[name]); !errors.Is(err, holdfast.ErrRevoked) {
 			t.Errorf("the holder of %s stopped with %v, want ErrRevoked", name, err)
 		}
-		b.awaitText("The hold was revoked.")
+		b.awaitText("hold was revoked.")
 		b.awaitText("Nobody holds this lock.")
 		b.await(`document.querySelector(".timeline .ended")`)
 		b.click(".back a")

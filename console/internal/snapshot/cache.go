@@ -19,6 +19,9 @@ type cache[T any] struct {
 	size  int
 	load  func(ctx context.Context, key string) (T, error)
 
+	// failed selects the results that only those who already wait for them share. It may be nil.
+	failed func(Result[T]) bool
+
 	mu      sync.Mutex
 	entries map[string]*entry[T]
 }
@@ -55,7 +58,7 @@ func (c *cache[T]) get(ctx context.Context, key string) Result[T] {
 func (c *cache[T]) entry(key string) (*entry[T], error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.entries, func(_ string, e *entry[T]) bool { return e.olderThan(c.ttl) })
+	maps.DeleteFunc(c.entries, func(_ string, e *entry[T]) bool { return c.expired(e) })
 	if e := c.entries[key]; e != nil {
 		return e, nil
 	}
@@ -84,10 +87,10 @@ func (c *cache[T]) forget(key string) {
 	delete(c.entries, key)
 }
 
-func (e *entry[T]) olderThan(ttl time.Duration) bool {
+func (c *cache[T]) expired(e *entry[T]) bool {
 	select {
 	case <-e.done:
-		return time.Since(e.result.ReadAt) >= ttl
+		return time.Since(e.result.ReadAt) >= c.ttl || c.failed != nil && c.failed(e.result)
 	default:
 		return false
 	}

@@ -108,7 +108,7 @@ func (s *Snapshot) Abandoned() []timeline.Group {
 
 // A JobQuery selects jobs.
 type JobQuery struct {
-	Text  string // as in [Reader.Search]
+	Text  string // a part of the name, or a pattern
 	State string // one of timeline.States, or empty
 }
 
@@ -127,7 +127,7 @@ func (q JobQuery) Values() url.Values {
 func (s *Snapshot) SearchJobs(q JobQuery) (found []*Job) {
 	m := newMatcher(q.Text)
 	for _, j := range s.Jobs {
-		if (q.State == "" || j.InState(q.State)) && m.lock(s.Find(j.Name)) {
+		if (q.State == "" || j.InState(q.State)) && m.name(j.Name) {
 			found = append(found, j)
 		}
 	}

@@ -20,6 +20,13 @@ func (r *Reader) Diagnose(ctx context.Context) Result[[]holdfast.Finding] {
 	return r.findings.get(ctx, "")
 }
 
+// checkFailed reports whether the store did not reply to a check, or granted it no test lock.
+func checkFailed(check Result[[]holdfast.Finding]) bool {
+	return check.Err != nil || slices.ContainsFunc(check.Value, func(f holdfast.Finding) bool {
+		return f.Check == "probe" && f.Severity == holdfast.Critical
+	})
+}
+
 // Lock returns the named lock, which has no holds if it is free. It asks the store unless s
 // lists a hold. With an error, the result is what s has.
 func (r *Reader) Lock(ctx context.Context, s *Snapshot, name string) (*Lock, error) {

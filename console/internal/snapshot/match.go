@@ -27,9 +27,12 @@ func newMatcher(text string) matcher {
 	return m
 }
 
+func (m matcher) name(name string) bool {
+	return m.lower == "" || m.in(name) || m.pattern != nil && m.pattern(name)
+}
+
 func (m matcher) lock(l *Lock) bool {
-	return m.lower == "" || m.in(l.Name) || m.pattern != nil && m.pattern(l.Name) ||
-		l.hasKind(m.lower) || l.inState(strings.ReplaceAll(m.lower, " ", "-")) ||
+	return m.name(l.Name) || l.hasKind(m.lower) || l.inState(strings.ReplaceAll(m.lower, " ", "-")) ||
 		slices.ContainsFunc(l.Holds, m.holder) || slices.ContainsFunc(l.Queue, m.waiter) || l.Record != nil && m.record(l.Record)
 }
 

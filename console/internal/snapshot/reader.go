@@ -65,6 +65,7 @@ func NewReader(client *holdfast.Client, interval time.Duration, log *slog.Logger
 	r.findings = newCache(r.start, DiagnoseInterval, 1, func(ctx context.Context, _ string) ([]holdfast.Finding, error) {
 		return client.Diagnose(ctx)
 	})
+	r.findings.failed = checkFailed
 	r.latest.Store(new(Snapshot))
 	r.start(r.run)
 	return r
@@ -128,7 +129,11 @@ func (r *Reader) pause(ctx context.Context, least time.Duration) (request chan s
 func (r *Reader) update(ctx context.Context) {
 	s := r.read(ctx)
 	s.Trend = extendTrend(r.latest.Load().Trend, s, time.Now())
-	switch before := r.latest.Swap(s); {
+	before := r.latest.Swap(s)
+	if (s.Err == nil) != (before.Err == nil) { // The server may come back with other settings.
+		r.findings.forget("")
+	}
+	switch {
 	case ctx.Err() != nil:
 	case s.Err != nil && before.Err == nil:
 		r.log.WarnContext(ctx, "cannot read the store", "error", s.Err)

@@ -70,8 +70,8 @@ const maxRows = 200
 // A Lock is the content of the template "lock".
 type Lock struct {
 	*snapshot.Detail
+	Change
 	AllowRevoke bool
-	Done        string // what the visitor has just done; see the template "done"
 }
 
 // ShownHolds returns the holds that fit on the page.
@@ -121,4 +121,6 @@ type Login struct {
 type Message struct {
 	Err  error
 	Lock string // the name of the lock to link to, if any
+
+	AboutJobs bool
 }

@@ -18,7 +18,9 @@ type Jobs struct {
 	Groups  []timeline.Group // theirs
 	Pager   Pager
 	Actions []BatchLink // for the jobs on all pages
-	Done    string      // the result of the batch that the visitor has just confirmed
+
+	Done      string // the result of the batch that the visitor has just confirmed, or "reset"
+	Forgotten string // the job that was reset
 }
 
 // A BatchLink leads to the confirmation of an action.

@@ -3,6 +3,7 @@ package view
 
 import (
 	"bytes"
+	"crypto/rand"
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
@@ -40,9 +41,18 @@ type Page struct {
 
 // AboutJobs reports whether p is the list of jobs or the page of one.
 func (p Page) AboutJobs() bool {
-	l, isLock := p.Content.(Lock)
-	isJob := isLock && l.Job != nil
-	return isJob || slices.Contains([]string{"jobs", "reset", "pause", "resume", "batch"}, p.Template)
+	switch c := p.Content.(type) {
+	case Lock:
+		return c.Job != nil
+	case Message:
+		return c.AboutJobs
+	}
+	return p.Template == "batch" || IsJobPage(p.Template)
+}
+
+// IsJobPage reports whether all pages with this path are about jobs.
+func IsJobPage(path string) bool {
+	return strings.HasSuffix(path, "-jobs") || slices.Contains([]string{"jobs", "reset", "pause", "resume"}, path)
 }
 
 // Render returns the HTML of p.
@@ -93,7 +103,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
-		"setting": shellquote.Setting, "silence": silence,
+		"setting": shellquote.Setting, "silence": silence, "nonce": rand.Text,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)

@@ -6,11 +6,21 @@
   // A wrong token must leave the address bar too, and a reload must not repeat a notice.
   const page = document.body.dataset.page;
   const address = new URL(location.href);
-  const once = { login: "token", lock: "done", jobs: "done" }[page];
-  if (once && address.searchParams.has(once) && !address.searchParams.has("fingerprint")) {
-    address.searchParams.delete(once);
+  const once = { login: ["token"], lock: ["done", "hold"], jobs: ["done", "name"] }[page] ?? [];
+  // The notice of a lock's page follows the state of the lock, so its updates keep the parameters.
+  const source = page === "lock" ? location.href : null;
+  if (address.searchParams.has(once[0]) && !address.searchParams.has("fingerprint")) {
+    for (const name of once) address.searchParams.delete(name);
     history.replaceState(null, "", address);
   }
+
+  // A second click could reach another replica of the console, which knows nothing of the first.
+  let submitted = -Infinity;
+  document.addEventListener("submit", (event) => {
+    if (!event.target.elements.confirmation) return;
+    if (event.timeStamp - submitted < 5000) event.preventDefault();
+    else submitted = event.timeStamp;
+  });
 
   const zoneNames = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
   const join = (separator, ...numbers) => numbers.map((n) => String(n).padStart(2, "0")).join(separator);
@@ -94,7 +104,7 @@
     const request = (latest = new AbortController());
     const limit = setTimeout(() => request.abort(), 15000);
     try {
-      const reply = await fetch(location.href, { signal: request.signal });
+      const reply = await fetch(source ?? location.href, { signal: request.signal });
       if (reply.status === 401) return location.reload();
       const fresh = new DOMParser().parseFromString(await reply.text(), "text/html");
       if (request !== latest) return;
