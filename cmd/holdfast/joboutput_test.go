@@ -28,7 +28,7 @@ func TestCronJobOutputIsLabeledAndKept(t *testing.T) {
 	r.start().wantExit(3)
 	const label = `^\S+ "g/job" tick 2023-11-14T22:14:00Z: `
 	for pattern, got := range map[string]outputFile{
-		label + "out\n$": r.out, label + "no hunter2\n$": r.err, `"finished".*"output":"(out\\nno xxxxx|no xxxxx\\nout)"`: events,
+		label + "out\n$": r.out, label + "no hunter2\n$": r.err, `"finished".*"output":"out\\nno xxxxx"`: events,
 	} {
 		if !regexp.MustCompile(pattern).MatchString(got.String()) || strings.Contains(got.String(), "warning") {
 			t.Errorf("%q does not match %q, or warns", got, pattern)

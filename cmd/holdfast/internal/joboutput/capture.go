@@ -18,7 +18,7 @@ var streamNames = [2]string{"stdout", "stderr"}
 type Capture struct {
 	label   Label
 	streams [2]*stream
-	tail    tail
+	tails   [2]tail
 }
 
 // Start starts to copy to stdout and stderr. The caller must call Close.
@@ -33,7 +33,7 @@ func Start(label Label, stdout, stderr *os.File) (*Capture, error) {
 			}
 			return nil, err
 		}
-		c.streams[i] = &stream{r: r, w: w, log: log, lines: label.writer(streamNames[i], log), keep: func(b []byte) { c.tail.add(i, b) }}
+		c.streams[i] = &stream{r: r, w: w, log: log, lines: label.writer(streamNames[i], log), keep: c.tails[i].add}
 	}
 	for _, s := range c.streams {
 		s.start()
@@ -66,9 +66,13 @@ func (c *Capture) drain(ctx context.Context) (written bool) {
 	return true
 }
 
-// Tail returns the masked end of both streams after Drain, as at most [TailBytes] of UTF-8. It takes
-// the job's variables and command line, to hide the secrets in them.
-func (c *Capture) Tail(env, args []string) string { return c.tail.text(newMasker(env, args)) }
+// Tail returns the masked end of standard output and then that of standard error, as at most
+// [TailBytes] of UTF-8. Call it after Drain. It takes the job's variables and command line, to hide
+// the secrets in them.
+func (c *Capture) Tail(env, args []string) string {
+	m := newMasker(env, args)
+	return joinEnds(c.tails[0].masked(m), c.tails[1].masked(m))
+}
 
 // Close waits until the log has the output, or returns the error of ctx. The goroutines that still
 // write then end with the process. If processes keep a pipe open, Close starts a helper that

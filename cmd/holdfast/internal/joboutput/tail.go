@@ -1,73 +1,56 @@
 package joboutput
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 	"sync"
+	"unicode"
 	"unicode/utf8"
 )
 
 // TailBytes is the size of the end that is kept.
 const TailBytes = 2000
 
-// rawBytes is how much is kept before masking, which can shorten a text and needs whole lines.
+// rawBytes is how much of a stream is kept before masking, which can shorten a text and needs whole lines.
 const rawBytes = 32 << 10
 
-// A piece is a part of one stream that starts at a line, unless it is cut.
-type piece struct {
-	order int
-	text  []byte
-	cut   bool // its first line has lost its start
-}
-
-// A tail keeps the last lines of two streams. It joins each stream's lines separately, so that the
-// other stream cannot split a secret. It is safe for concurrent use.
+// A tail keeps the end of one stream. It is safe for concurrent use.
 type tail struct {
-	mu     sync.Mutex
-	writes int
-	closed []piece  // whole lines
-	size   int      // of closed
-	open   [2]piece // the lines that have not ended
+	mu  sync.Mutex
+	raw []byte
+	cut bool // the first line may have lost its start
 }
 
-func (t *tail) add(stream int, b []byte) {
+func (t *tail) add(b []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.writes++
-	p := &t.open[stream]
-	if end := bytes.LastIndexByte(b, '\n') + 1; end > 0 {
-		t.closed, t.size = append(t.closed, piece{t.writes, append(p.text, b[:end]...), p.cut}), t.size+len(p.text)+end
-		for t.size-len(t.closed[0].text) >= rawBytes {
-			t.size -= len(t.closed[0].text)
-			t.closed[0], t.closed = piece{}, t.closed[1:]
-		}
-		*p, b = piece{}, b[end:]
-	}
-	if p.order, p.text = t.writes, append(p.text, b...); len(p.text) > 2*rawBytes {
-		p.text, p.cut = append(p.text[:0], p.text[len(p.text)-rawBytes:]...), true
+	if t.raw = append(t.raw, b...); len(t.raw) > 2*rawBytes {
+		t.raw, t.cut = append(t.raw[:0], t.raw[len(t.raw)-rawBytes:]...), true
 	}
 }
 
-// text masks before it cuts, because the start of a secret is what shows that it is one.
-func (t *tail) text(m *masker) string {
+// masked returns all that is kept, because the start of a secret is what shows that it is one.
+func (t *tail) masked(m *masker) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	pieces := slices.Concat(t.closed, t.open[:])
-	slices.SortStableFunc(pieces, func(a, b piece) int { return a.order - b.order })
-	var b strings.Builder
-	for _, p := range pieces {
-		text := plainText(string(p.text))
-		if p.cut { // It may start with the rest of a secret.
-			line, rest, _ := strings.Cut(text, "\n")
-			line = m.mask(line)
-			text = lastBytes(line, max(len(line)-m.longest, 0)) + "\n" + rest
-		}
-		if b.WriteString(text); text != "" && !strings.HasSuffix(text, "\n") {
-			b.WriteByte('\n')
-		}
+	text := plainText(string(t.raw))
+	if t.cut { // It may start with the rest of a secret.
+		line, rest, _ := strings.Cut(text, "\n")
+		line = m.mask(line)
+		text = lastBytes(line, max(len(line)-m.longest, 0)) + "\n" + rest
 	}
-	return lastBytes(strings.TrimRight(m.mask(b.String()), "\n"), TailBytes)
+	return strings.TrimRightFunc(m.mask(text), unicode.IsSpace)
+}
+
+// joinEnds fits the ends of both streams into [TailBytes]. Each gets half, and what the other does
+// not need. Standard error comes last, so the last line is the likeliest to name a failure. The order
+// of the reads would not do: two pipes have none, and many programs flush their output as they exit.
+func joinEnds(stdout, stderr string) string {
+	if stdout == "" || stderr == "" {
+		return lastBytes(stdout+stderr, TailBytes)
+	}
+	stdout += "\n"
+	stderr = lastBytes(stderr, max(TailBytes/2, TailBytes-len(stdout)))
+	return lastBytes(stdout+stderr, TailBytes)
 }
 
 // lastBytes returns at most n bytes from the end of s, in whole characters.

@@ -16,13 +16,13 @@ var (
 
 // tailOf writes the texts to the two streams in turn.
 func tailOf(texts ...string) string {
-	var t tail
+	var c Capture
 	for i, text := range texts {
 		for ; text != ""; text = text[min(readBytes, len(text)):] {
-			t.add(i%2, []byte(text[:min(readBytes, len(text))]))
+			c.tails[i%2].add([]byte(text[:min(readBytes, len(text))]))
 		}
 	}
-	return t.text(newMasker(testEnv, testArgs))
+	return c.Tail(testEnv, testArgs)
 }
 
 func TestTailHidesSecrets(t *testing.T) {
@@ -31,6 +31,7 @@ func TestTailHidesSecrets(t *testing.T) {
 		"\x1b[1msecret\x1b[0m=%", "> Authorization: Bearer %", "Set-Cookie: a=b; id=%", "+ mysql -h db -p%", "+ redis-cli -a %",
 		"+ curl -u app:% h", "+ tool --access-token %", "GET /x?sig=%", "IDENTIFIED BY '%'", "hf1_0123456789abcdef%", "ghp_0123456789abcdef%",
 		"-----BEGIN PRIVATE KEY-----\nAAAA\n%\n-----END",
+		"GET https://hc-ping.com/%/report", "http://monitor/ping/0123456789abcdef%", "# holdfast: --ping 'https://monitor/%'",
 	} {
 		if got := tailOf(strings.ReplaceAll(form, "%", "hunter22") + "\nthe cause\n"); strings.Contains(got, "hunter") || !strings.HasSuffix(got, "\nthe cause") {
 			t.Errorf("%q is kept as %q", form, got)
@@ -69,8 +70,35 @@ func TestTailKeepsACommonErrorAfterATellingWord(t *testing.T) {
 	}
 }
 
+func TestTailEndsWithStandardErrorWhicheverStreamIsReadLast(t *testing.T) {
+	const cause = "Traceback\nValueError: no orders"
+	for _, lines := range []int{1, 300, 100000} {
+		stdout := strings.Repeat("an ordinary line\n", lines) + "the last one"
+		for _, got := range []string{tailOf(stdout, cause+"\n"), tailOf("", cause+"\n", stdout)} {
+			if !strings.HasSuffix(got, "line\nthe last one\n"+cause) || len(got) > TailBytes {
+				t.Errorf("after %d lines, %d bytes are kept, which end with %q", lines, len(got), lastBytes(got, 60))
+			}
+		}
+	}
+}
+
+func TestEachStreamHasHalfOfTheTailAndWhatTheOtherLeaves(t *testing.T) {
+	for _, c := range []struct{ stdout, stderr, wantStdout, wantStderr int }{
+		{5000, 5000, 999, 1000},
+		{5000, 100, 1899, 100},
+		{100, 5000, 100, 1899},
+		{5000, 0, 2000, 0},
+		{0, 5000, 0, 2000},
+	} {
+		got := tailOf(strings.Repeat("o", c.stdout)+"\n", strings.Repeat("e", c.stderr)+" \n")
+		if o, e := strings.Count(got, "o"), strings.Count(got, "e"); o != c.wantStdout || e != c.wantStderr {
+			t.Errorf("%+v: got %d and %d bytes", c, o, e)
+		}
+	}
+}
+
 func TestTailMasksBeforeItCuts(t *testing.T) {
-	if got := tailOf("a correct", "other\n", " horse\n", "open"); got != "other\na xxxxx\nopen" {
+	if got := tailOf("a correct", "other\n", " horse\n", "open"); got != "a xxxxx\nother\nopen" {
 		t.Errorf("a secret in two writes is kept as %q", got)
 	}
 	for _, start := range []string{"", strings.Repeat("€", rawBytes)} {
@@ -93,9 +121,9 @@ func TestTailOfEndlessOutputIsBounded(t *testing.T) {
 	for _, chunk := range []string{"y\n", strings.Repeat("y", 1000)} {
 		var tail tail
 		for range 10 * rawBytes / len(chunk) {
-			tail.add(0, []byte(chunk))
+			tail.add([]byte(chunk))
 		}
-		if size := tail.size + len(tail.open[0].text); size > 2*rawBytes {
+		if size := len(tail.raw); size > 2*rawBytes {
 			t.Errorf("%d bytes are kept", size)
 		}
 	}
