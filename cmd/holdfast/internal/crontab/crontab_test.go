@@ -83,6 +83,7 @@ func TestEveryProblemHasItsLine(t *testing.T) {
 		{"@reboot ./a"},
 		{"@every 5m ./a", "error", "no fixed times"},
 		{"@daily", "error", "no command"},
+		{"@daily --each ./a", "error", "on the line before"},
 		{"@daily www-data ./a", "error", "is a user"},
 		{"@daily ./a # holdfast: --attempts 2", "error", "a line of its own"},
 		{"@daily " + strings.Repeat("a", maxLineBytes), "error", "bytes"},

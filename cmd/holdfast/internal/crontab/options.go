@@ -168,7 +168,7 @@ func (d *directive) parse(line int, words []string, parsePing func(string) (*pin
 		if strings.HasPrefix(value, "--") {
 			invalid = fmt.Errorf("--%s needs a value", f.Name)
 		} else if err := f.Value.Set(usertext.Unquote(value)); err != nil {
-			invalid = fmt.Errorf("invalid --%s %s: %w", f.Name, argtext.QuoteValue(value), err)
+			invalid = invalidValue(f, value, err)
 		} else if f.Name == "name" {
 			invalid = CheckName("--name", d.name)
 		} else if f.Name == "ping" {
@@ -192,6 +192,13 @@ func (d *directive) parse(line int, words []string, parsePing func(string) (*pin
 		return errors.New("a job with --overlap or --each has one attempt; remove --attempts")
 	}
 	return cmp.Or(invalid, d.Check())
+}
+
+func invalidValue(f *pflag.Flag, value string, err error) error {
+	if f.Value.Type() == "bool" { // Its error repeats the whole value.
+		err = errors.New("expected true or false")
+	}
+	return fmt.Errorf("invalid --%s %s: %w", f.Name, argtext.QuoteValue(value), err)
 }
 
 // withoutValue cuts an error of pflag where a value starts, as in "-ping=URL". That may be a secret.
