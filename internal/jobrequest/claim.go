@@ -53,6 +53,11 @@ func (c *Claim) Take(ctx context.Context) (r Request, taken bool, err error) {
 	return r, true, nil
 }
 
+// Look is like the function [Look].
+func (c *Claim) Look(ctx context.Context) (Request, error) {
+	return look(ctx, c.records, c.job, c.id, record.ReportGrace)
+}
+
 // StartBy returns the time on this machine's wall clock after which the job must not start.
 func (c *Claim) StartBy() time.Time { return c.written.Claimed.Add(startLimit) }
 

@@ -2,11 +2,17 @@ package jobrequest
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
+
+// The pause between two looks of Wait grows with the length of the run.
+const minPoll, maxPoll = 100 * time.Millisecond, time.Second
 
 // Look returns the request with the given ID, or the job's latest for "". It returns ErrGone an hour
 // after the job's last request, or after 20 later ones. It ends a request that has passed its
@@ -76,4 +82,26 @@ func change(ctx context.Context, records *record.Store, job, id string, patience
 		return Request{}, ErrGone
 	}
 	return newRequest(job, *found), nil
+}
+
+// Wait returns the request once it has ended. It calls running, at most once, when it finds that a
+// replica has claimed it. An error leaves the outcome unknown.
+func Wait(ctx context.Context, c *holdfast.Client, r Request, running func(Request)) (Request, error) {
+	begin, replied, announced := time.Now(), time.Now(), false
+	for !r.State.Ended() {
+		if r.State == Running && !announced {
+			announced = true
+			running(r)
+		}
+		backoff.Sleep(ctx, min(minPoll+time.Since(begin)/20, maxPoll))
+		switch latest, err := Look(ctx, c, r.Job, r.ID); {
+		case err == nil:
+			r, replied = latest, time.Now()
+		case ctx.Err() != nil || errors.Is(err, ErrGone):
+			return r, err
+		case lockerr.IsPermanent(err) || time.Since(replied) > MaxOutage:
+			return r, err
+		}
+	}
+	return r, nil
 }

@@ -35,6 +35,9 @@ const (
 	// MaxSilence is how long a claim lasts without that.
 	MaxSilence = 30 * time.Second
 
+	// MaxOutage is how long a requester, and a replica with an outcome, wait for a store that is down.
+	MaxOutage = 2 * time.Minute
+
 	maxName, maxDetails = 100, 400 // bytes
 )
 

@@ -38,6 +38,9 @@ type Start struct {
 	// Settles means that the success of a manual run counts for Tick.
 	Settles bool
 
+	// StartBy is 0 unless the run was requested; see cronchild.StartByFlag.
+	StartBy int64
+
 	// Ended may be nil. It is called when the job has ended, before its outcome is on record.
 	Ended func(Result)
 }
@@ -131,6 +134,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	d.latest = d.Now().Round(0)
 	d.load(ctx, jobs)
 	d.tasks.Go(func() { d.member.Run(ctx) })
+	d.tasks.Go(func() { d.serveRequests(ctx) })
 	for {
 		select {
 		case <-time.After(d.advance(ctx)):

@@ -6,6 +6,7 @@
 //
 // Package roster keeps the replica and its jobs on record, jobstore reads and writes the records,
 // connlimit makes attempts wait for connections, and alert lets only one replica report a failure.
+// Package inbox serves the requests of "holdfast jobs --run".
 //
 // docs/reference/cron.md has the rules that users need. The rest of this comment has the rare cases.
 //

@@ -21,13 +21,20 @@ func (d *Daemon) CheckManual(ctx context.Context, file []*crontab.Job, job *cron
 
 // RunNow makes a manual run, and returns once that is on record.
 func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
-	defer d.tasks.Wait()
 	s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true}
 	if job.Each {
 		return d.Attempt(s, func(int64) {})
 	}
-	before := d.recordBefore(ctx, s)
+	return d.runManual(ctx, s)
+}
+
+// runManual makes a manual run of a job that the replicas share, and returns once that is on record.
+func (d *Daemon) runManual(ctx context.Context, s Start) Result {
+	job, before := s.Job, d.recordBefore(ctx, s)
 	s.Settles = !job.Overlap && d.needsRepair(ctx, before, s)
+	if refusal := refuseRequested(ctx, s); refusal.Reason != "" {
+		return refusal
+	}
 	r, _ := d.track(ctx, s, func() {})
 	switch {
 	case r.Outcome != holdfast.RunSucceeded:

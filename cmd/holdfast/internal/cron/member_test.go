@@ -198,8 +198,9 @@ func TestIdleReplicasRequestsDoNotGrowWithItsJobs(t *testing.T) {
 		})
 		return n
 	}
-	if few, many := requests(2), requests(200); few == 0 || few > 60 || many != few {
-		t.Errorf("in ten minutes, a replica made %d requests with 2 jobs and %d with 200", few, many)
+	const beats, polls = 60, 300 // Some stores need two requests for a poll.
+	if few, many := requests(2), requests(1000); few == 0 || few > beats+polls || many != few {
+		t.Errorf("in ten minutes, a replica made %d requests with 2 jobs and %d with 1,000", few, many)
 	}
 }
 

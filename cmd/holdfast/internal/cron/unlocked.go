@@ -55,7 +55,8 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 	return r, run
 }
 
-// track makes an attempt, and reports its progress and its end to the job's state.
+// track makes an attempt, and reports its progress and its end to the job's state. Only a manual
+// run waits for that.
 func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, holdfast.RunInfo) {
 	var run holdfast.RunInfo
 	var reports sync.WaitGroup
@@ -76,14 +77,18 @@ func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, ho
 		})
 	})
 	close(ended)
-	if r.Attempt > 0 {
-		run = r.complete(run)
-		d.tasks.Go(func() {
-			reports.Wait()
-			if err := d.store.Report(ctx, s.Job.Name, run); err != nil && s.Manual {
-				d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "the outcome of this run may not be on record: " + err.Error()})
-			}
-		})
+	if r.Attempt == 0 {
+		return r, run
+	}
+	run = r.complete(run)
+	report := func() error {
+		reports.Wait()
+		return d.store.Report(ctx, s.Job.Name, run)
+	}
+	if !s.Manual {
+		d.tasks.Go(func() { _ = report() })
+	} else if err := report(); err != nil {
+		d.Log(output.Event{Event: "warning", Name: s.Job.Name, Message: "the outcome of this run may not be on record: " + err.Error()})
 	}
 	return r, run
 }

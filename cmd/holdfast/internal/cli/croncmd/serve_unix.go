@@ -54,6 +54,7 @@ func (cmd *command) serve() error {
 	defer stopHealth()
 
 	children, hook := newChildren(cmd), cmd.startHook(hookTimeout)
+	children.timeLeft = store.timeLeft
 	config := cmd.daemonConfig(children)
 	if config.Client = store.Client; cmd.onFailure != "" {
 		config.OnFailure = hook.notify
@@ -151,7 +152,7 @@ func (cmd *command) logf(event, format string, args ...any) {
 }
 
 // routineEvents are those that --quiet hides, apart from a success.
-var routineEvents = []string{"loaded", "new", "repeat", "paused", "listening", "started", "stopping"}
+var routineEvents = []string{"loaded", "new", "repeat", "requested", "paused", "listening", "started", "stopping"}
 
 func (cmd *command) log(e output.Event) {
 	cmd.metrics.observe(e)

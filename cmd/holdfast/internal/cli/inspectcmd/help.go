@@ -76,6 +76,7 @@ const jobsExamples = `  # List the jobs of one group, and its daemons.
   holdfast jobs --state problem
 
   holdfast jobs --json shop/report
+  holdfast jobs --run shop/report
   holdfast jobs --pause shop/report
   holdfast jobs --resume 'shop/*'
   holdfast jobs --forget --state removed`
@@ -87,15 +88,19 @@ after two minutes of silence. Replicas with the same DIGEST have jobs with the
 same names, schedules and flags.
 
 A pause stops no run, and its ticks are never made up. A paused job is not
-overdue. Only holdfast cron --run starts it.
+overdue. Only --run and holdfast cron --run start it.
+
+With --run, one live replica runs the job as holdfast cron --run would, and jobs
+exits with the job's code. A signal withdraws the request, but stops no run.
 
 Except to pause or resume one NAME, jobs lists what it would change and asks
 first. Without a terminal, use --yes. If a job has PATTERN as its name, only
 that job is changed.
 
-Jobs exits with 0 whatever the outcomes of the runs are, or with:
+Otherwise jobs exits with 0 whatever the outcomes of the runs are, or with:
    64  invalid flag or pattern, or no terminal for confirmation
    66  the job NAME is not on record, or no job matches the PATTERN to change
-   69  the store is unreachable
-   75  you declined, or a job has changed since it was listed
+   69  the store is unreachable, or no replica takes the request of --run
+   70  the outcome of --run is unknown
+   75  you declined, a job has changed since it was listed, or its lock is held
    77  the store refused the request`

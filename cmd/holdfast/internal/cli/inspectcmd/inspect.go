@@ -1,5 +1,5 @@
 // Package inspectcmd implements the subcommands ls, show, jobs and leader. They only read
-// the store, except that jobs can pause, resume and forget jobs.
+// the store, except that jobs can run, pause, resume and forget jobs.
 //
 // The times of jobs are in the local zone. The digests of replicas do not show a change to the
 // command of a named job. Lists and alerts never show a job's command. Of a schedule with seven

@@ -25,7 +25,7 @@ type jobsCommand struct {
 	state                 string
 	replicas              bool
 	pause, resume, forget bool
-	yes                   bool
+	runNow, yes           bool
 }
 
 // NewJobs returns the subcommand jobs.
@@ -33,7 +33,7 @@ func NewJobs(out *output.Printer) *cobra.Command {
 	in := &jobsCommand{inspector: inspector{lookup.New(out)}}
 	c := &cobra.Command{
 		Use:     "jobs [flags] [NAME | PATTERN]",
-		Short:   "List scheduled jobs and their replicas, or pause or forget jobs",
+		Short:   "List scheduled jobs and their replicas, or run, pause or forget jobs",
 		Long:    jobsHelp,
 		Example: jobsExamples,
 		Annotations: map[string]string{
@@ -52,6 +52,7 @@ func NewJobs(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	f.Var(cmdline.String(&in.state, "STATE"), "state", "select only the jobs in this state, or in any of a list with commas")
 	f.BoolVar(&in.replicas, "replicas", false, "list the replicas of holdfast cron in place of their jobs")
+	f.BoolVar(&in.runNow, "run", false, "ask the replicas to run the job now, and wait for it")
 	f.BoolVar(&in.pause, "pause", false, "make holdfast cron skip the ticks of the jobs")
 	f.BoolVar(&in.resume, "resume", false, "end the pause of the jobs")
 	f.BoolVar(&in.forget, "forget", false, "forget the jobs, as unlock --reset does")
@@ -65,6 +66,11 @@ func (in *jobsCommand) run(c *cobra.Command, args []string) error {
 	switch err := cmp.Or(in.Resolve(c), checkPattern(args), in.checkState(c), actionErr); {
 	case err != nil:
 		return err
+	case in.runNow:
+		if err := in.checkRun(args); err != nil {
+			return err
+		}
+		return in.WithStore(ctx, func() error { return in.runJob(ctx, args[0]) })
 	case in.replicas:
 		return in.WithStore(ctx, func() error { return in.printReplicas(ctx, args) })
 	case action == "":
@@ -75,10 +81,11 @@ func (in *jobsCommand) run(c *cobra.Command, args []string) error {
 	return in.WithStore(ctx, func() error { return in.change(ctx, action, args) })
 }
 
-// action returns "" if the flags ask only for a list.
+// action returns "" if the flags ask for a list or a run.
 func (in *jobsCommand) action() (jobbatch.Action, error) {
 	var given []string
-	for flag, set := range map[string]bool{"pause": in.pause, "resume": in.resume, "forget": in.forget, "replicas": in.replicas} {
+	flags := map[string]bool{"pause": in.pause, "resume": in.resume, "forget": in.forget, "replicas": in.replicas, "run": in.runNow}
+	for flag, set := range flags {
 		if set {
 			given = append(given, flag)
 		}
@@ -87,7 +94,7 @@ func (in *jobsCommand) action() (jobbatch.Action, error) {
 	switch {
 	case len(given) > 1:
 		return "", exit.Usagef("--%s and --%s cannot be used together", given[0], given[1])
-	case len(given) == 0 || in.replicas:
+	case len(given) == 0 || in.replicas || in.runNow:
 		return "", nil
 	}
 	return jobbatch.Action(given[0]), nil

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -69,6 +70,24 @@ func (s *Store) Group(ctx context.Context, name string) (*record.GroupState, err
 	}
 	g, err := records.GetGroup(ctx, name)
 	return g, asOutage(err)
+}
+
+// Inbox returns the notices of the group's latest requests for manual runs.
+func (s *Store) Inbox(ctx context.Context, group string) ([]record.Notice, error) {
+	records, err := s.records(record.InboxPrefix + group)
+	if err != nil {
+		return nil, err
+	}
+	return records.GetInbox(ctx, group)
+}
+
+// NewClaim returns the replica's claim of a request. It sends nothing.
+func (s *Store) NewClaim(n record.Notice, r jobrequest.Replica) (*jobrequest.Claim, error) {
+	c, err := s.client()
+	if err != nil {
+		return nil, err
+	}
+	return jobrequest.NewClaim(c, n, r)
 }
 
 // States returns the states of all jobs by their names. A client may lack the right to list them.

@@ -91,6 +91,12 @@ func (m *Member) Load(l Load) {
 	m.changed.Give()
 }
 
+// ID returns the replica's ID in its group.
+func (m *Member) ID() string { return m.id }
+
+// Job returns the shared job with that name from the latest load, or nil.
+func (m *Member) Job(name string) *crontab.Job { return m.table.Load().byName[name] }
+
 // SetRefused records whether the replica has refused the latest version of its file.
 func (m *Member) SetRefused(refused bool) {
 	if m.refused.Swap(refused) != refused {

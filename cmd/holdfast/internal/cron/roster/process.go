@@ -28,7 +28,7 @@ var pidScope = sync.OnceValue(func() string {
 })
 
 // newID puts the scope into a replica's ID, which other replicas keep when they rewrite its entry.
-func newID() string { return pidScope() + rand.Text()[:6] }
+func newID() string { return pidScope() + rand.Text()[:5] + record.ServesRequests }
 
 // hasEndedHere reports whether the replica was a process of this machine, and has exited.
 func hasEndedHere(r record.Replica) bool {
