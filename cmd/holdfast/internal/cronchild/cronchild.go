@@ -53,6 +53,10 @@ func CheckStartBy(unix int64) error {
 	return nil
 }
 
+// SecretsVariable has a line for each text that the child must mask in the output that it keeps.
+// The job does not get it.
+const SecretsVariable = "HOLDFAST_CRON_SECRETS"
+
 // eventsFD is the first of exec.Cmd.ExtraFiles.
 const eventsFD = 3
 
@@ -69,7 +73,7 @@ func WrapEnv(env []string) (wrapped []string) {
 
 // UnwrapEnv turns the child's environment into that of the job.
 func UnwrapEnv(env []string) []string {
-	replaced := map[string]bool{}
+	replaced := map[string]bool{SecretsVariable + "=": true}
 	name := func(variable string) string { return variable[:strings.IndexByte(variable, '=')+1] }
 	var own []string
 	for _, wrapped := range env {

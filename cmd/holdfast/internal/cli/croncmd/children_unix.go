@@ -67,6 +67,7 @@ func (cs *children) attempt(s cron.Start, started func(token int64)) cron.Result
 		}
 		cs.log(e)
 	}}
+	a.log = cs.withPings(s, a.log)
 	err := cs.runChild(s, a.handle)
 	switch a.Code = exitCode(err); {
 	case a.Attempt > 0 && a.Outcome == "":
@@ -102,7 +103,7 @@ func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
 	}
 	defer events.Close()
 	child := self(cs.childArgs(s))
-	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), []string{"HOLDFAST_STORE=" + cs.config.Store})
+	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), secretsEnv(s.Job), []string{"HOLDFAST_STORE=" + cs.config.Store})
 	child.ExtraFiles = []*os.File{childEnd}
 	err = cs.start(child, s.Job)
 	childEnd.Close()

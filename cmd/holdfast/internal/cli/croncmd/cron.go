@@ -15,6 +15,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,6 +47,7 @@ type command struct {
 	manual     string         // the value of --run
 	metrics    *metrics       // nil without --listen
 	reboot     []*crontab.Job // the @reboot lines with which the daemon has started
+	pings      sync.WaitGroup // the reports of --ping that are under way
 }
 
 // NewCron returns the subcommand cron.
@@ -109,6 +111,7 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	cmd.config.Store = cmd.storeFlags.URL()
+	defer cmd.pings.Wait()
 	switch info := storeurl.Lookup(cmd.config.Store); {
 	case info.Quorum:
 		return exit.Usagef("a redlock:// store cannot record the ticks of jobs; use another store")

@@ -67,11 +67,14 @@ HOME does not change their directory.
 
 "# holdfast:" gives the next job a --name, and any of --attempts, --catch-up,
 --each, --finishes-on-stop, --keep-output, --kill-grace, --label-output,
---max-hold, --on-lost, --overlap and --ttl. A replica that does not know a flag
-refuses the file. The job's full name is GROUP/NAME. The default NAME is the
-program and a hash of the line, so an edited line is a new job. While another
-replica still has the old line, the file is refused, and the error prints the
-comment that keeps the old name.
+--max-hold, --on-lost, --overlap, --ping and --ttl. A replica that does not know
+a flag refuses the file. The job's full name is GROUP/NAME. The default NAME is
+the program and a hash of the line, so an edited line is a new job. While
+another replica still has the old line, the file is refused, and the error
+prints the comment that keeps the old name.
+
+--ping URL reports each run to a monitor such as Healthchecks, from the replica
+that runs it. In URL, $NAME is a variable of the file or of the daemon.
 
 --check, the start and a reload warn about a job that this machine cannot start,
 a command that its shell would misread, a misspelled variable, and a comment or
