@@ -15,13 +15,13 @@ import (
 // changes maps the paths that change the store to the log message of a success.
 var changes = map[string]string{
 	"revoke": "hold revoked", "open": "latch opened", "reset": "job reset", "pause": "job paused", "resume": "job resumed",
-	"pause-jobs": "job paused", "resume-jobs": "job resumed", "forget-jobs": "job reset",
+	"pause-jobs": "job paused", "resume-jobs": "job resumed", "forget-jobs": "job reset", "run": "run requested",
 }
 
-// mayChange reports whether the console may change the store. Otherwise it replies.
+// mayChange reports whether the console may change holds, latches and the records of jobs. Otherwise it replies.
 func (x *exchange) mayChange() bool {
 	if !x.opts.AllowRevoke {
-		err := errors.New("this console is read-only; start it with --allow-revoke or Options.AllowRevoke")
+		err := errors.New("this console is read-only for locks and the records of jobs; start it with --allow-revoke or Options.AllowRevoke")
 		x.explain(http.StatusForbidden, "Nothing was changed", view.Message{Err: err, Lock: x.r.Form.Get("name")})
 	}
 	return x.opts.AllowRevoke
@@ -33,8 +33,8 @@ func (x *exchange) changeContext() (context.Context, context.CancelFunc) {
 }
 
 // changed logs a success, and leads to a page with the notice that the query selects.
-func (x *exchange) changed(page string, query url.Values) {
-	x.logChange(nil)
+func (x *exchange) changed(page string, query url.Values, more ...slog.Attr) {
+	x.logChange(nil, more...)
 	x.refresh(query.Get("name"))
 	x.redirect(&url.URL{Path: page, RawQuery: query.Encode()})
 }

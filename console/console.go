@@ -26,6 +26,9 @@
 // Overdue, failed and paused jobs come first, and the others are in the order of their crontab. To
 // change several jobs, search for a pattern or choose a state, and use the buttons above the list.
 //
+// With Options.AllowRun, a job's page has a button that runs it, and shows the latest request for
+// an hour, also one of "holdfast jobs --run".
+//
 // The console asks before a change, and changes nothing if the state has changed since it was
 // shown. Each attempt is logged with its outcome and the visitor's address. Store passwords and
 // full owner IDs are never shown. After a visitor has signed out, other consoles and a restarted
@@ -63,6 +66,10 @@ type Options struct {
 	// AllowRevoke lets visitors revoke holds, open latches, and pause, resume and reset jobs. By
 	// default the console is read-only.
 	AllowRevoke bool
+
+	// AllowRun lets visitors ask the replicas of "holdfast cron" to run one of their jobs now. It
+	// allows nothing else, and AllowRevoke does not include it.
+	AllowRun bool
 
 	// PublicURL is the address of the console in a browser, such as https://ops.example/locks/.
 	// Set it behind a proxy that replaces the Host header or serves the console below a path.

@@ -36,7 +36,7 @@ func TestJobWithoutARunIsShownAndCanBeReset(t *testing.T) {
 		e.get("/lock?name=job").shows("Last failure Outcome failed Tick 01:00:00 UTC Attempt no start")
 		e.get("/metrics").shows(`job_failed{name="job"} 1`, `job_overdue{name="job"} 1`)
 
-		form := e.get("/reset?name=job").shows("No tick has run yet", "waits for the next tick", "cron --run").omits("0001-").form()
+		form := e.get("/reset?name=job").shows("No tick has run yet", "waits for the next tick", "jobs --run").omits("0001-").form()
 		e.follow(e.post("/reset", form)).shows("The job job was forgotten")
 		e.get("/api/v1/jobs").listsJobs("")
 	})

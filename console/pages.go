@@ -72,10 +72,15 @@ func (x *exchange) detail(s *snapshot.Snapshot) *snapshot.Detail {
 
 func (x *exchange) lockPage() {
 	s := x.reader.Visit(x.r.Context())
-	if d := x.detail(s); d != nil {
-		content := view.Lock{Detail: d, AllowRevoke: x.opts.AllowRevoke, Change: view.ParseChange(x.r.Form)}
-		x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
+	d := x.detail(s)
+	if d == nil {
+		return
 	}
+	content := view.Lock{Detail: d, Change: view.ParseChange(x.r.Form), AllowRevoke: x.opts.AllowRevoke, AllowRun: x.opts.AllowRun}
+	if x.opts.AllowRun && d.Job.InCron() {
+		content.Request = x.reader.Request(x.r.Context(), s, d.Name)
+	}
+	x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
 }
 
 func (x *exchange) clientPage() {

@@ -58,6 +58,8 @@ func findRoute(path string) route {
 		return route{get: pauseJob.confirm, post: pauseJob.run}
 	case "resume":
 		return route{get: resumeJob.confirm, post: resumeJob.run}
+	case "run":
+		return route{get: (*exchange).runPage, post: (*exchange).runJob}
 	case "pause-jobs", "resume-jobs", "forget-jobs":
 		return route{get: (*exchange).confirmBatch, post: (*exchange).runBatch}
 	case "login":

@@ -82,6 +82,9 @@ func (j *Job) Events() []timeline.Event { return j.timeline().Events() }
 // Current is [timeline.Current].
 func (j *Job) Current() holdfast.RunInfo { return timeline.Current(*j.Record) }
 
+// InCron reports whether the job belongs to a group of "holdfast cron". It is false for nil.
+func (j *Job) InCron() bool { return j != nil && timeline.GroupName(*j.Record) != "" }
+
 // NeedsAttention reports whether the job is overdue or has failed.
 func (j *Job) NeedsAttention() bool { return j.Overdue || j.Failed }
 

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 )
 
 // DiagnoseInterval is the least time between two checks of the store, which write test locks.
@@ -23,7 +25,7 @@ func (r *Reader) Diagnose(ctx context.Context) Result[[]holdfast.Finding] {
 // checkFailed reports whether the store did not reply to a check, or granted it no test lock.
 func checkFailed(check Result[[]holdfast.Finding]) bool {
 	return check.Err != nil || slices.ContainsFunc(check.Value, func(f holdfast.Finding) bool {
-		return f.Check == "probe" && f.Severity == holdfast.Critical
+		return f.Check == driver.ProbeCheck && f.Severity == holdfast.Critical
 	})
 }
 
@@ -47,6 +49,23 @@ func (r *Reader) Lock(ctx context.Context, s *Snapshot, name string) (*Lock, err
 	fresh := newLock(name, found.Value, l.Record, found.ReadAt)
 	fresh.Job = l.Job
 	return fresh, nil
+}
+
+// Request returns the latest request to run the job, whose Value is nil if there is none. It writes
+// to the store if the request has passed its deadline.
+func (r *Reader) Request(ctx context.Context, s *Snapshot, job string) Result[*jobrequest.Request] {
+	if s.Err != nil {
+		return Result[*jobrequest.Request]{Err: s.Err}
+	}
+	return r.runs.get(ctx, job)
+}
+
+func (r *Reader) latestRequest(ctx context.Context, job string) (*jobrequest.Request, error) {
+	request, err := jobrequest.Look(ctx, r.client, job, "")
+	if errors.Is(err, jobrequest.ErrGone) {
+		return nil, nil
+	}
+	return &request, err
 }
 
 // A Detail is all that is known about one lock.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -46,6 +47,7 @@ type Reader struct {
 	holders  *cache[[]holdfast.Holder]
 	queues   *cache[[]holdfast.Waiter]
 	findings *cache[[]holdfast.Finding]
+	runs     *cache[*jobrequest.Request]
 
 	ctx    context.Context // ends at Close
 	cancel context.CancelFunc
@@ -62,6 +64,7 @@ func NewReader(client *holdfast.Client, interval time.Duration, log *slog.Logger
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.holders = newCache(r.start, interval, maxLookups, client.HoldersOf)
 	r.queues = newCache(r.start, interval, maxLookups, client.Waiters)
+	r.runs = newCache(r.start, interval, maxLookups, r.latestRequest)
 	r.findings = newCache(r.start, DiagnoseInterval, 1, func(ctx context.Context, _ string) ([]holdfast.Finding, error) {
 		return client.Diagnose(ctx)
 	})
@@ -214,6 +217,7 @@ func (r *Reader) Refresh(ctx context.Context, name string) {
 	defer cancel()
 	r.holders.forget(name)
 	r.queues.forget(name)
+	r.runs.forget(name)
 	done := make(chan struct{})
 	select {
 	case r.requests <- done:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 )
@@ -71,7 +72,9 @@ const maxRows = 200
 type Lock struct {
 	*snapshot.Detail
 	Change
-	AllowRevoke bool
+	Request snapshot.Result[*jobrequest.Request] // empty without AllowRun
+
+	AllowRevoke, AllowRun bool
 }
 
 // ShownHolds returns the holds that fit on the page.

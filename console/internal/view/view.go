@@ -52,7 +52,7 @@ func (p Page) AboutJobs() bool {
 
 // IsJobPage reports whether all pages with this path are about jobs.
 func IsJobPage(path string) bool {
-	return strings.HasSuffix(path, "-jobs") || slices.Contains([]string{"jobs", "reset", "pause", "resume"}, path)
+	return strings.HasSuffix(path, "-jobs") || slices.Contains([]string{"jobs", "reset", "pause", "resume", "run"}, path)
 }
 
 // Render returns the HTML of p.
@@ -103,11 +103,11 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
-		"setting": shellquote.Setting, "silence": silence, "nonce": rand.Text,
+		"setting": shellquote.Setting, "silence": silence, "nonce": rand.Text, "requestMark": requestMark, "took": duration.Brief,
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)
-	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "batch", "deadlocks", "doctor", "login", "message"} {
+	for _, name := range []string{"list", "lock", "client", "jobs", "revoke", "open", "reset", "pause", "resume", "run", "batch", "deadlocks", "doctor", "login", "message"} {
 		all[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
 	}
 	return all

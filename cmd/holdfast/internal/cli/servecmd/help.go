@@ -7,7 +7,7 @@ waiters, jobs, deadlocks, and the findings of holdfast doctor. It starts even if
 the store is unreachable, which it logs, and runs until SIGINT or SIGTERM.`
 
 const serveExamples = `  holdfast serve --demo
-  holdfast serve --store redis://redis.example --allow-revoke
+  holdfast serve --store redis://redis.example --allow-revoke --allow-run
   holdfast serve --public-url https://ops.example/locks/
 
   # Serve other machines, with a token that outlasts a restart.
@@ -30,10 +30,10 @@ output. To choose the token, set HOLDFAST_CONSOLE_TOKEN to at least 16
 characters; it is never printed. Programs send it in the header
 "Authorization: Bearer TOKEN".
 
-The console is read-only unless --allow-revoke is given. Each change is logged
-to standard error. By default only this machine can connect. With another
---listen address, use --tls-cert and --tls-key, or --allow-plaintext behind a
-proxy that provides TLS.
+The console is read-only unless --allow-revoke or --allow-run is given. Neither
+includes the other. Each change is logged to standard error. By default only
+this machine can connect. With another --listen address, use --tls-cert and
+--tls-key, or --allow-plaintext behind a proxy that provides TLS.
 
 Behind a proxy, give --public-url the address that browsers use. The proxy may
 keep or strip its path, and need not pass the Host header.

@@ -29,11 +29,12 @@ const defaultListen = "127.0.0.1:7420"
 // consoleServer implements "holdfast serve".
 type consoleServer struct {
 	connect.Command
-	config            serve.Config
-	allowRevoke, demo bool
-	refresh           time.Duration
-	publicURL, token  string
-	randomToken       bool
+	config                serve.Config
+	allowRevoke, allowRun bool
+	demo                  bool
+	refresh               time.Duration
+	publicURL, token      string
+	randomToken           bool
 }
 
 // NewServe returns the subcommand serve.
@@ -58,6 +59,7 @@ func NewServe(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.config.Addr, "listen", defaultListen, "listen on `HOST:PORT`; port 0 selects a free one")
 	f.StringVar(&s.publicURL, "public-url", "", "behind a proxy, the `URL` that browsers use, with its path")
 	f.BoolVar(&s.allowRevoke, "allow-revoke", false, "let visitors revoke holds, open latches, and pause and reset jobs")
+	f.BoolVar(&s.allowRun, "allow-run", false, "let visitors run a job of holdfast cron now")
 	f.Var(cmdline.Duration(&s.refresh), "refresh", "time between two reads of the store (default 2s)")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.demo, "demo", false, "show example workers on a memory store")
@@ -115,27 +117,38 @@ func (s *consoleServer) run(c *cobra.Command) error {
 func (s *consoleServer) serve(ctx context.Context, server *serve.Server, locks *holdfast.Client, location string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil)) // It escapes unprintable characters.
 	handler, err := console.New(locks, &console.Options{
-		Token: s.token, AllowRevoke: s.allowRevoke, PublicURL: s.publicURL, Store: location, Refresh: s.refresh, Logger: log,
+		Token: s.token, AllowRevoke: s.allowRevoke, AllowRun: s.allowRun,
+		PublicURL: s.publicURL, Store: location, Refresh: s.refresh, Logger: log,
 	})
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
 	defer handler.Close()
 
-	mode, link, login := "read-only", server.URL(), "log in with the token in "+serve.EnvToken
-	if s.allowRevoke {
-		mode = "revoking allowed"
-	}
+	link, login := server.URL(), "log in with the token in "+serve.EnvToken
 	if s.publicURL != "" {
 		link = strings.TrimSuffix(s.publicURL, "/") + "/"
 	}
 	if s.randomToken {
 		link, login = link+console.LoginPath(s.token), "open this link to log in"
 	}
-	s.Out.Infof("serving", "listening on %s, %s [%s]", server.Addr(), mode, location)
+	s.Out.Infof("serving", "listening on %s, %s [%s]", server.Addr(), s.mode(), location)
 	s.Out.Infof("serving", "%s:", login)
 	if err := output.Write(link + "\n"); err != nil {
 		return err
 	}
 	return server.Serve(ctx, handler, log)
+}
+
+// mode says what visitors may do.
+func (s *consoleServer) mode() string {
+	switch {
+	case s.allowRevoke && s.allowRun:
+		return "revoking and running jobs allowed"
+	case s.allowRevoke:
+		return "revoking allowed"
+	case s.allowRun:
+		return "running jobs allowed"
+	}
+	return "read-only"
 }
