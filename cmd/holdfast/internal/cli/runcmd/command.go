@@ -58,6 +58,8 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f.Lookup(cronchild.TTLFlag).Hidden = true
 	f.StringVar(&r.Flags.CronSettle, cronchild.SettleFlag, "", "")
 	f.Lookup(cronchild.SettleFlag).Hidden = true
+	f.Int64Var(&r.startBy, cronchild.StartByFlag, 0, "")
+	f.Lookup(cronchild.StartByFlag).Hidden = true
 	r.output.register(f)
 	r.ping.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")

@@ -41,6 +41,7 @@ type runner struct {
 	onLost        locker.OnLost
 	signalCommand bool
 	script        string   // the value of -c
+	startBy       int64    // see cronchild.StartByFlag
 	lockFlags     []string // the given flags that a nested run of the same lock ignores
 	output        jobOutput
 	ping          jobPing
@@ -137,6 +138,10 @@ func (r *runner) runCommand(g locker.Grant) error {
 		}
 		own = append(own, nesting.Lock{Name: l.Name(), Token: epoch.Strip(l.Token()), Owner: l.Fingerprint()}.PassedBy(r.Flags.Kind()))
 		j.leases, fingerprints = append(j.leases, l), append(fingerprints, l.Fingerprint())
+	}
+	if err := cronchild.CheckStartBy(r.startBy); err != nil {
+		r.releaseUnused(g.Leases)
+		return err
 	}
 	r.warnAboutSession(g.Leases[0])
 	spec := r.spec(append(r.Outer, own...), own)
