@@ -136,6 +136,14 @@ func (c *Client) Epoch() uint8 {
 	return c.opts.Epoch
 }
 
+// TTL returns the TTL of a renewed lock that sets none; see Options.TTL.
+func (c *Client) TTL() time.Duration {
+	if c == nil {
+		return defaultTTL
+	}
+	return cmp.Or(c.opts.TTL, defaultTTL)
+}
+
 // Inherit returns files to pass to a child process in exec.Cmd.ExtraFiles. If this
 // process dies, its locks then stay held until the child exits or they expire. Inherit
 // returns nil if the store does not detect process exits. Do not close the files.

@@ -122,7 +122,7 @@ func (c *Client) openHandle(ctx context.Context, h Handle, o MutexOptions) (d de
 		return d, cfg, err
 	}
 	o.TTL, o.NoHandoff = cmp.Or(o.TTL, d.hold.TTL), true
-	cfg, err = o.holdConfig(c.profile, c.opts.Drift)
+	cfg, err = o.holdConfig(c.profile, &c.opts)
 	return d, cfg, cmp.Or(c.checkTransfers(), err, c.checkActive(ctx))
 }
 

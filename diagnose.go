@@ -53,8 +53,27 @@ func (c *Client) Diagnose(ctx context.Context) ([]Finding, error) {
 		}
 		findings = append(findings, c.probeFinding(slowest, err)) // last, so that a failure follows its cause
 	}
+	for i, f := range findings {
+		if f.NeededTTL > 0 {
+			findings[i] = compareTTL(f, c.TTL())
+		}
+	}
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return findings, nil
+}
+
+// compareTTL says whether the client's default TTL outlasts the outage that f describes.
+func compareTTL(f Finding, ttl time.Duration) Finding {
+	if ttl >= f.NeededTTL {
+		f.Found += fmt.Sprintf("; the default TTL of %gs outlasts that", ttl.Seconds())
+		return f
+	}
+	f.Severity = max(f.Severity, Warning)
+	f.Found += fmt.Sprintf("; the default TTL of %gs is too short for that", ttl.Seconds())
+	f.Risk = "Unless a lock has a longer TTL of its own, its holder may have to stop during a failover."
+	f.Remedy = "Make the failover faster, or add this parameter to the URL of every client:"
+	f.Settings = []driver.Setting{{Where: "URL", Line: fmt.Sprintf("ttl=%gs", f.NeededTTL.Seconds())}}
+	return f
 }
 
 const probeTTL = 10 * time.Second

@@ -2,9 +2,11 @@ package holdfast_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -36,4 +38,27 @@ func TestProbeRenewsSeveralLocksTogether(t *testing.T) {
 			}
 		}
 	})
+}
+
+// slowFailoverStore reports a failover that a TTL of 80 s outlasts.
+type slowFailoverStore struct{ driver.Store }
+
+func (slowFailoverStore) Diagnose(context.Context) ([]driver.Finding, error) {
+	return []driver.Finding{{Check: "failover-time", Severity: driver.Fine, NeededTTL: 80 * time.Second}}, nil
+}
+
+func TestDiagnoseComparesTheFailoverWithTheDefaultTTL(t *testing.T) {
+	for ttl, want := range map[time.Duration]string{0: "warning [{URL ttl=80s}]", time.Minute: "warning [{URL ttl=80s}]", 80 * time.Second: "fine []"} {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := holdfast.New(slowFailoverStore{memstore.NewServer().Store()}, &holdfast.Options{TTL: ttl})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close(t.Context())
+			found, err := c.Diagnose(t.Context())
+			if err != nil || fmt.Sprint(found[0].Severity, found[0].Settings) != want {
+				t.Errorf("with a TTL of %v, Diagnose = %+v, %v; want %s", ttl, found, err, want)
+			}
+		})
+	}
 }

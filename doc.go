@@ -49,7 +49,7 @@
 // # Leases
 //
 // A holder that crashes must not block everyone else, so the store keeps a lock only for
-// a TTL, 30 s by default. The client renews the lock every third of the TTL while its
+// a TTL, by default 30 s or Options.TTL. The client renews the lock every third of the TTL while its
 // [Lease] is held. The lock becomes free when [Lease.Unlock] releases it or when it
 // expires. The SQLite store also frees it when the holder's process exits, and
 // ZooKeeper when the holder's session ends.

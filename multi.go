@@ -85,7 +85,7 @@ func (m *Multi) Lock(ctx context.Context) (*MultiLease, error) {
 	if err := m.check(ctx); err != nil {
 		return nil, err
 	}
-	limits := m.opts.waitLimits()
+	limits := m.opts.waitLimits(m.client.TTL())
 	for {
 		limits.Holding = make([]*engine.Handle, 0, len(m.names))
 		l, lost, err := m.acquireAll(ctx, func(ctx context.Context, key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {

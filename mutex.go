@@ -55,7 +55,7 @@ func (m *Mutex) Name() string {
 // After an error the caller holds nothing. A late grant is released in the background.
 func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
-		limits := m.opts.waitLimits()
+		limits := m.opts.waitLimits(m.client.TTL())
 		if m.blocked != nil {
 			limits.Blocked = *m.blocked
 		}
@@ -180,7 +180,7 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 			return cfg, lockerr.Invalid("%w", err)
 		}
 	}
-	cfg, err = m.opts.holdConfig(c.profile, c.opts.Drift)
+	cfg, err = m.opts.holdConfig(c.profile, &c.opts)
 	cfg.Permits, cfg.Capacity = m.permits, m.limit
 	return cfg, err
 }

@@ -54,11 +54,12 @@ func (o *Once) start(ctx context.Context, wait bool) (*Run, error) {
 	defer s.stop()
 
 	opts := &s.mutex.opts
+	ttl := opts.effectiveTTL(o.lock.client.TTL())
 	if o.attempts > 1 && opts.Patience == 0 && opts.Wait == 0 {
 		// An outage of one TTL ends the running attempt, which is when its stand-by is needed.
-		opts.Patience = max(o.period, opts.effectiveTTL())
+		opts.Patience = max(o.period, ttl)
 	}
-	patience, setting := cmp.Or(opts.Patience, opts.Wait, opts.effectiveTTL()), lockerr.PatienceSetting
+	patience, setting := cmp.Or(opts.Patience, opts.Wait, ttl), lockerr.PatienceSetting
 	if opts.Wait > 0 && (patience < 0 || patience >= opts.Wait) {
 		patience, setting = opts.Wait, lockerr.WaitSetting
 	}

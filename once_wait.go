@@ -117,7 +117,7 @@ func (s *starter) pauseForNextTick(waited time.Duration) time.Duration {
 
 // pauseForReport returns the rest of record.ReportGrace, but at most half of what is left of Wait.
 func (s *starter) pauseForReport(last record.Record, waited time.Duration) time.Duration {
-	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL()/2
+	mayHaveExpired := last.SinceStart() >= s.mutex.opts.effectiveTTL(s.mutex.client.TTL())/2
 	if last.Outcome != "" || s.compare(last) != 0 || !mayHaveExpired {
 		return 0
 	}

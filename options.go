@@ -16,6 +16,10 @@ type Options struct {
 	// Label describes the client to operators. It is shown with the client's locks.
 	Label string
 
+	// TTL is the TTL of each lock that sets none. The default is the parameter ttl of the URL, and
+	// otherwise 30 s. It gives at least 30 s to a lock that nothing renews, after NoRenew or Detach.
+	TTL time.Duration
+
 	// Timeout limits one request to the store. A third of the TTL is used if that is
 	// shorter. The default is 3 s. Lease.Unlock has its own limit. A Timeout that no
 	// request can meet, below 20 µs or in memory and SQLite 1 µs, is invalid.
@@ -59,7 +63,7 @@ type Options struct {
 // MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.
 type MutexOptions struct {
 	// TTL is how long the store keeps the lock after the last renewal. It ranges from
-	// the store's minimum to ten years. The default is 30 s. On ZooKeeper, the lock of a
+	// the store's minimum to ten years. The default is Options.TTL. On ZooKeeper, the lock of a
 	// client that died or lost its connection lasts for the session timeout instead.
 	TTL time.Duration
 
@@ -154,6 +158,9 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 	if err := lockerr.CheckTimeout("Timeout", r.Timeout, least); err != nil {
 		return r, err
 	}
+	if err := checkClientTTL(r.TTL, p); err != nil {
+		return r, err
+	}
 	if !(r.Drift > 0 && r.Drift <= maxDrift) { // also rejects NaN
 		return r, lockerr.Invalid("Drift %v is out of range; use a fraction above 0 and up to %v", r.Drift, maxDrift)
 	}
@@ -174,6 +181,18 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 	return r, nil
 }
 
+// checkClientTTL accepts 0, because a store that cannot take 30 s can still take the TTL of a call.
+func checkClientTTL(ttl time.Duration, p driver.Profile) error {
+	const setting = "the default TTL, from the parameter ttl or Options.TTL,"
+	if ttl != 0 && ttl < p.MinTTL {
+		return lockerr.Invalid("%s is too short for the %s store; use at least %v", setting, p.Name, p.MinTTL)
+	}
+	if limit := engine.MaxTTL(p); ttl > limit {
+		return lockerr.Invalid("%s is too long for the %s store; use at most %v", setting, p.Name, limit)
+	}
+	return nil
+}
+
 // checkName applies the rules of all stores and this store's length limit.
 func (c *Client) checkName(name string) error {
 	if err := c.checkOpened(); err != nil {
@@ -190,13 +209,14 @@ func (c *Client) checkName(name string) error {
 }
 
 // holdConfig applies the defaults and validates the options for a store.
-func (o MutexOptions) holdConfig(p driver.Profile, drift float64) (engine.HoldConfig, error) {
-	ttl := o.effectiveTTL()
+func (o MutexOptions) holdConfig(p driver.Profile, client *Options) (engine.HoldConfig, error) {
+	ttl := o.effectiveTTL(client.TTL)
 	cfg := engine.HoldConfig{
-		TTL: ttl, BaseTTL: cmp.Or(o.TTL, defaultTTL), StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: drift,
+		TTL: ttl, BaseTTL: o.baseTTL(client.TTL), StopTime: cmp.Or(o.Margin, ttl/10), DriftRate: client.Drift,
 		FixedStop: o.Margin > 0, NoRenew: o.NoRenew, MaxHold: o.MaxHold, MinHold: o.AtLeast,
 		Fair: o.Fair, NoHandoff: o.NoHandoff,
 	}
+	cfg.DetachedTTL = min(o.unrenewedTTL(client.TTL), engine.MaxTTL(p))
 	if err := o.checkNotNegative(); err != nil {
 		return cfg, err
 	}
@@ -243,18 +263,32 @@ func (o MutexOptions) checkNotNegative() error {
 	return nil
 }
 
-func (o MutexOptions) effectiveTTL() time.Duration {
-	return max(cmp.Or(o.TTL, defaultTTL), o.AtLeast)
+// baseTTL returns the lock's TTL apart from AtLeast. The client's TTL is 0 if it has none.
+func (o MutexOptions) baseTTL(clientTTL time.Duration) time.Duration {
+	if o.NoRenew {
+		return o.unrenewedTTL(clientTTL)
+	}
+	return cmp.Or(o.TTL, clientTTL, defaultTTL)
+}
+
+// unrenewedTTL returns the TTL for a time in which nothing renews the lock. It limits the work,
+// which whoever has chosen the client's TTL may not know.
+func (o MutexOptions) unrenewedTTL(clientTTL time.Duration) time.Duration {
+	return cmp.Or(o.TTL, max(clientTTL, defaultTTL))
+}
+
+func (o MutexOptions) effectiveTTL(clientTTL time.Duration) time.Duration {
+	return max(o.baseTTL(clientTTL), o.AtLeast)
 }
 
 // waitLimits returns the limits of a wait that starts now.
-func (o MutexOptions) waitLimits() engine.WaitLimits {
+func (o MutexOptions) waitLimits(clientTTL time.Duration) engine.WaitLimits {
 	limits := engine.WaitLimits{Patience: o.Patience, MaxWaiters: o.MaxWaiters}
 	switch {
 	case o.Wait > 0:
 		limits.Deadline, limits.Patience = time.Now().Add(o.Wait), cmp.Or(o.Patience, -1)
 	case o.Patience == 0:
-		limits.Patience, limits.FailIfFull = o.effectiveTTL(), true
+		limits.Patience, limits.FailIfFull = o.effectiveTTL(clientTTL), true
 	}
 	return limits
 }
@@ -265,7 +299,7 @@ func (o MutexOptions) checkReentry(outer engine.HoldConfig) error {
 		return lockerr.Invalid("%s %v differs from the outer lock's %v; omit it in the nested call", name, inner, outer)
 	}
 	switch {
-	case o.TTL != 0 && o.effectiveTTL() != outer.TTL:
+	case o.TTL != 0 && max(o.TTL, o.AtLeast) != outer.TTL:
 		return differs("TTL", o.TTL, outer.TTL)
 	case o.NoRenew && !outer.NoRenew:
 		return differs("NoRenew", o.NoRenew, outer.NoRenew)

@@ -1,6 +1,9 @@
 package driver
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // ProbeCheck is the name of the engine's finding, which tells whether a lock can be acquired,
 // renewed and released. A store in which the test lock must not be acquired returns a finding
@@ -17,6 +20,10 @@ type Finding struct {
 	Risk     string    `json:"risk,omitempty"`     // possible consequences, in full sentences
 	Remedy   string    `json:"remedy,omitempty"`   // how to fix it, in full sentences
 	Settings []Setting `json:"settings,omitempty"` // exact lines that apply the remedy
+
+	// NeededTTL is the TTL that outlasts the outage in Found, or 0. The client compares it with its
+	// default TTL, and makes a warning of a finding that was fine.
+	NeededTTL time.Duration `json:"-"`
 }
 
 // Setting is a configuration line or command that the user can copy.

@@ -42,7 +42,7 @@ const (
 
 // Options configures a [Group]. A nil *Options selects the defaults.
 type Options struct {
-	// TTL is how long a worker that has crashed keeps its shards. The default is 30 s.
+	// TTL is how long a worker that has crashed keeps its shards. The default is the client's.
 	TTL time.Duration
 
 	// Margin is how long before a shard's lock expires its context ends if renewals fail. The
@@ -83,7 +83,7 @@ type Group struct {
 // give the same number. New sends no request, and leaves it to Run to report invalid arguments.
 func New(locks *holdfast.Client, name string, shards int, o *Options) *Group {
 	opts := *cmp.Or(o, new(Options))
-	opts.TTL, opts.Interval = cmp.Or(opts.TTL, defaultTTL), cmp.Or(opts.Interval, defaultInterval)
+	opts.TTL, opts.Interval = cmp.Or(opts.TTL, locks.TTL()), cmp.Or(opts.Interval, defaultInterval)
 	opts.Logger = cmp.Or(opts.Logger, slog.Default()).With("group", name)
 	return &Group{locks: locks, name: name, shards: shards, opts: opts}
 }

@@ -37,7 +37,7 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 		}
 		return driver.Hold{}, err
 	}
-	t := driver.Transfer{From: h.record, To: ownerid.New(e.clientID), TTL: h.cfg.TTL, Detached: true}
+	t := driver.Transfer{From: h.record, To: ownerid.New(e.clientID), TTL: h.cfg.DetachedTTL, Detached: true}
 	ctx, cancel := despiteDetach(ctx)
 	defer cancel()
 	left := max(h.remaining(e.clock.Now()), 0)

@@ -37,6 +37,7 @@ func MaxTTL(p driver.Profile) time.Duration {
 type HoldConfig struct {
 	TTL          time.Duration // at least MinHold
 	BaseTTL      time.Duration // the TTL before it was raised to MinHold; sets the pace of renewals
+	DetachedTTL  time.Duration // the TTL after Handle.Detach
 	StopTime     time.Duration // MutexOptions.Margin
 	DriftRate    float64       // a fraction of the TTL
 	FixedStop    bool          // the caller chose StopTime, so it must not be lowered

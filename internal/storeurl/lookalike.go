@@ -31,14 +31,24 @@ func (u *URL) checkLookalikes() error {
 		if i == 0 || slices.Contains(placeParams, p.Name) {
 			errs = append(errs, p.checkPlaceholder(info))
 		}
-		if strings.Contains(p.rawValue, EpochParam+"=") && !isSecretParam(p.Name) && strayEpoch().MatchString(p.rawValue) {
-			errs = append(errs, lockerr.Invalid("%s contains epoch=, which sets no epoch there; make it a parameter, or write %%3D for the = to keep the value", p.label))
-		}
+		errs = append(errs, p.checkStrayParam())
 	}
 	if info == S3 {
 		errs = append(errs, u.checkEndpoint())
 	}
 	return Join(errs...)
+}
+
+// checkStrayParam rejects a value that contains one of the client's parameters.
+func (p Param) checkStrayParam() error {
+	if !strings.Contains(p.rawValue, "=") || isSecretParam(p.Name) {
+		return nil
+	}
+	m := strayParam().FindStringSubmatch(p.rawValue)
+	if m == nil {
+		return nil
+	}
+	return lockerr.Invalid("%s contains %s=, which sets no %s there; make it a parameter, or write %%3D for the = to keep the value", p.label, m[1], m[1])
 }
 
 func (p Param) checkPlaceholder(store *Info) error {
@@ -82,7 +92,7 @@ var (
 	placeholder = lazyregexp.New(`\*|<[^<>]*>|\[[\w./!^-]+\]|\(\(.*\)\)|…|(^|/)(\.\.\.|__[A-Z_]+__|YOUR[_-][A-Z_-]+|PREFIX|PATH|DATABASE|DIRECTORY|SCHEMA|COLLECTION)([/:]|$)`)
 	braces      = lazyregexp.New(`\{[^{}]*\}`)
 	guid        = lazyregexp.New(`\{[[:xdigit:]-]{36}\}`)
-	strayEpoch  = lazyregexp.New(`(^|[,\s])` + EpochParam + `=`)
+	strayParam  = lazyregexp.New(`(?:^|[,\s])(` + EpochParam + `|` + TTLParam + `)=`)
 
 	// relativeElsewhere matches what other libraries take for the relative path of a database file.
 	relativeElsewhere = lazyregexp.New(`^/(\.\.?/|[^/:][^:]*\.(db|sqlite3?)$)`)

@@ -67,7 +67,7 @@ var places = lazyregexp.New(`prefix|^db|database|^ns$|namespace|schema|bucket|fo
 // Unknown returns the error for a parameter that is none of the known ones. It never advises
 // dropping the parameter, because that may select other locks than the user meant.
 func (p Param) Unknown(known ...string) error {
-	known = append(slices.Clip(known), EpochParam)
+	known = slices.Concat(known, clientParams)
 	plain := strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(p.Name))
 	if ours := equivalents[plain]; slices.Contains(known, ours) {
 		if strings.HasSuffix(ours, "timeout") {

@@ -55,8 +55,8 @@ func hasSetting(s string, own ...string) bool {
 		return false
 	}
 	for _, m := range setting().FindAllStringSubmatch(s, -1) {
-		// checkLookalikes judges "epoch=", and gives a spelling that keeps the locks.
-		if isPublicParam(m[1]) && m[1] != EpochParam || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
+		// checkLookalikes judges the client's parameters, and gives a spelling that keeps the locks.
+		if isPublicParam(m[1]) && !slices.Contains(clientParams, m[1]) || isSecretParam(m[1]) || slices.Contains(own, m[1]) {
 			return true
 		}
 	}

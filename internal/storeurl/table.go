@@ -134,7 +134,7 @@ var table = []*Info{
 }
 
 // connectionParams are the public parameters that the stores with servers share.
-var connectionParams = []string{EpochParam, "password_file", "timeout", "tls", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name"}
+var connectionParams = []string{EpochParam, "password_file", "timeout", "tls", "tls_ca", "tls_cert", "tls_insecure", "tls_key", "tls_server_name", TTLParam}
 
 // PostgreSQL, MySQL, Kubernetes and S3 are the rows of the stores that an administrator can prepare.
 var PostgreSQL, MySQL, Kubernetes, S3 = row("postgres"), row("mysql"), row("kubernetes"), row("s3")

@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"net/url"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
@@ -176,7 +177,8 @@ func (p parts) form() string {
 }
 
 func (u *URL) parsePathAndQuery(p parts) (err error) {
-	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") || strings.Contains(p.path, "&"+EpochParam+"=") {
+	inPath := func(name string) bool { return strings.Contains(p.path, "&"+name+"=") }
+	if hasSetting(p.path) || strings.HasPrefix(p.path, "system=") || slices.ContainsFunc(clientParams, inPath) {
 		return lockerr.Invalid("the path contains a parameter; put ? before the first parameter")
 	}
 	u.RawPath = p.path
@@ -187,6 +189,9 @@ func (u *URL) parsePathAndQuery(p parts) (err error) {
 		return err
 	}
 	if u.Params, _, err = cutEpoch(u.Params); err != nil {
+		return err
+	}
+	if u.Params, _, err = cutTTL(u.Params); err != nil {
 		return err
 	}
 	return u.checkLookalikes()

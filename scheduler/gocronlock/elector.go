@@ -20,7 +20,7 @@ const retryInterval = time.Second
 
 // ElectorOptions configures an [Elector]. A nil *ElectorOptions selects the defaults.
 type ElectorOptions struct {
-	// TTL is how long no job runs after the leader has crashed. The default is 30 s.
+	// TTL is how long no job runs after the leader has crashed. The default is the client's.
 	TTL time.Duration
 
 	// Value is what the leader publishes, such as its address. See [holdfast.Election.Leader].

@@ -18,7 +18,7 @@ import (
 
 // JobOptions configures a job of [Jobs]. A nil *JobOptions selects the defaults.
 type JobOptions struct {
-	// TTL is how long the job stays locked after its machine has crashed. The default is 30 s.
+	// TTL is how long the job stays locked after its machine has crashed. The default is the client's.
 	TTL time.Duration
 
 	// MaxHold ends the lease of a run after this time, so that a hung run does not stop the job

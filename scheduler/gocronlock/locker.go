@@ -24,7 +24,7 @@ type LockerOptions struct {
 	// Prefix is put before a job's name to form the name of its lock.
 	Prefix string
 
-	// TTL is how long a job stays locked after its machine has crashed. The default is 30 s.
+	// TTL is how long a job stays locked after its machine has crashed. The default is the client's.
 	TTL time.Duration
 
 	// MaxHold ends the lease of a run after this time, so that a hung run does not stop the job

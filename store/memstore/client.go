@@ -61,7 +61,7 @@ func parseURL(rawURL string) (string, error) {
 		return "", err
 	}
 	if _, rest, _ := strings.Cut(rawURL, ":"); strings.HasPrefix(rest, "/") || len(u.Params) > 0 {
-		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch; use memory:NAME", holdfast.ErrInvalid)
+		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch and ttl; use memory:NAME", holdfast.ErrInvalid)
 	}
 	return u.Path, nil
 }

@@ -79,6 +79,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	}
 	conn := config.ConnConfig
 	delete(conn.RuntimeParams, storeurl.EpochParam)
+	delete(conn.RuntimeParams, storeurl.TTLParam)
 	var name, schema string
 	var timeout time.Duration
 	var passwordFile storeurl.Param

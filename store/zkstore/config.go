@@ -86,7 +86,9 @@ func (c config) complete(hosts []storeurl.Host) (config, error) {
 		c.servers = append(c.servers, hosts[i].Addr(defaultPort))
 	}
 	c.root = cmp.Or(c.root, defaultPath)
-	c.sessionTimeout = min(cmp.Or(c.sessionTimeout, defaultSessionTimeout), math.MaxInt32*time.Millisecond)
+	// A short TTL must not shorten the session, which also limits the locks with a TTL of their own.
+	c.sessionTimeout = cmp.Or(c.sessionTimeout, max(c.client.TTL, defaultSessionTimeout))
+	c.sessionTimeout = min(c.sessionTimeout, math.MaxInt32*time.Millisecond)
 	switch {
 	case !path.IsAbs(c.root) || path.Clean(c.root) != c.root || strings.ContainsFunc(c.root, isForbidden):
 		return c, lockerr.Invalid("the path is not a valid ZooKeeper path; use one such as /locks/orders")

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
@@ -257,7 +258,10 @@ func (d *deployment) underLoad(changesMaster bool, procedure func()) verdict {
 }
 
 func (d *deployment) checkDoctorIsContent() {
-	findings, err := d.client().Diagnose(d.Context())
+	locks, err := holdfast.Open(d.Context(), stores.WithParam(d.url, "ttl=80s"), nil) // as the page on Sentinel says
+	servertest.Check(d, err)
+	defer locks.Close(d.Context())
+	findings, err := locks.Diagnose(d.Context())
 	servertest.Check(d, err)
 	for _, f := range findings {
 		if f.Severity == driver.Warning || f.Severity == driver.Critical {

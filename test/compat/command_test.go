@@ -247,5 +247,5 @@ func testClusterFailoverTime(t *testing.T, c cli) {
 	c.url = "redis+cluster://" + strings.Join(redistest.SharedCluster(t).Addrs(), ",") + "?timeout=1m"
 	p := c.start(t, "doctor --json")
 	p.exitCode(t) // It depends on the machine.
-	checkFields(t, find(p.objects(t), "check", "failover-time"), "severity=fine found:string")
+	checkFields(t, find(p.objects(t), "check", "failover-time"), "severity:string found:string")
 }

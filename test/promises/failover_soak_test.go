@@ -39,7 +39,7 @@ func TestLeaseSurvivesFailover(t *testing.T) {
 
 func advisedTTL(s *site) time.Duration {
 	findings, err := s.client().Diagnose(s.Context())
-	advice := regexp.MustCompile(`TTL of at least (\w+)`).FindStringSubmatch(fmt.Sprint(findings))
+	advice := regexp.MustCompile(`URL ttl=(\w+)`).FindStringSubmatch(fmt.Sprint(findings))
 	if advice == nil {
 		s.Fatalf("the doctor advises no TTL: %v, %v", findings, err)
 	}

@@ -31,12 +31,13 @@ func Open(ctx context.Context, s driver.Store, o *holdfast.Options) (*holdfast.C
 	return c, nil
 }
 
-// ClientOptions returns a copy of o, which may be nil, with the epoch of a URL.
+// ClientOptions returns a copy of o, which may be nil, with the epoch and the TTL of a URL.
 func ClientOptions(url string, o *holdfast.Options) holdfast.Options {
 	opts := *cmp.Or(o, &holdfast.Options{})
 	if epoch := storeurl.Epoch(url); epoch != nil {
 		opts.Epoch = *epoch
 	}
+	opts.TTL = cmp.Or(opts.TTL, storeurl.TTL(url))
 	return opts
 }
 

@@ -108,7 +108,7 @@ func TestDoctorOnWrappedClients(t *testing.T) {
 	checkFinding(t, found, "failover-time", 0, "")
 	found = diagnose(redis.NewClusterClient(&redis.ClusterOptions{Addrs: redistest.SharedCluster(t).Addrs(), ReadTimeout: waitTimeout}))
 	checkFinding(t, found, "cluster", driver.Fine, "all slots are served")
-	checkFinding(t, found, "failover-time", driver.Fine, "lower cluster-node-timeout")
+	checkFinding(t, found, "failover-time", driver.Fine, "by cluster-node-timeout")
 }
 
 func TestDoctorNamesRenamedCommands(t *testing.T) {

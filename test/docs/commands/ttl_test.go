@@ -15,6 +15,7 @@ import (
 func TestTTLGuide(t *testing.T) {
 	t.Parallel()
 	p := openPage(t, "guides/ttl.md")
+	p.redis("redis.example")
 	p.program("./import.sh", "true")
 	p.run()
 }

@@ -81,7 +81,7 @@ func (o *Options) TTL(tick holdfast.Tick) time.Duration {
 	if o.Run.TTL != 0 || o.Attempts() > 1 {
 		return o.Run.EffectiveTTL()
 	}
-	return min(max(tick.Next.Sub(tick.Time)/2, o.Run.EffectiveTTL()), maxDefaultTTL).Truncate(time.Second)
+	return max(min(tick.Next.Sub(tick.Time)/2, maxDefaultTTL).Truncate(time.Second), o.Run.EffectiveTTL())
 }
 
 // Args returns those of the named flags that are set.

@@ -50,6 +50,8 @@ type Flags struct {
 	TTL, MaxHold, AtLeast, KillGrace time.Duration
 	Fair, BreakDeadlock              bool
 	Label                            string
+
+	DefaultTTL time.Duration // replaces 30 s as the default of TTL
 }
 
 // Register defines all flags of a lock.
@@ -68,7 +70,7 @@ func (f *Flags) Register(s *pflag.FlagSet) {
 	s.Var(&f.SkipExit, "skip-exit", "exit code of a skipped run (default 0)")
 	s.BoolVar(&f.Fair, "fair", false, "acquire the lock strictly in order of arrival")
 	s.BoolVar(&f.BreakDeadlock, "break-deadlock", false, "in a nested run, exit with 71 if waiting for the lock is a deadlock")
-	s.Var(cmdline.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default 30s)")
+	s.Var(cmdline.Duration(&f.TTL), "ttl", "time until the lock expires if renewals stop (default the URL's ttl, or 30s)")
 	s.Var(cmdline.Duration(&f.MaxHold), "max-hold", "terminate the command after this long")
 	s.Var(cmdline.Duration(&f.AtLeast), "at-least", "keep the lock at least this long, even if the command exits sooner")
 	s.Var(cmdline.String(&f.Label, "TEXT"), "label", "description shown to other clients (default the command's name)")
@@ -104,8 +106,10 @@ func (e exclusiveValue) Set(s string) error {
 func (l *Locker) Resolve(c *cobra.Command) error {
 	f := &l.Flags
 	f.TTL = cmp.Or(f.TTL, f.CronTTL)
-	l.StoreFlags.SessionTimeout, l.StoreFlags.ForMachines = f.TTL, f.Elect || c.Flags().Changed("schedule")
+	l.StoreFlags.ForMachines = f.Elect || c.Flags().Changed("schedule")
 	err := l.Waiter.Resolve(c)
+	f.DefaultTTL = storeurl.TTL(l.StoreFlags.URL())
+	l.StoreFlags.SessionTimeout = cmp.Or(f.TTL, f.DefaultTTL)
 	// A session may be too short for a fixed grace, so it keeps its default, a tenth of the session.
 	if f.CronTTL > 0 && storeurl.Lookup(l.StoreFlags.URL()).SessionParam == "" {
 		f.KillGrace = cmp.Or(f.KillGrace, defaultTTL/10)
@@ -144,8 +148,8 @@ func (f *Flags) CheckGrace() error {
 
 // EffectiveTTL returns how long the store keeps the lock after the last renewal.
 func (f *Flags) EffectiveTTL() time.Duration {
-	if f.TTL == 0 {
-		return max(defaultTTL, f.AtLeast)
-	}
-	return max(f.TTL, f.AtLeast)
+	return max(cmp.Or(f.TTL, f.DefaultTTL, defaultTTL), f.AtLeast)
 }
+
+// RaiseDefaultTTL applies the parameter ttl of a URL, unless it is less than 30 s.
+func (f *Flags) RaiseDefaultTTL(url string) { f.DefaultTTL = max(defaultTTL, storeurl.TTL(url)) }

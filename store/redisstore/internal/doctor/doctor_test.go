@@ -167,9 +167,9 @@ func TestMemoryFindingNamesTokenKeys(t *testing.T) {
 
 func TestClusterFailoverTakesTwiceTheLongestNodeTimeout(t *testing.T) {
 	for want, timeouts := range map[string][]string{
-		"a failover can take 10s, which the default TTL outlasts":                                                       {"5000", "5000"},
-		"a failover can take 30s; to keep locks through it, use a TTL of at least 1m10s, or lower cluster-node-timeout": {"5000", "15000", ""},
-		"with the server's defaults, a failover can take 30s;":                                                          {""},
+		"a failover can take 10s, by cluster-node-timeout":    {"5000", "5000"},
+		"a failover can take 30s":                             {"5000", "15000", ""},
+		"with the server's defaults, a failover can take 30s": {""},
 	} {
 		var masters []*snapshot
 		for _, timeout := range timeouts {

@@ -31,15 +31,16 @@ func (cmd *command) childArgs(s cron.Start) []string {
 	if s.Settles {
 		args = slices.Concat(args, []string{"--" + cronchild.SettleFlag, job.Schedule.String()}, job.Args("finishes-on-stop"))
 	}
-	switch ttl := job.TTL(s.Tick); {
-	case job.Unlocked(): // A private lock excludes nothing, and outlasts a suspend.
+	if job.Unlocked() { // A private lock excludes nothing, and outlasts a suspend.
 		args = append(args, "--store=memory:", "--"+cronchild.TTLFlag+"=720h")
-	case ttl != job.Run.EffectiveTTL():
-		args = slices.Concat(args, job.Args("on-lost"), []string{"--" + cronchild.TTLFlag + "=" + ttl.String()})
-	case s.Manual:
+	} else {
 		args = append(args, job.Args("on-lost", "ttl")...)
-	default:
-		args = append(args, job.Args("on-lost", "ttl", "attempts")...)
+		if job.Run.TTL == 0 {
+			args = append(args, "--"+cronchild.TTLFlag+"="+job.TTL(s.Tick).String())
+		}
+		if !s.Manual && job.Attempts() > 1 {
+			args = append(args, job.Args("attempts")...)
+		}
 	}
 	if format := cronchild.LabelText; job.LabelOutput {
 		if cmd.out.JSON {

@@ -88,6 +88,8 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 	}
 	cmd.config.Group, cmd.path = args[0], args[1]
 	cmd.version = c.Root().Version
+	storeErr := cmd.storeFlags.Resolve(c) // --check needs no store.
+	cmd.config.Defaults.Run.RaiseDefaultTTL(cmd.storeFlags.URL())
 	if err := cmp.Or(crontab.CheckName("the group", args[0]), cmd.config.Defaults.Check()); err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
@@ -106,9 +108,8 @@ func (cmd *command) run(c *cobra.Command, args []string) error {
 		return exit.Usagef("--check and --run cannot be used together")
 	case cmd.check:
 		return cmd.printJobs()
-	}
-	if err := cmd.storeFlags.Resolve(c); err != nil {
-		return err
+	case storeErr != nil:
+		return storeErr
 	}
 	cmd.config.Store = cmd.storeFlags.URL()
 	defer cmd.pings.Wait()

@@ -22,7 +22,8 @@ const cronNotes = `SIGHUP and SIGUSR2 reload FILE. SIGTERM and SIGINT stop new s
 the running jobs and for the store to record them. A second signal is forwarded
 to the jobs, and ends the wait for the store. An outage of the store does not
 end cron. With one attempt, a job's default --ttl is half the gap to its next
-tick, from 30s to 5m. With more attempts, it is 30s.
+tick, from 30s to 5m. With more attempts, it is 30s. A longer ttl in the store's
+URL raises both.
 
 --watch ignores a FILE that is empty or has lost its final line feed, as after a
 failed write. A signal loads both.

@@ -77,7 +77,7 @@ func NewDrill(out *output.Printer) *cobra.Command {
 	}
 	c.Flags().SortFlags = false
 	c.Flags().Var(cmdline.Duration(&d.length), "for", "end the drill after this time (default 10m)")
-	c.Flags().Var(cmdline.Duration(&d.ttl), "ttl", "TTL of the drill's locks; use your own (default 30s)")
+	c.Flags().Var(cmdline.Duration(&d.ttl), "ttl", "TTL of the drill's locks; use your own (default the URL's ttl, or 30s)")
 	c.Flags().Var(cmdline.String(&d.name, "NAME"), "name", "prefix of the locks' names (default holdfast:drill:RANDOM)")
 	d.Register(c)
 	d.RegisterJSON(c)
@@ -89,13 +89,14 @@ func (d *command) resolve(c *cobra.Command, args []string) error {
 	if err := d.Resolve(c); err != nil {
 		return err
 	}
+	d.ttl = cmp.Or(d.ttl, storeurl.TTL(d.URL()))
 	switch {
 	case len(args) > 0:
 		return exit.Usagef("drill takes no arguments; select the store with --store")
 	case storeurl.Lookup(d.URL()).InProcess:
 		return exit.Usagef("the memory: store has no server to restart; select your store with --store")
 	case d.ttl != 0 && d.ttl < minTTL:
-		return exit.Usagef("--ttl %s is too short for a drill; use at least %v", duration.Format(d.ttl), minTTL)
+		return exit.Usagef("a TTL of %s is too short for a drill; use at least %v", duration.Format(d.ttl), minTTL)
 	case c.Flags().Changed("name") && argtext.IsBlank(d.name):
 		return exit.Usagef("--name is empty; is a variable unset?")
 	case argtext.IsStoreURL(d.name):

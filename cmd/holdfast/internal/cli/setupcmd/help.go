@@ -14,9 +14,10 @@ const doctorExamples = `  holdfast doctor --store redis://redis.example
   holdfast doctor --quiet`
 
 const doctorNotes = `Doctor checks eviction, persistence, replication, free space, clocks and
-permissions. For Sentinel, Redis Cluster and MongoDB, it also gives the TTL that
-outlasts a failover. It sees one moment from one machine, and cannot tell how
-your programs use their locks. A proxy in front of Redis is always unchecked.
+permissions. For Sentinel, Redis Cluster and MongoDB, it also checks that the
+URL's ttl, or 30s, outlasts a failover. It sees one moment from one machine, and
+cannot tell how your programs use their locks. A proxy in front of Redis is
+always unchecked.
 
 Severities:
   CRITICAL   locks can be lost or refused in the current state
