@@ -29,6 +29,7 @@ type Client struct {
 
 	enclosing       []*enclosing.Lock
 	loggedDeadlocks deadlock.Repeats
+	lookups         holderLookups
 }
 
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid
