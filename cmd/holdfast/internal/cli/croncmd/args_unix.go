@@ -28,6 +28,9 @@ func (cmd *command) childArgs(s cron.Start) []string {
 			args = append(args, "--"+cronchild.LocalZoneFlag)
 		}
 	}
+	if s.StartBy != 0 {
+		args = append(args, fmt.Sprintf("--%s=%d", cronchild.StartByFlag, s.StartBy))
+	}
 	if s.Settles {
 		args = slices.Concat(args, []string{"--" + cronchild.SettleFlag, job.Schedule.String()}, job.Args("finishes-on-stop"))
 	}

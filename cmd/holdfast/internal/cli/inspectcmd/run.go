@@ -42,7 +42,8 @@ func (in *jobsCommand) runJob(ctx context.Context, name string) error {
 	case !isLiteral([]string{name}):
 		return exit.Usagef("--run takes one job and no pattern; give a NAME that holdfast jobs lists")
 	default:
-		return fmt.Errorf("%w (a line with --each or @reboot runs only with holdfast cron --run)", in.unknownJobError(ctx, name))
+		hint := cmp.Or(in.SuggestJob(ctx, name), "; for a line with --each or @reboot, use holdfast cron --run")
+		return exit.Errorf(exit.NotHeld, "job %s is not on record%s%s", lockerr.QuoteName(name, nil), in.Store.LocationSuffix(), hint)
 	}
 	ctx, stop := proc.CancelOnSignal(proc.CatchSignals())
 	defer stop()
