@@ -11,11 +11,14 @@ import (
 	"time"
 )
 
-// openJobsGuide returns the guide's trial of a failover, which takes real time, or all its other blocks.
+// openJobsGuide returns the guide's trial of a failover, which takes real time, or its other steps.
 func openJobsGuide(t *testing.T, trial bool) *page {
 	t.Helper()
 	p := openPage(t, "guides/jobs.md")
-	p.all = slices.DeleteFunc(p.all, func(b block) bool { return (b.section == "Try a failover") != trial })
+	p.all = slices.DeleteFunc(p.all, func(b block) bool {
+		hasOwnTest := b.section == slackSection || b.section == healthchecksSection
+		return hasOwnTest || (b.section == "Try a failover") != trial
+	})
 	p.setenv("HOLDFAST_STORE", p.redis("redis.example").UnpausedURL())
 	p.showsThisHost("web-1")
 	p.showsThisHost("web-2")
@@ -56,7 +59,7 @@ func TestJobsGuide(t *testing.T) {
 		stopFirst()
 		stopSecond()
 		everySecond(crontabs[0])
-		p.program("./notify.sh", `echo "$HOLDFAST_JOB $HOLDFAST_OUTPUT" >>alerts`)
+		p.program("./notify.py", `echo "$HOLDFAST_JOB $HOLDFAST_OUTPUT" >>alerts`)
 		p.program("./report.sh", "echo no such table: orders; exit 3")
 		stop := start(text)
 		p.await("grep -q 'no such table' alerts && [ -e sync.sh.ran ]")
@@ -74,11 +77,20 @@ func TestJobsGuide(t *testing.T) {
 	p.run()
 
 	p.program("./report.sh", "echo ran; touch report.sh.ran")
-	everySecond(crontabs[1])
+	p.file("crontab", crontabs[1])
+	p.program("./sync.sh", "echo synced; exit $SYNC_CODE")
+	const nightly = " holdfast cron --run nightly shop crontab 2>/dev/null"
+	p.wantOutput("SYNC_CODE=0"+nightly, "synced\nran\n")
+	if output := p.wantExit("SYNC_CODE=3"+nightly, 3); output != "synced\n" {
+		t.Errorf("after a failure of the first command, the job prints %q", output)
+	}
+
+	p.program("./sync.sh", "touch sync.sh.ran")
+	everySecond(crontabs[2])
 	stop := start("rm -f *.ran; holdfast cron shop crontab")
 	p.await("[ -e sync.sh.ran -a -e report.sh.ran ]")
 	stop()
-	p.checkScheduledJob(strings.TrimSpace(times.Split(crontabs[2], 2)[1]))
+	p.checkScheduledJob(strings.TrimSpace(times.Split(crontabs[3], 2)[1]))
 }
 
 func TestSchedulesOfTheReferenceAreValid(t *testing.T) {

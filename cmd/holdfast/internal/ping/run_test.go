@@ -148,6 +148,14 @@ func TestWarningNamesTheCauseButNotTheURL(t *testing.T) {
 	}
 }
 
+func TestUntrustedMonitorGetsNoSignal(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the URL was sent") }))
+	defer server.Close()
+	if f := post(t.Context(), newTransport(), server.URL+"/"+secret); f == nil || !strings.Contains(f.cause, "certificate") {
+		t.Errorf("got %+v", f)
+	}
+}
+
 func TestInvalidURLIsNotQuoted(t *testing.T) {
 	for _, text := range []string{"", "%", "monitor/%", "ftp://monitor/%", "https:///%", "https://monitor:%", "https://monitor/a %"} {
 		if _, err := Parse(strings.ReplaceAll(text, "%", secret)); err == nil || strings.Contains(err.Error(), secret) {
