@@ -89,7 +89,7 @@ func (m *Multi) Lock(ctx context.Context) (*MultiLease, error) {
 	for {
 		limits.Holding = make([]*engine.Handle, 0, len(m.names))
 		l, lost, err := m.acquireAll(ctx, func(ctx context.Context, key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
-			h, err := m.client.engine.Lock(ctx, key, cfg, &limits)
+			h, err := m.client.wait(ctx, key, cfg, &limits)
 			limits.Holding = append(limits.Holding, h) // not used after an error
 			return h, err
 		})

@@ -59,7 +59,7 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 		if m.blocked != nil {
 			limits.Blocked = *m.blocked
 		}
-		return m.client.engine.Lock(ctx, key, cfg, &limits)
+		return m.client.wait(ctx, key, cfg, &limits)
 	})
 }
 
@@ -141,6 +141,7 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
 		err = explainWait(ctx, m.name, lockerr.Limit{Duration: m.opts.Wait, Setting: cmp.Or(m.waitSetting, lockerr.WaitSetting)}, err)
+		c.nameHolder(ctx, err)
 		return nil, false, m.explainOwnHold(err)
 	}
 	return c.newLease(ctx, h), false, nil
