@@ -56,9 +56,17 @@ func (e *Engine) newRequester(key Key, cfg HoldConfig) *requester {
 		fresh.caller.OnCancel = func() { e.leaver.Leave(fresh.owner) }
 		r = fresh
 	}
-	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, ownerid.New(e.clientID)
+	r.engine, r.key, r.cfg, r.block, r.owner = e, key, cfg, 1, e.newOwner(cfg)
 	r.fair = cfg.Fair
 	return r
+}
+
+// newOwner returns an owner ID, which tells inspectors when to expect the renewals of its hold.
+func (e *Engine) newOwner(cfg HoldConfig) string {
+	if cfg.NoRenew {
+		return ownerid.New(e.clientID)
+	}
+	return ownerid.NewRenewed(e.clientID, cfg.TTL)
 }
 
 // recycle makes r available for another owner ID.

@@ -172,7 +172,7 @@ var engineMutants = []mutant{
 	}},
 	{"an abandoned owner ID is reused", test{engine, "TestReleaseArrivesAfterNextAcquire"}, []edit{
 		{engine + "acquisition.go", "a.requester = nil\n", "\n"},
-		{engine + "requester.go", "ownerid.New(e.clientID)", `ownerid.New(e.clientID)[:36] + ":1"`},
+		{engine + "requester.go", "e.newOwner(cfg)", `e.newOwner(cfg)[:36] + ":1"`},
 	}},
 	{"Unlock depends on the caller's context", test{engine, "TestAbandonedGrantIsReleased"}, []edit{
 		{engine + "waiter.go", "valuesOf(ctx)", "ctx"},
