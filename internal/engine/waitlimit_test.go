@@ -38,7 +38,7 @@ func TestShortWaitCompletesFirstAttempt(t *testing.T) {
 		e.noErr(a.Mutex("k", shortWait).Do(e.Context(), noop))
 		e.noErr(a.Mutex("k", shortWait).Do(context.Background(), noop)) // inline
 		l := e.lock(b, "k", nil)
-		e.lockFails(a, shortWait, roundTrip, holdfast.ErrHeld, context.DeadlineExceeded)
+		e.lockFails(a, shortWait, 2*roundTrip, holdfast.ErrHeld, context.DeadlineExceeded) // the second names the holder
 		synctest.Wait() // until the queue has stopped, a new call shares its last reply
 		e.unlock(l)
 		e.noErr(a.Mutex("k", shortWait).Do(e.Context(), noop))
@@ -53,7 +53,7 @@ func TestShortWaitBehindRequest(t *testing.T) {
 		first := make(chan *holdfast.Lease, 1)
 		go func() { first <- e.lock(a, "k", nil) }()
 		synctest.Wait()
-		e.lockFails(a, shortWait, roundTrip, holdfast.ErrHeld, context.DeadlineExceeded)
+		e.lockFails(a, shortWait, 2*roundTrip, holdfast.ErrHeld, context.DeadlineExceeded) // the second names the holder
 		e.unlock(<-first)
 
 		ctx, cancel := context.WithTimeout(e.Context(), roundTrip/2)
