@@ -67,6 +67,19 @@ func TestSignalEndsTheWaitButNotTheRequestedRun(t *testing.T) {
 	replica.awaitStderr("the manual run succeeded")
 }
 
+func TestRunFinishesAfterAReloadHasRemovedItsLine(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	e.write("crontab", everySecond+"hold up stop")
+	replica := e.cron().start()
+	e.awaitFile("up")
+	e.write("crontab", "@yearly true\n")
+	replica.signal(syscall.SIGHUP)
+	replica.awaitStderr("has left the crontab")
+	e.write("stop", "now")
+	replica.awaitStderr("attempt 1 succeeded")
+}
+
 func TestCronsChildStartsNoJobAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)

@@ -25,6 +25,7 @@
 // With [ManifestOptions].Locks, "holdfast cron" needs the names GROUP/NAME and
 // holdfast:job:GROUP/NAME for each job, and holdfast:group:GROUP once. Without the holdfast:job:
 // name, a paused job still runs. Without the holdfast:group: name, the replicas are not listed.
+// "holdfast jobs --run" also needs holdfast:run:GROUP/NAME and holdfast:inbox:GROUP.
 //
 // A client-go elector's Role for one Lease is enough for a lock. If a chart creates that Lease, get
 // and update on its name suffice. An election, job or latch also needs a second Lease, which --lock

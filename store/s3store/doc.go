@@ -24,6 +24,7 @@
 // holdfast:job:GROUP/NAME for each job, and holdfast:group:GROUP once. Without the holdfast:job:
 // name, the job's registration, manual runs and failures are not recorded, and the account cannot
 // pause the job. Without the holdfast:group: name, the replicas are not listed.
+// "holdfast jobs --run" also needs holdfast:run:GROUP/NAME and holdfast:inbox:GROUP.
 //
 // Every client needs s3:ListBucket, because Amazon S3 otherwise denies the read of a key that does
 // not exist yet. s3:ListBucket and s3:GetObject are enough for "ls", "show" and leader.

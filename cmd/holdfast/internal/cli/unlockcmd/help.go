@@ -64,7 +64,7 @@ too, unless the job runs within an hour.
 
 A reset also ends a pause, and forgets the job's last failure and manual runs.
 It starts nothing: holdfast cron waits for the next tick. To repeat a failed run
-and keep the history, use holdfast cron --run NAME GROUP FILE instead.
+and keep the history, use holdfast jobs --run NAME instead.
 
 With --json, each revoked hold is printed to standard output as by ls. Its state
 is "revoked" while the hold lasts, and "free" otherwise. For a reader, the field

@@ -32,7 +32,7 @@ func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
 	case r.State.Paused():
 		return fmt.Errorf("%w; use holdfast jobs --resume to end the job's pause", err)
 	case timeline.IsRegistered(r):
-		return fmt.Errorf("%w; use holdfast cron --run to run the job now", err)
+		return fmt.Errorf("%w; use holdfast jobs --run to run the job now", err)
 	case timeline.HasRun(r):
 		return fmt.Errorf("%w; use --reset to forget its last run", err)
 	}

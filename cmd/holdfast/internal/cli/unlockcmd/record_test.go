@@ -68,7 +68,7 @@ func TestResetForgetsAPausedJobWithoutARun(t *testing.T) {
 			stderr.Reset()
 		}
 		want(job.Register(t.Context(), daily.Tick(daily.Next(time.Now()))))
-		want(u.unlock(t.Context(), "shop/k"), "use holdfast cron --run")
+		want(u.unlock(t.Context(), "shop/k"), "use holdfast jobs --run")
 		want(job.Pause(t.Context()))
 		want(u.unlock(t.Context(), "shop/k"), "use holdfast jobs --resume")
 
