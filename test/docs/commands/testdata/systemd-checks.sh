@@ -76,7 +76,8 @@ await has_lines $(($(wc -l <ticks) + 2)) ticks
 [ "$(property shop-cron MainPID) $(property shop-cron ActiveState)" = "$daemon active" ]
 echo "PASSED a job that runs out of memory"
 printf '# holdfast: --name yearly\n@yearly touch by-hand\n' >>crontab
-systemctl start shop-run@yearly
+systemctl reload shop-cron
+await holdfast jobs --run shop/yearly
 test -e by-hand
 echo "PASSED a manual run"
 stops_cleanly shop-cron

@@ -109,7 +109,7 @@ A run that finds the attempts used up exits with 73. A COMMAND that could not be
 started uses no attempt. holdfast unlock --reset NAME makes the job due again.
 
 holdfast cron repeats an attempt by itself, also on the same replica. To repeat
-one of its jobs once more, use holdfast cron --run, because a reset only erases
+one of its jobs once more, use holdfast jobs --run, because a reset only erases
 the failure.
 
 Examples:
