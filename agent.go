@@ -32,6 +32,7 @@ type AgentCall struct {
 	Host    string // empty for the client's own
 	PID     int
 	Program string
+	Label   string // as in Options
 
 	Name  string
 	Kind  string // as in Lease.Kind
@@ -49,7 +50,7 @@ func (a *AgentOptions) hasCalls() bool { return a != nil && a.Calls != nil }
 func (c *Client) agentCalls() (calls []deadlock.Call) {
 	for _, a := range c.opts.Agent.Calls() {
 		calls = append(calls, deadlock.Call{
-			Host: a.Host, PID: a.PID, Program: a.Program, Name: a.Name, Kind: a.Kind,
+			Host: a.Host, PID: a.PID, Program: a.Program, Label: a.Label, Name: a.Name, Kind: a.Kind,
 			Ticket: a.Fair || a.Kind != "mutex", Since: a.Since.UnixMilli(), Hold: a.Lease.Fingerprint(),
 		})
 	}

@@ -51,6 +51,16 @@ paths:
       responses:
         "200": { $ref: "#/components/responses/Grant" }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/leases/{id}/stall:
+    parameters:
+      - $ref: "#/components/parameters/id"
+    post:
+      operationId: stall
+      summary: End the lease of a leader whose progress timeout has passed. It needs the feature stall.
+      description: The caller keeps that timeout itself, so that a reset needs no request, and stops renewing when it passes.
+      responses:
+        "204": { description: "The lease has ended, with the code no_progress unless it had ended before. The lock stays until its release or expiry." }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/leases/{id}/detach:
     parameters:
       - $ref: "#/components/parameters/id"
@@ -195,7 +205,7 @@ components:
         | 401 | The token is missing or wrong. | `unauthorized` |
         | 404 | There is no such method and path. | `not_found` |
         | 409 | The lease cannot be granted. | `held`, `deadlock` (a call without a limit would wait for the `holdfast run` that started its program), `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (an agent of v0.9.0 does not use the program's store) |
-        | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `expired`, `abandoned`, `released`, `detached`, `unknown`, or the code with which its PUT failed |
+        | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `no_progress`, `expired`, `abandoned`, `released`, `detached`, `unknown`, or the code with which its PUT failed |
         | 413 | The body is too large. | `too_large` |
         | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
 
@@ -211,7 +221,7 @@ components:
       properties:
         name: { type: string, minLength: 1, maxLength: 1024, description: The limit is in bytes of UTF-8. }
         kind: { type: string, enum: [mutex, read, write, permit, election, once], default: mutex }
-        ttl: { type: number, exclusiveMinimum: 0, maximum: 3600, default: 30 }
+        ttl: { type: number, exclusiveMinimum: 0, maximum: 3600, description: "The default is the parameter ttl of the store's URL, or else 30." }
         wait: { type: number, minimum: 0, maximum: 1000000000, description: 0 tries once. The default is no limit. }
         max_hold: { type: number, minimum: 0.1, maximum: 1000000000, description: The lease ends this long after the grant. }
         fair: { type: boolean, description: Serves the callers of a mutex in order of arrival. }
@@ -225,6 +235,7 @@ components:
         job: { type: string, description: What the kind once runs. A call that would skip because of another job's run is refused. It is stored. }
         every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
+        label: { type: string, maxLength: 256, description: Describes the caller to operators. It needs the feature label. The limit is in bytes. }
         release_at_exit: { type: boolean, description: A private agent releases the lease once its program has exited. Other agents ignore it. }
     Adoption:
       type: object
@@ -234,6 +245,7 @@ components:
         handle: { type: string, description: "One from detach, from Go's Lease.Detach or from holdfast acquire" }
         ttl: { type: number, minimum: 0, maximum: 3600, description: The default is that of the lease that was detached. }
         max_hold: { type: number, minimum: 0.1, maximum: 1000000000 }
+        label: { type: string, maxLength: 256 }
         release_at_exit: { type: boolean }
     Detached:
       type: object
@@ -270,6 +282,7 @@ components:
           description: not_started uses up no attempt.
         details: { type: string, description: Up to 4096 bytes for operators }
         no_handle: { type: boolean, description: "The caller has given up on a detach, so release the lock even if it was detached." }
+        no_progress: { type: boolean, description: "Acts as a stall before the release, and needs the same feature." }
     Leader:
       type: object
       required: [token, value]
@@ -282,6 +295,7 @@ components:
       properties:
         code: { type: string }
         error: { type: string, description: A message for people }
+        holder: { type: object, $ref: "#/components/schemas/Holder", description: "With the code held, after a wait that has timed out, if the holder is known" }
         warnings: { type: array, items: { type: string } }
     Holders:
       type: object
@@ -308,13 +322,13 @@ components:
       required: [version, features, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every, handles, release_at_exit, stream] } }
+        features: { type: array, items: { type: string, enum: [every, handles, label, release_at_exit, stall, stream] } }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object
       additionalProperties: false
       properties:
-        caller: { type: string, pattern: '^[\w-]{16,64}$', description: A random ID for the waits that are polled together. Only renewals need none. }
+        caller: { type: string, pattern: '^[\w-]{16,64}$', description: A random ID for the waits that are polled together. Only renewals and stalls need none. }
         program: { type: string, description: The name of the calling program }
         pid: { type: integer }
         linger: { type: boolean, description: Wait up to 100 ms for the result if there is only one request. }
@@ -324,7 +338,7 @@ components:
       required: [op, id]
       additionalProperties: false
       properties:
-        op: { type: string, enum: [acquire, renew, release, detach, adopt] }
+        op: { type: string, enum: [acquire, renew, stall, release, detach, adopt] }
         id: { type: string, pattern: '^[\w-]{16,64}$' }
         body: { type: object, description: "A Spec for acquire, an Adoption for adopt, and a Report for release" }
         within: { type: array, maxItems: 100, items: { type: string }, description: The IDs of the leases that the calling code holds. Deadlocks are found with them. }

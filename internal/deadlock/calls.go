@@ -24,6 +24,7 @@ type Call struct {
 	Host    string `json:"host,omitempty"`
 	PID     int    `json:"pid"`
 	Program string `json:"program"`
+	Label   string `json:"label,omitempty"`
 
 	Name   string `json:"name"`
 	Kind   string `json:"kind"`
@@ -45,7 +46,7 @@ func HolderOf(calls []Call, fingerprint string) Call {
 // Describe overwrites the description of an agent with that of the caller, if it is known.
 func (c Call) Describe(host *string, pid *int, program, label *string) {
 	if c.PID != 0 {
-		*host, *pid, *program, *label = cmp.Or(c.Host, *host), c.PID, c.Program, ""
+		*host, *pid, *program, *label = cmp.Or(c.Host, *host), c.PID, c.Program, c.Label
 	}
 }
 

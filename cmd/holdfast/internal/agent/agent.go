@@ -154,7 +154,7 @@ func (a *Agent) Calls() (calls []holdfast.AgentCall) {
 	defer a.mu.Unlock()
 	for _, c := range a.live {
 		call := holdfast.AgentCall{
-			Host: c.origin.host, PID: c.origin.pid, Program: c.origin.program,
+			Host: c.origin.host, PID: c.origin.pid, Program: c.origin.program, Label: c.spec.Label,
 			Name: c.spec.Name, Kind: c.spec.Kind, Fair: c.spec.Fair, Since: c.started,
 		}
 		if call.Kind == kindElection || call.Kind == kindOnce {

@@ -148,6 +148,11 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 			return 0, nil, p
 		}
 		return a.renewID(o.ID)
+	case "stall":
+		if p := o.read(&noFields{}); p != nil {
+			return 0, nil, p
+		}
+		return a.stallID(o.ID)
 	case "release":
 		var outcome report
 		if p := o.read(&outcome); p != nil {
@@ -174,7 +179,7 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		}
 		return a.postpone(b.Caller, c, c.retired)
 	}
-	return 0, nil, invalid("unknown op %.40q; use acquire, renew, release, detach or adopt", o.Op)
+	return 0, nil, invalid("unknown op %.40q; use acquire, renew, stall, release, detach or adopt", o.Op)
 }
 
 func (a *Agent) grantOrPostpone(ctx context.Context, b *batch, o operation, s spec, patience time.Duration) (int, any, *problem) {

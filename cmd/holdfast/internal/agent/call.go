@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/stack"
+	"github.com/holdfast-go/holdfast/internal/stall"
 )
 
 const (
@@ -35,12 +37,13 @@ type call struct {
 	started time.Time
 	cancel  context.CancelFunc
 
-	decided    chan struct{} // closed when the wait is over, and the next five fields are set
+	decided    chan struct{} // closed when the wait is over, and the next six fields are set
 	lease      *holdfast.Lease
 	run        *holdfast.Run // for a tick or a period
 	refusal    *problem      // if there is no lease
 	warnings   []string
 	detachable bool
+	stalled    stall.Switch // for an election
 
 	retired chan struct{} // closed when result is set
 	result  *problem
@@ -93,6 +96,9 @@ func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *cal
 }
 
 func (c *call) decide(ctx context.Context) {
+	if c.spec.Kind == kindElection {
+		ctx = stall.With(ctx, &c.stalled)
+	}
 	locks, s, err := c.awaitStore(ctx)
 	if err == nil {
 		c.lease, c.run, err = s.acquire(ctx, locks, c.started)
@@ -100,7 +106,8 @@ func (c *call) decide(ctx context.Context) {
 	}
 	granted := time.Now()
 	if c.run != nil { // Its lock was granted before its record was read and written.
-		granted = granted.Add(-min(time.Since(c.started), s.TTL.duration()/10))
+		ttl := cmp.Or(s.TTL.duration(), locks.TTL())
+		granted = granted.Add(-min(time.Since(c.started), ttl/10))
 	}
 	if !errors.Is(err, holdfast.ErrInvalid) {
 		c.warnings, err = c.judge(ctx, locks, err)

@@ -20,6 +20,7 @@ type endpoint func(*Agent, *http.Request) (status int, body any, p *problem)
 var routes = map[string]endpoint{
 	"PUT /v1/leases/{id}":         (*Agent).acquire,
 	"POST /v1/leases/{id}/renew":  (*Agent).renew,
+	"POST /v1/leases/{id}/stall":  (*Agent).stall,
 	"POST /v1/leases/{id}/detach": (*Agent).detach,
 	"PUT /v1/leases/{id}/adopt":   (*Agent).adopt,
 	"DELETE /v1/leases/{id}":      (*Agent).release,

@@ -16,6 +16,7 @@ type adoption struct {
 	Handle  holdfast.Handle `json:"handle"`
 	TTL     seconds         `json:"ttl"` // 0 keeps the TTL of the lease that was detached
 	MaxHold seconds         `json:"max_hold"`
+	Label   string          `json:"label"`
 
 	ReleaseAtExit bool `json:"release_at_exit"`
 }
@@ -26,7 +27,7 @@ func (a adoption) check() *problem {
 	}
 	s := a.spec()
 	if s.TTL == 0 {
-		s.TTL = defaultSpec.TTL
+		s.TTL = unset
 	}
 	return s.check()
 }
@@ -34,7 +35,7 @@ func (a adoption) check() *problem {
 func (a adoption) spec() spec {
 	s := defaultSpec
 	s.Name, s.handle, s.Wait = a.Handle.Name(), a.Handle, adoptWait
-	s.TTL, s.MaxHold, s.ReleaseAtExit = a.TTL, a.MaxHold, a.ReleaseAtExit
+	s.TTL, s.MaxHold, s.Label, s.ReleaseAtExit = a.TTL, a.MaxHold, a.Label, a.ReleaseAtExit
 	return s
 }
 
@@ -124,11 +125,15 @@ func (c *call) beginDetach() *problem {
 }
 
 // findToRelease is like find. If the caller has given up on a detach, it also releases the lock
-// that has been or will be detached, because nobody has its handle.
+// that has been or will be detached, because nobody has its handle. If the caller has made no
+// progress, it ends the lease for that reason.
 func (a *Agent) findToRelease(id string, r report) (*call, *problem) {
 	c, p := a.find(id, true)
 	if r.NoHandle {
 		go a.releaseHandle(c, p)
+	}
+	if r.NoProgress && c != nil {
+		_ = c.stall() // The release goes ahead in any case.
 	}
 	return c, p
 }

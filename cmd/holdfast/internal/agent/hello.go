@@ -18,9 +18,10 @@ type helloReply struct {
 	Features []string `json:"features"`
 }
 
-// features returns what clients may ask for. Those of v0.9.0 look for each of these names.
+// features returns what clients may ask for. Those of v0.9.0 look for every, handles, stream and
+// release_at_exit.
 func (a *Agent) features() []string {
-	list := []string{"every", "handles", "stream"}
+	list := []string{"every", "handles", "label", "stall", "stream"}
 	if a.config.Private {
 		list = append(list, "release_at_exit")
 	}

@@ -1,6 +1,11 @@
 package agent
 
-import "net/http"
+import (
+	"errors"
+	"net/http"
+
+	"github.com/holdfast-go/holdfast"
+)
 
 type holdersReply struct {
 	Holders []holder `json:"holders"`
@@ -13,6 +18,15 @@ type holder struct {
 	PID     int    `json:"pid"`
 	Program string `json:"program"`
 	Label   string `json:"label"`
+}
+
+// holderIn returns the process that err names as a lock's holder, or nil.
+func holderIn(err error) *holder {
+	held, ok := errors.AsType[*holdfast.HeldError](err)
+	if !ok || held.PID == 0 {
+		return nil
+	}
+	return &holder{held.Kind, held.Host, held.PID, held.Program, held.Label}
 }
 
 func (a *Agent) holders(r *http.Request) (int, any, *problem) {

@@ -53,7 +53,7 @@ func TestOpenAPIFileMatchesHandler(t *testing.T) {
 		}
 	}
 	served := append(slices.Collect(maps.Keys(routes)), streamRoute)
-	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number", reflect.Slice: "array", reflect.Interface: "object"}
+	types := map[reflect.Kind]string{reflect.Bool: "boolean", reflect.Int: "integer", reflect.Float64: "number", reflect.Slice: "array", reflect.Interface: "object", reflect.Pointer: "object"}
 	for name, body := range map[string]any{
 		"Spec": spec{}, "Grant": grant{}, "Report": report{}, "Leader": leaderReply{}, "Problem": problem{},
 		"Hello": helloRequest{}, "HelloReply": helloReply{}, "Batch": batch{}, "Operation": operation{}, "BatchReply": batchReply{}, "Result": result{},

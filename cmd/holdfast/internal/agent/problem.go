@@ -16,6 +16,7 @@ type problem struct {
 	Code     string          `json:"code"`
 	Message  string          `json:"error"`
 	Warnings []string        `json:"warnings,omitempty"`
+	Holder   *holder         `json:"holder,omitempty"` // after a wait that has timed out, if it is known
 }
 
 func newProblem(status int, code, message string) *problem {
@@ -71,18 +72,25 @@ var libraryErrors = []struct {
 	{holdfast.ErrHeld, http.StatusConflict, "held"},
 	{holdfast.ErrRevoked, http.StatusGone, "revoked"},
 	{holdfast.ErrMaxHold, http.StatusGone, "max_hold"},
+	{holdfast.ErrNoProgress, http.StatusGone, "no_progress"},
 	{holdfast.ErrLost, http.StatusGone, "lost"},
 	{holdfast.ErrKind, http.StatusConflict, "kind"},
 	{holdfast.ErrCorrupt, http.StatusConflict, "corrupt"},
 	{holdfast.ErrRefused, http.StatusServiceUnavailable, "refused"},
 }
 
-var optionNames = strings.NewReplacer("; raise MaxHold", "; raise max_hold", " in --schedule", " in the call's schedule")
+var optionNames = strings.NewReplacer(
+	"; raise MaxHold", "; raise max_hold",
+	"Lease.Progress more often, or raise ProgressTimeout", "progress more often, or raise the timeout",
+	" in --schedule", " in the call's schedule",
+)
 
 func problemOf(err error) *problem {
 	for _, known := range libraryErrors {
 		if errors.Is(err, known.err) {
-			return newProblem(known.status, known.code, optionNames.Replace(err.Error()))
+			p := newProblem(known.status, known.code, optionNames.Replace(err.Error()))
+			p.Holder = holderIn(err)
+			return p
 		}
 	}
 	return newProblem(http.StatusServiceUnavailable, codeUnavailable, err.Error())

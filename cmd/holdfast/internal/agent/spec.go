@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"context"
+	"math"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -24,7 +25,8 @@ type seconds float64
 const (
 	maxTTL     seconds = 3600
 	maxSeconds seconds = 1e9
-	unlimited  seconds = maxSeconds // the default of wait
+	unlimited  seconds = maxSeconds       // the default of wait
+	unset      seconds = -math.MaxFloat64 // the default of ttl, which leaves it to the store's URL
 
 	minEvery = seconds(holdfast.MinPeriod / time.Second)
 	maxEvery = seconds(holdfast.MaxPeriod / time.Second)
@@ -51,6 +53,7 @@ type spec struct {
 	Schedule string  `json:"schedule"`
 	Every    seconds `json:"every"`
 	Attempts int     `json:"attempts"`
+	Label    string  `json:"label"`
 
 	ReleaseAtExit bool `json:"release_at_exit"`
 
@@ -63,7 +66,7 @@ type spec struct {
 	handle holdfast.Handle // for an adoption
 }
 
-var defaultSpec = spec{Kind: kindMutex, TTL: 30, Wait: unlimited, Permits: 1}
+var defaultSpec = spec{Kind: kindMutex, TTL: unset, Wait: unlimited, Permits: 1}
 
 // check finds the mistakes that the library cannot see.
 func (s spec) check() *problem {
@@ -72,9 +75,12 @@ func (s spec) check() *problem {
 	default:
 		return invalid("unknown kind %.40q; use mutex, read, write, permit, election or once", s.Kind)
 	}
+	if err := CheckLabel(s.Label); err != nil {
+		return invalid("%v", err)
+	}
 	describesJob := s.Schedule != "" || s.Every != 0 || s.Attempts != 0
 	switch {
-	case s.TTL <= 0 || s.TTL > maxTTL:
+	case s.TTL != unset && (s.TTL <= 0 || s.TTL > maxTTL):
 		return invalid("ttl %v is out of range; give it in seconds, above 0 and up to %v", s.TTL, maxTTL)
 	case s.Wait < 0 || s.Wait > maxSeconds:
 		return invalid("wait %v is out of range; give it in seconds, or leave it out for no limit", s.Wait)
@@ -163,7 +169,8 @@ type report struct {
 	Outcome holdfast.Outcome `json:"outcome"`
 	Details string           `json:"details"`
 
-	NoHandle bool `json:"no_handle"` // the caller has asked for a handle, but has not got it
+	NoHandle   bool `json:"no_handle"`   // the caller has asked for a handle, but has not got it
+	NoProgress bool `json:"no_progress"` // as in a stall, which the release may have overtaken
 }
 
 // notStarted is the outcome that leaves the tick to another caller.

@@ -42,7 +42,7 @@ func (c *call) judge(ctx context.Context, locks *holdfast.Client, err error) ([]
 		doubts, err = locker.JudgeTick(ctx, locks, s.Schedule, c.started, c.run, err)
 		list = append(list, doubts...)
 	}
-	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && s.TTL != defaultSpec.TTL && (session-ttl).Abs() >= time.Millisecond {
+	if session, ttl := c.lease.SessionTimeout(), s.TTL.duration(); session > 0 && ttl > 0 && (session-ttl).Abs() >= time.Millisecond {
 		list = append(list, fmt.Sprintf("the ZooKeeper session timeout is %v, so a dead agent's lock lasts that long instead of the ttl of %v",
 			duration.Format(session), duration.Format(ttl)))
 	}

@@ -38,6 +38,7 @@ type order struct {
 	Store   string `json:"store"`
 	Program string `json:"program"`
 	PID     int    `json:"pid"`
+	Label   string `json:"label"`
 }
 
 // runPrivate implements --private. It answers the order with one line, and serves until the end
@@ -97,6 +98,9 @@ func readOrder(in io.Reader) (o order, err error) {
 	case argtext.IsBlank(o.Store):
 		return o, exit.Usagef("the store's URL is empty; use a server's URL, or sqlite: for the locks of this machine")
 	}
+	if err := agent.CheckLabel(o.Label); err != nil {
+		return o, exit.Usagef("%v", err)
+	}
 	return o, nil
 }
 
@@ -108,6 +112,7 @@ func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, er
 	}
 	s.newAgent()
 	options := holdfast.Options{
+		Label:    o.Label,
 		Monitors: []holdfast.Monitor{s.agent.Monitor(nil)},
 		Agent:    &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls},
 	}

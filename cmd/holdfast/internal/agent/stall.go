@@ -1,0 +1,37 @@
+package agent
+
+import (
+	"net/http"
+)
+
+// A leader's progress timeout runs in its own process, where a reset needs no request. When it
+// passes, the caller stops renewing, which alone frees the lock when its promise ends. A stall
+// also ends the lease at once, so that observers see no leader and operators see the cause.
+
+func (a *Agent) stall(r *http.Request) (int, any, *problem) {
+	id, p := readRequest(r, &noFields{})
+	if p != nil {
+		return 0, nil, p
+	}
+	return a.stallID(id)
+}
+
+func (a *Agent) stallID(id string) (int, any, *problem) {
+	c, p := a.find(id, false)
+	if p != nil {
+		return 0, nil, asGone(p)
+	}
+	return http.StatusNoContent, nil, c.stall()
+}
+
+// stall ends a leader's lease but keeps its lock, because the leader may still work.
+func (c *call) stall() *problem {
+	switch {
+	case c.spec.Kind != kindElection:
+		return invalid("only the lease of an election has a progress timeout")
+	case !isClosed(c.decided):
+		return errNotGranted
+	}
+	c.stalled.Trip()
+	return nil
+}
