@@ -25,7 +25,7 @@ export interface Child {
 }
 
 /** Starts an agent for a store. Neither its start nor its process keeps the program alive. */
-export async function startChild(store: string, cwd: string | undefined): Promise<Child> {
+export async function startChild(store: string, label: string, cwd: string | undefined): Promise<Child> {
   const command = findCommand();
   // In a session of its own, the agent gets none of the signals for the program's group.
   const child = spawn(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
@@ -54,7 +54,7 @@ export async function startChild(store: string, cwd: string | undefined): Promis
       for (const pipe of [child.stdin, child.stdout, child.stderr] as Socket[]) pipe.on("error", () => {}).unref?.(); // Bun lacks unref.
       child.unref();
       // Other users can read a process's arguments, so the URL goes through the pipe.
-      child.stdin.write(`${JSON.stringify({ store, ...program() })}\n`);
+      child.stdin.write(`${JSON.stringify({ store, label, ...program() })}\n`);
     });
     const dismiss = (): void => void child.stdin.destroy();
     const stop = (): Promise<void> => {

@@ -1,38 +1,71 @@
 import { coarseStep, type Instant, now } from "./clock";
 import type { Grant } from "./protocol";
 
-// The indexes of the cells. The first two count microseconds.
-const [fine, coarse, final, ended] = [0, 1, 2, 3];
+// The indexes of the cells. A limit has two, with the microseconds of the fine and the coarse clock.
+const [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];
 
-/** The local deadline of a lease. It is in shared memory, so a blocked thread sees each renewal. */
+// The values of the cell ended.
+const [running, over, stalled] = [0n, 1n, 2n];
+
+/** The local deadline of a lease. It is in shared memory, so a blocked thread sees each renewal, and the others its progress. */
 export class Deadline {
   readonly #cells: BigInt64Array;
 
-  constructor(readonly memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(readonly memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.#cells = new BigInt64Array(memory);
   }
 
   /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
   extend(grant: Grant, sent: Instant): void {
     if (grant.final) Atomics.store(this.#cells, final, 1n);
-    this.#raise(fine, sent.fine + grant.valid);
-    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
+    this.#raiseLimit(granted, sent, grant.valid);
+  }
+
+  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program's thread calls it. */
+  expectProgress(timeout: number): void {
+    const at = now();
+    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);
   }
 
   /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
   left(at: Instant = now()): number {
-    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
-    if (left <= 0) this.end();
+    const untilExpiry = this.grantedFor(at);
+    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;
+    const left = Math.min(untilExpiry, untilStall);
+    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);
     return this.#read(ended) ? 0 : left;
   }
 
+  /** Returns the seconds that are left of the agent's promise, even if the lease has ended. */
+  grantedFor(at: Instant): number {
+    return this.#until(granted, at);
+  }
+
   end(): void {
-    Atomics.store(this.#cells, ended, 1n);
+    this.#endAs(over);
   }
 
   /** Reports whether this is the deadline of maxHoldMs. */
   isFinal(): boolean {
     return this.#read(final) !== 0;
+  }
+
+  /** Reports whether the lease has ended for lack of progress. */
+  isStalled(): boolean {
+    return Atomics.load(this.#cells, ended) === stalled;
+  }
+
+  #endAs(cause: bigint): void {
+    Atomics.compareExchange(this.#cells, ended, running, cause);
+  }
+
+  #until(limit: number, at: Instant): number {
+    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);
+  }
+
+  #raiseLimit(limit: number, from: Instant, seconds: number): void {
+    this.#raise(limit + 1, from.coarse + seconds + coarseStep);
+    this.#raise(limit, from.fine + seconds);
   }
 
   #read(cell: number): number {

@@ -1,3 +1,5 @@
+import type { Holder } from "./types";
+
 /** The base of all errors of this package. */
 export class HoldfastError extends Error {
   // The names are spelled out, because a minifier renames classes.
@@ -20,6 +22,9 @@ export class HeldError extends HoldfastError {
   static {
     this.prototype.name = "HeldError";
   }
+
+  /** Who held the lock when a wait timed out, if that is known. */
+  declare holder?: Holder;
 }
 
 /** Another caller has run this tick or period, or is running it. */

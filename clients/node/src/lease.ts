@@ -11,7 +11,7 @@ import { fence } from "./fence";
 import { type Grant, hasCode, type Report, type Spec } from "./protocol";
 import { type Fencer, fencerOf } from "./redis";
 import { detach, recordOutcome, release } from "./release";
-import { collectLosses, forgetRenewal, startRenewal } from "./renewal";
+import { collectLosses, forgetRenewal, renewsOnEventLoop, startRenewal } from "./renewal";
 import type { Source } from "./source";
 import type { FenceOptions, Lease } from "./types";
 
@@ -58,9 +58,9 @@ export class RenewedLease implements Lease {
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
     this.attempt = grant.attempt;
     this.#deadline.extend(grant, sent);
+    if (spec.progress_timeout) this.#deadline.expectProgress(spec.progress_timeout);
     const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
-    // A leader that hangs must make way for another.
-    startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
+    startRenewal(order, renewsOnEventLoop(spec), (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
@@ -79,11 +79,18 @@ export class RenewedLease implements Lease {
     if (loss) throw loss;
   };
 
+  readonly progress = (): void => {
+    const timeout = this.#origin.spec.progress_timeout;
+    if (timeout) this.#deadline.expectProgress(timeout);
+    this.check();
+  };
+
   readonly remaining = (): number => {
     const left = this.#deadline.left();
     if (left > 0 || this.#end) return left;
     collectLosses();
-    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
+    if (this.#deadline.isStalled()) this.#finish("it has reported no progress within its progressTimeoutMs", "no_progress");
+    else if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
     else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
     return 0;
   };
@@ -134,6 +141,7 @@ export class RenewedLease implements Lease {
     }
     const loss = this.#loss();
     const report: Report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
+    if (this.#deadline.isStalled() && this.#origin.agent.features.includes("stall")) report.no_progress = true;
     // The signal's listeners may call this again, so the result is set before the lease ends.
     this.#released ??= Promise.resolve().then(() => this.#release(report, loss));
     this.#finish("it was released", "released");
@@ -147,6 +155,7 @@ export class RenewedLease implements Lease {
       await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
+        if (!loss) this.#warnOfLoss(error.message); // Any other was reported when it ended.
         loss = this.#lostError(error.message, error.code);
       }
       // The work is done, and an error might make the program repeat it.
@@ -155,6 +164,10 @@ export class RenewedLease implements Lease {
     this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
+  }
+
+  #warnOfLoss(reason: string): void {
+    process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
   }
 
   #warnUnconfirmed(cause: unknown): void {
@@ -179,8 +192,12 @@ export class RenewedLease implements Lease {
     if (!this.#origin.keepAlive) this.#timer.unref();
   }
 
+  #describeEnd(reason: string): string {
+    return `the lease on ${JSON.stringify(this.name)} has ended: ${reason}`;
+  }
+
   #lostError(reason: string, code: string): LostError {
-    return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
+    return new LostError(this.#describeEnd(reason), code);
   }
 
   /** Returns why the lease has ended, if it has. */
@@ -210,7 +227,9 @@ export class RenewedLease implements Lease {
     // The signal's listeners must not seem to run under the lease of whoever noticed the end.
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
-      if (code !== "released" && !this.#handle) this.#conclude("lost", code);
+      if (code === "released" || this.#handle) return;
+      this.#warnOfLoss(reason);
+      this.#conclude("lost", code);
     });
   }
 }

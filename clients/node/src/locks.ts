@@ -1,6 +1,6 @@
 // The calls that the module, connect and the store for tests have in common.
 
-import { flagFrom, optionsFrom } from "./arguments";
+import { flagFrom, invalid, optionsFrom } from "./arguments";
 import { HoldfastError } from "./errors";
 import { closedError, PrivateStore } from "./private";
 import type { Kind } from "./protocol";
@@ -62,15 +62,18 @@ function refuseAwait(): Promise<never>["then"] {
 
 /**
  * Returns the locks in the store with the given URL, such as "redis://localhost" or "sqlite:". The first
- * call starts an agent, which all clients of that URL share, and which ends with the program.
+ * call starts an agent, which all clients of that URL and label share, and which ends with the program.
  */
 export function connect(url: string | URL, options?: ConnectOptions): Client {
-  const releaseAtExit = flagFrom("releaseAtExit", optionsFrom(options, ["releaseAtExit"]).releaseAtExit ?? false);
+  const given = optionsFrom(options, ["label", "releaseAtExit"]);
+  const releaseAtExit = flagFrom("releaseAtExit", given.releaseAtExit ?? false);
+  const label = given.label ?? undefined;
+  if (label !== undefined && typeof label !== "string") throw invalid("label must be a string");
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
   }
-  const store = PrivateStore.enter(text);
+  const store = PrivateStore.enter(text, label);
   let closing: Promise<void> | undefined;
   const close = (): Promise<void> => (closing ??= store.leave());
   const source = (): Source => {

@@ -7,6 +7,7 @@ export interface Settings {
   ttl?: number;
   wait?: number;
   max_hold?: number;
+  progress_timeout?: number;
   fair?: boolean;
   permits?: number;
   attempts?: number;
@@ -22,6 +23,7 @@ const options: Record<string, Option> = {
   ttlMs: { field: "ttl", read: milliseconds(1, 3_600_000) },
   waitMs: { field: "wait", read: milliseconds(0, 1e12) },
   maxHoldMs: { field: "max_hold", read: milliseconds(100, 1e12) },
+  progressTimeoutMs: { field: "progress_timeout", read: milliseconds(100, 1e12) },
   signal: { field: "signal", read: (_, value) => signalFrom(value) },
   fair: { field: "fair", read: flagFrom },
   permits: { field: "permits", read: countFrom },

@@ -7,32 +7,48 @@ import { Agent } from "./agent";
 import { type Child, startChild } from "./child";
 import { HoldfastError, UnavailableError } from "./errors";
 import type { RenewedLease } from "./lease";
+import { labelInEnvironment } from "./program";
 import type { Limits } from "./protocol";
 import { stopIdleWorker } from "./renewal";
 import type { Source } from "./source";
 
-const byURL = new Map<string, PrivateStore>();
+const byKey = new Map<string, PrivateStore>();
+
+/** A store records one label for each agent, so each label needs its own. In memory, that one would have other locks. */
+function keyOf(url: string, label: string | undefined): string {
+  return JSON.stringify([url, isInMemory(url) ? undefined : label]);
+}
+
+function isInMemory(url: string): boolean {
+  return /^\s*memory:/i.test(url);
+}
 
 export class PrivateStore implements Source {
   readonly leases = new Set<RenewedLease>();
   maxWait?: number;
   readonly #url: string;
   readonly #quiet: boolean;
+  readonly #label?: string;
   #cwd?: string;
   #users = 1;
   #stopped = false;
   #running?: Promise<{ agent: Agent; child: Child }>;
   #started?: Agent; // the result of #running, once it has one
 
-  /** Returns the one store for a URL, which the caller must leave. */
-  static enter(url: string): PrivateStore {
-    const store = byURL.get(url)?.enter() ?? new PrivateStore(url);
-    byURL.set(url, store);
+  /** Returns the one store for a URL and a label, which the caller must leave. */
+  static enter(url: string, label?: string): PrivateStore {
+    const key = keyOf(url, label);
+    const store = byKey.get(key)?.enter() ?? new PrivateStore(url, false, label);
+    byKey.set(key, store);
     return store;
   }
 
-  constructor(url: string, quiet = false) {
-    [this.#url, this.#quiet] = [url, quiet];
+  constructor(url: string, quiet = false, label?: string) {
+    [this.#url, this.#quiet, this.#label] = [url, quiet, label];
+  }
+
+  label(): string {
+    return this.#label ?? labelInEnvironment();
   }
 
   enter(): this {
@@ -47,7 +63,7 @@ export class PrivateStore implements Source {
   async agent(limits: Limits, mayReplace = true): Promise<Agent> {
     if (this.#stopped) throw closedError();
     // A new agent would not know these leases, and would grant their names again.
-    if (!this.#running && /^\s*memory:/i.test(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
+    if (!this.#running && isInMemory(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
       throw new UnavailableError("the agent with this store in its memory has died; try again when its leases have ended", "no_agent");
     }
     const agent = this.#started ?? (await awaitShared((this.#running ??= this.#start()), limits.signal)).agent;
@@ -61,7 +77,7 @@ export class PrivateStore implements Source {
   }
 
   #start(): Promise<{ agent: Agent; child: Child }> {
-    const running = startChild(this.#url, this.#folder()).then((child) => {
+    const running = startChild(this.#url, this.label(), this.#folder()).then((child) => {
       const agent = new Agent(child.address, this.#quiet);
       void child.exited.then(() => {
         this.#running = this.#started = undefined;
@@ -89,7 +105,8 @@ export class PrivateStore implements Source {
   /** Ends the agent, whoever still uses it. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    if (byURL.get(this.#url) === this) byURL.delete(this.#url);
+    const key = keyOf(this.#url, this.#label);
+    if (byKey.get(key) === this) byKey.delete(key);
     const running = this.#running && (await awaitShared(this.#running).catch(() => undefined));
     if (running?.agent.mayBeRecording) running.child.dismiss();
     else await running?.child.stop();

@@ -2,6 +2,7 @@
 
 import type { Instant } from "./clock";
 import { HeldError, HoldfastError, LostError, NotDueError, UnavailableError } from "./errors";
+import type { Holder } from "./types";
 
 export const longestWait = 25; // The agent answers a waiting request after at most 20 s.
 export const patience = 3; // for how long a request without a reply is repeated
@@ -9,7 +10,17 @@ export const retryDelay = 0.05;
 
 export type Kind = "mutex" | "read" | "write" | "permit" | "election" | "once";
 
-export type Spec = { name: string; kind: Kind; ttl?: number; wait?: number; limit?: number; permits?: number; every?: number } & Record<string, unknown>;
+export interface Spec extends Record<string, unknown> {
+  name: string;
+  kind: Kind;
+  ttl?: number;
+  wait?: number;
+  limit?: number;
+  permits?: number;
+  every?: number;
+  /** This is not sent. The lease keeps that time, with any agent. */
+  progress_timeout?: number;
+}
 
 export interface Grant {
   token: string;
@@ -22,15 +33,17 @@ export interface Grant {
   name?: string;
 }
 
-/** The body of a release. It matters only for a run. */
+/** The body of a release. Its outcome matters only for a run. */
 export interface Report {
   outcome: "succeeded" | "failed" | "interrupted" | "not_started";
   details?: string;
+  no_progress?: boolean;
 }
 
 export interface Problem {
   code: string;
   error: string;
+  holder?: Holder;
 }
 
 export interface Reply<T = object> {
@@ -62,7 +75,9 @@ export interface Limits {
 export function errorOf({ status, body }: Reply): HoldfastError | undefined {
   if (!body?.error || !body.code) return undefined;
   const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
-  return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+  const error = new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+  if (error instanceof HeldError && body.holder) error.holder = body.holder;
+  return error;
 }
 
 export function unconfirmedError(): UnavailableError {

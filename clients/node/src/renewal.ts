@@ -3,6 +3,7 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 
 import { awaitShared } from "./abort";
+import type { Spec } from "./protocol";
 import { type Loss, type Order, Renewer } from "./renewer";
 import { warnOnce } from "./warnings";
 
@@ -58,6 +59,11 @@ function replaceWorker(cause: unknown): void {
     if (lease.inWorker) onEventLoop.add(lease.order);
     lease.inWorker = false;
   }
+}
+
+/** A leader that hangs must make way for another. Without a progress timeout, only its event loop shows that. */
+export function renewsOnEventLoop(spec: Spec): boolean {
+  return spec.kind === "election" && spec.progress_timeout === undefined;
 }
 
 /** Renews a lease until its deadline ends. With needsEventLoop, a blocked program loses it. */

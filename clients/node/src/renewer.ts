@@ -1,6 +1,6 @@
 // Renews leases on connections of its own. It works in any thread, and keeps none alive.
 
-import { after, clearTimeout, fineTime, now } from "./clock";
+import { after, clearTimeout, fineTime, type Instant, now } from "./clock";
 import { type Address, Connections } from "./connections";
 import { Deadline } from "./deadline";
 import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
@@ -9,6 +9,7 @@ import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
 const longestInterval = 1;
 const maxOpen = 4;
 const maxBatch = 10_000;
+const longestTimeout = 3600; // A URL can set a TTL that no timer could count.
 
 /** A lease to renew until its deadline has passed or was ended. */
 export interface Order {
@@ -28,6 +29,8 @@ interface Member {
   id: string;
   token: string;
   deadline: Deadline;
+  /** The agent has answered the news of its stall. */
+  told?: boolean;
 }
 
 export class Renewer {
@@ -48,6 +51,12 @@ export class Renewer {
     }
     group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
   }
+}
+
+/** A stalled lease is no longer renewed, but the agent should hear of that. */
+function needsRequest({ deadline, told }: Member, at: Instant): boolean {
+  if (deadline.left(at) > 0) return true;
+  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;
 }
 
 /** The leases at one agent, which one request renews. */
@@ -83,12 +92,12 @@ class Group {
   #renew(): void {
     const at = now();
     let [shortest, longest] = [Infinity, 0];
-    this.#members = this.#members.filter(({ deadline }) => {
-      const left = deadline.left(at);
-      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
+    this.#members = this.#members.filter((member) => needsRequest(member, at));
+    for (const { deadline } of this.#members) {
+      const left = deadline.grantedFor(at);
+      if (!deadline.isFinal()) shortest = Math.min(shortest, left);
       longest = Math.max(longest, left);
-      return left > 0;
-    });
+    }
     if (this.#members.length === 0) {
       this.#abort(this.#open.length);
       this.#connections?.close();
@@ -99,7 +108,7 @@ class Group {
     // The older requests stay, because a slow agent answers those first.
     if (this.#open.length >= maxOpen) this.#open.pop()?.abort();
     // An agent has no more leases than fit into a batch, so any older ones have ended there.
-    void this.#request(this.#members.slice(-maxBatch), longest);
+    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));
   }
 
   /** Gives up the oldest requests. */
@@ -119,6 +128,7 @@ class Group {
     const at = now();
     members.forEach(({ id, token, deadline }, i) => {
       const { status, body, sent } = replies[i];
+      if (deadline.isStalled() && status !== 200) members[i].told = true;
       if (deadline.left(at) === 0) return; // A reply never revives a lease.
       if (status === 200 && body?.token === token) {
         deadline.extend(body as Grant, sent);
@@ -132,7 +142,7 @@ class Group {
   async #send(members: Member[], timeout: number, signal: AbortSignal): Promise<Reply<Grant>[] | undefined> {
     const connections = (this.#connections ??= new Connections(this.address, 1));
     const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };
-    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
+    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });
     const reply = await connections.send<{ replies: Reply<Grant>[] }>({ ...request, body });
     return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
   }

@@ -34,7 +34,7 @@ export interface Wish {
 
 const longestPeriodMs = 366 * 86_400_000;
 const commonOptions = ["ttlMs", "waitMs", "maxHoldMs", "signal"];
-const kindsOptions: Partial<Record<Kind, string[]>> = { mutex: ["fair"], permit: ["permits"], once: ["attempts"] };
+const kindsOptions: Partial<Record<Kind, string[]>> = { mutex: ["fair"], permit: ["permits"], election: ["progressTimeoutMs"], once: ["attempts"] };
 const kindsWithLists: Kind[] = ["mutex", "read", "write"];
 
 const fieldReaders: Record<string, (given: unknown) => unknown> = {

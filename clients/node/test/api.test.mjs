@@ -125,7 +125,7 @@ test("each lease has two events, whatever another hook does", async (store, t) =
   await assert.rejects(holdfast.withLock("b", () => store.lose("b")));
   await turn();
   assert.deepEqual(events, ["acquired a", "released a", "acquired b", "lost b lost"]);
-  assert.equal(warnings.mock.callCount(), 1);
+  assert.equal(warnings.mock.callCount(), 2); // of the hook and of the loss
 });
 
 test("times are only in milliseconds", async () => {

@@ -7,6 +7,7 @@
         charge(lease.token)
 
 The module's own functions use the agent in HOLDFAST_AGENT, or else the store in HOLDFAST_STORE.
+Operators see the label in HOLDFAST_LABEL with their locks.
 
 Limits:
 
@@ -20,9 +21,10 @@ Limits:
   uWSGI stops the renewals while a worker is idle.
 """
 
-from ._client import Client, Holder, Leader, connect
+from ._client import Client, Leader, connect
 from ._errors import Error, HeldError, LostError, NotDueError, StaleError, UnavailableError
 from ._fence_sql import fence_schema
+from ._holder import Holder
 from ._lease import Lease, current_lease
 from ._lock import Lock
 from ._report import Event, on_event

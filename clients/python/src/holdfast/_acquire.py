@@ -13,6 +13,7 @@ from ._lease import Lease
 from ._nested import MAX_WITHIN
 from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
+from ._store import Store
 from ._threads import Latch
 
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
@@ -93,11 +94,11 @@ async def _acquire(
     until, restarts = lease._ended.latch if lease._holds else None, 0
     while True:
         session = await lease._store.open(loop)
-        request = _request(spec, start, within)
+        request = _request(spec | _label_for(session, lease._store), start, within)
         key = request["id"]
         lease._asked[key] = session
         try:
-            return session, await _collect(session, request, loop, until)
+            return session, await _collect(session, request, spec.get("progress_timeout"), loop, until)
         except LostError as loss:
             if "handle" in spec:  # It works only once.
                 lease._withdraw(key, loop)
@@ -118,8 +119,18 @@ async def _acquire(
         del lease._asked[key]
 
 
+def _label_for(session: Session, store: Store) -> dict[str, str]:
+    if not (label := store.label()):
+        return {}
+    if "label" not in session.agent.features:
+        warn_once("the agent is too old to show a label; upgrade the holdfast command")
+        return {}
+    return {"label": label}
+
+
 def _request(spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
     body = dict(spec)
+    body.pop("progress_timeout", None)  # The hold keeps that time, with any agent.
     request: dict[str, Any] = {"op": "acquire", "id": os.urandom(16).hex(), "body": body}
     if "handle" in body:
         del body["name"], body["kind"]
@@ -131,7 +142,9 @@ def _request(spec: dict[str, Any], start: float, within: list[str]) -> dict[str,
     return request
 
 
-async def _collect(session: Session, request: dict[str, Any], loop: Loop, until: Latch | None) -> Hold:
+async def _collect(
+    session: Session, request: dict[str, Any], progress_timeout: float | None, loop: Loop, until: Latch | None
+) -> Hold:
     wait = request["body"].get("wait")
     timeout = LONG_TIMEOUT if wait is None else min(max(wait, 0) + PATIENCE + 2, LONG_TIMEOUT)
     for _ in range(3):
@@ -140,7 +153,8 @@ async def _collect(session: Session, request: dict[str, Any], loop: Loop, until:
         if "token" not in grant or "valid" not in grant:
             raise session.agent.stranger(200)
         if now() - call.sent < grant["valid"] / 2:
-            return Hold(call.id, request["body"].get("name") or grant["name"], grant, call.sent)
+            name = request["body"].get("name") or grant["name"]
+            return Hold(call.id, name, grant, call.sent, progress_timeout)
     raise LostError("the agent's replies take too long for this ttl", "unavailable")
 
 

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from ._clock import now
 from ._errors import Error, HeldError, LostError, NotDueError, UnavailableError
+from ._holder import holder_from
 from ._http import Connection
 from ._report import warn_once
 from ._threads import in_background, sleep
@@ -43,9 +44,15 @@ class Reply(NamedTuple):
             warn(text)
         if self.status < 300:
             return self.body
+        raise self._problem()
+
+    def _problem(self) -> Error:
         code = self.body["code"]
         by_code = {"held": HeldError, "not_due": NotDueError}.get(code, Error)
-        raise {410: LostError, 503: UnavailableError}.get(self.status, by_code)(self.body["error"], code)
+        error = {410: LostError, 503: UnavailableError}.get(self.status, by_code)(self.body["error"], code)
+        if isinstance(error, HeldError) and "holder" in self.body:
+            error.holder = holder_from(self.body["holder"])
+        return error
 
 
 def encode(fields: object) -> bytes:

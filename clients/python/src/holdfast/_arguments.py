@@ -25,11 +25,13 @@ class Options(LeaseOptions, total=False):
 
 LEASE_OPTIONS = ("ttl", "max_hold")
 OPTIONS = ("ttl", "wait", "max_hold")
+_LEAST_PROGRESS_TIMEOUT = 0.1  # like the agent's limit for max_hold
 
 _TYPES: dict[str, tuple[type | tuple[type, ...], str]] = {
     "ttl": ((int, float), "a number of seconds"),
     "wait": ((int, float), "a number of seconds"),
     "max_hold": ((int, float), "a number of seconds"),
+    "progress_timeout": ((int, float), "a number of seconds"),
     "max_wait": ((int, float), "a number of seconds"),
     "every": ((int, float), "a number of seconds"),
     "fair": (bool, "True or False"),
@@ -62,6 +64,8 @@ def check_spec(spec: Mapping[str, Any]) -> None:
             raise Error(f"{key} must be {description}, but has the type {type(value).__name__}", "invalid")
         if isinstance(value, str):
             _warn_of_surrogates(key, value)
+        elif key == "progress_timeout" and not _LEAST_PROGRESS_TIMEOUT <= spec[key] < math.inf:
+            raise Error(f"{key} must be at least {_LEAST_PROGRESS_TIMEOUT}, or None for no limit", "invalid")
         elif spec[key] < 0:
             raise Error(f"{key} is negative; give {description}, or None for the default", "invalid")
         elif value == 0 and key in ("max_hold", "attempts"):  # The agent would take it for the default.

@@ -11,6 +11,7 @@ from ._agent import LONG_TIMEOUT
 from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
 from ._errors import Error, shorten
 from ._fork import notice_fork
+from ._holder import Holder, holder_from
 from ._lock import Lock, Name, Names
 from ._session import complete
 from ._store import Store, default_store, stand_ins, store_at
@@ -25,17 +26,6 @@ class Leader:
 
     value: str
     token: int
-
-
-@dataclasses.dataclass(frozen=True)
-class Holder:
-    """A holder of a lock. Only the kind is known if it uses another library."""
-
-    kind: str
-    host: str
-    pid: int
-    program: str
-    label: str
 
 
 class Client:
@@ -75,7 +65,7 @@ class Client:
         A list of names takes all or none. For a decorator, the name can be a function of the arguments.
         All kinds have these options, in seconds:
 
-        ttl: how long the lock outlasts a holder that has crashed. The default is 30.
+        ttl: how long the lock outlasts a holder that has crashed. The default is the URL's ttl, or 30.
         wait: how long to wait before HeldError is raised. The default is no limit, and 0 tries once.
         max_hold: when the lease ends even if it is renewed. The default is never.
 
@@ -124,9 +114,22 @@ class Client:
         """
         return self._lock(name, {"kind": "permit", "limit": limit, "permits": permits}, options)
 
-    def elect(self, name: Name, value: str = "", **options: Unpack[Options]) -> Lock:
-        """Return a lock whose holder is the leader, and publishes ``value``."""
-        return self._lock(name, {"kind": "election", "value": value}, options)
+    def elect(
+        self,
+        name: Name,
+        value: str = "",
+        *,
+        progress_timeout: float | None = None,
+        **options: Unpack[Options],
+    ) -> Lock:
+        """Return a lock whose holder is the leader, and publishes ``value``.
+
+        With ``progress_timeout``, the lease ends with the code "no_progress" if that many seconds pass
+        without a call of Lease.progress. As after ``max_hold``, renewals stop, and the lock is free at its
+        release or expiry.
+        """
+        spec = {"kind": "election", "value": value, "progress_timeout": progress_timeout}
+        return self._lock(name, spec, options)
 
     def tick(self, name: Name, schedule: str, *, attempts: int = 1, **options: Unpack[Options]) -> Lock:
         """Return a lock that one caller gets for each tick of a cron expression. The others get NotDueError.
@@ -183,7 +186,7 @@ class Client:
     def holders(self, name: str) -> list[Holder]:
         """Return who holds a lock, for display. That can change at once, so use try_acquire to act on it."""
         found = self._get("/v1/holders", {"name": queried_name(name)})["holders"]
-        return [Holder(h["kind"], h["host"], h["pid"], h["program"], h["label"]) for h in found]
+        return [holder_from(fields) for fields in found]
 
     def _lock(self, name: Names, spec: dict[str, Any], options: Mapping[str, object]) -> Lock:
         return Lock(self._store, name, spec | self._common, options)
@@ -206,10 +209,11 @@ class Client:
         return stand_ins[-1] if stand_ins else self._own or default_store()
 
 
-def connect(url: str | PydanticURL, *, release_at_exit: bool = False) -> Client:
+def connect(url: str | PydanticURL, *, label: str | None = None, release_at_exit: bool = False) -> Client:
     """Return a client for the store at a URL such as ``redis://localhost`` or ``sqlite:``.
 
-    Its first call starts a private agent, which all clients of this process and URL share.
+    Its first call starts a private agent, which all clients of this process, URL and label share.
+    Operators see the ``label`` with the client's locks. Its default is HOLDFAST_LABEL.
 
     With ``release_at_exit``, that agent frees this client's locks when the process has exited, also after a
     signal or a crash. Otherwise they expire, which gives a subprocess that still works more time.
@@ -218,4 +222,6 @@ def connect(url: str | PydanticURL, *, release_at_exit: bool = False) -> Client:
     """
     if not isinstance(release_at_exit, bool):
         raise TypeError("release_at_exit must be True or False")
-    return Client(store_at(store_url(url)), release_at_exit=release_at_exit)
+    if not isinstance(label, str | None):
+        raise TypeError("label must be a string")
+    return Client(store_at(store_url(url), label=label), release_at_exit=release_at_exit)

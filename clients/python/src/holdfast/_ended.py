@@ -1,12 +1,13 @@
 """The end of a lease. The renewer refers to this and not to the lease, which the program may drop."""
 
+import contextlib
 import math
 import threading
 
 from ._clock import now
 from ._green import Job
 from ._hold import Hold
-from ._report import Event, emit, hooks, later
+from ._report import Event, emit, hooks, later, log
 from ._threads import Latch
 
 
@@ -19,6 +20,7 @@ class Ended(threading.Event):
     def __init__(self, holds: list[Hold]) -> None:
         self._holds, self.latch = holds, Latch()
         self.on_loss: Job = lambda: None
+        self._unlogged: list[str] = []
 
     def __repr__(self) -> str:
         return f"<threading.Event: {'set' if self.is_set() else 'unset'}>"
@@ -43,6 +45,14 @@ class Ended(threading.Event):
     def lose(self, hold: Hold, code: str) -> None:
         self.set()
         self.on_loss()
+        self._unlogged.append(str(hold.loss()))
+        later(self.log_losses)
         if hooks:
             event = Event("lost", hold.name, now() - hold.began, hold.token, code)
             later(lambda: emit(event))
+
+    def log_losses(self) -> None:
+        """Log each loss once. A release calls this too, in case the program exits next."""
+        with contextlib.suppress(IndexError):
+            while True:
+                log.warning("%s", self._unlogged.pop(0))

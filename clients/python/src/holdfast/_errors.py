@@ -1,5 +1,7 @@
 from types import TracebackType
 
+from ._holder import Holder
+
 
 class Error(Exception):
     """The base of all errors of this package. ``code`` names the cause, as in the agent's API."""
@@ -11,6 +13,9 @@ class Error(Exception):
 
 class HeldError(Error):
     """Another owner held the lock for the whole of ``wait``."""
+
+    holder: Holder | None = None
+    """Who held the lock when a wait timed out, if that is known."""
 
 
 class NotDueError(Error):

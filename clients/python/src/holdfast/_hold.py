@@ -16,30 +16,44 @@ PERIOD = 1.0  # between renewals, which also bring the news of a revocation
 class Hold:
     """Once it has ended, nothing revives it. Any thread or signal handler may call its methods."""
 
-    def __init__(self, key: str, name: str, grant: dict[str, Any], sent: float) -> None:
+    def __init__(
+        self, key: str, name: str, grant: dict[str, Any], sent: float, progress_timeout: float | None = None
+    ) -> None:
         self.id, self.name, self.token, self.grant = key, name, int(grant["token"]), grant
         self.began = now()
         self.on_loss: Callable[[Hold, str], object] = lambda hold, code: None
         self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
+        self._progress_timeout = progress_timeout or math.inf
         self._pid = os.getpid()
         self._mutex = Mutex()  # guards the fields below
         self._end: tuple[str, str] | None = None  # the message and the code
         self.deadline = self.renew_at = 0.0
+        self._stalls_at = self.began + self._progress_timeout
         self._final = False
         self._accept(grant, sent)
 
     def inherited(self) -> bool:
         return self._pid != os.getpid()
 
+    def ends_at(self) -> float:
+        """Return when the hold ends without a renewal or progress."""
+        return min(self.deadline, self._stalls_at)
+
+    def stalled(self) -> bool:
+        """Report whether the hold has ended for lack of progress."""
+        return self._end is not None and self._end[1] == "no_progress"
+
     def loss(self) -> LostError | None:
         """Return why the hold has ended, if it has."""
         if self.inherited():
             return LostError(f"the lease on {self.name!r} belongs to the parent process", "forked")
-        if not self._end and now() >= self.deadline:
+        if not self._end and now() >= self.ends_at():
             with locking(self._mutex):
-                if now() < self.deadline:
+                if now() < self.ends_at():
                     return self.loss()
-                if self._final:
+                if self._stalls_at < self.deadline:
+                    self.end("it has reported no progress within its progress_timeout", "no_progress")
+                elif self._final:
                     self.end("it has reached its max_hold", "max_hold")
                 else:
                     self.end("it was not renewed in time, so another owner may have the lock", "expired")
@@ -54,6 +68,12 @@ class Hold:
         if lost:
             self.on_loss(self, code)
         return True
+
+    def progress(self) -> None:
+        time = now()  # A pause after the check must not count as progress.
+        with locking(self._mutex):
+            if not self.loss():
+                self._stalls_at = max(self._stalls_at, time + self._progress_timeout)
 
     def extend(self, grant: dict[str, Any], sent: float) -> None:
         with locking(self._mutex):

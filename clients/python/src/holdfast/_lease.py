@@ -103,9 +103,16 @@ class Lease:
         if loss := self._loss():
             raise loss
 
+    def progress(self) -> None:
+        """Restart a leader's progress_timeout, or raise LostError like check. This sends no request."""
+        for hold in self._holds:
+            hold.progress()
+        if loss := self._loss():
+            raise loss
+
     def remaining(self) -> float:
         """Return for how many seconds the lease is valid without a renewal, or 0 if it has ended."""
-        return 0.0 if self._loss() else max(0.0, min(hold.deadline for hold in self._holds) - now())
+        return 0.0 if self._loss() else max(0.0, min(hold.ends_at() for hold in self._holds) - now())
 
     def mark_interrupted(self) -> None:
         """Make a run whose block ends normally count as interrupted, so that another attempt may follow."""
@@ -466,17 +473,20 @@ class Lease:
                     if self._kind == "once":
                         await self._record(session, hold, loss or error, _is_interrupt(error), loop)
                     else:
-                        await session.ask(Call({"op": "release", "id": hold.id}, _RELEASE_TIMEOUT), loop)
+                        await session.ask(Call(_release_of(hold, session), _RELEASE_TIMEOUT), loop)
                 except Error as failure:
                     if failure.code in ("lost", "revoked", "max_hold"):
                         codes[hold] = failure.code
                         loss = LostError(f"the lease on {hold.name!r} has ended: {failure}", failure.code)
+                        if hold in self._stopped:  # Any other was logged when it ended.
+                            log.warning("%s", str(loss))
                     elif not loss:  # The work is done, and an error might make the program repeat it.
                         log.warning(_UNRECORDED if self._kind == "once" else _UNCONFIRMED, hold.name, failure)
                 self._asked.pop(hold.id, None)
         finally:
             for _, hold in left:
                 self._withdraw(hold.id, loop)
+            self._ended.log_losses()
             self._emit_ends(codes)
         return loss
 
@@ -515,6 +525,13 @@ def current_lease() -> Lease:
     for block in enclosing():
         return block.lease
     raise Error("this code does not run under a lock", "not_held")
+
+
+def _release_of(hold: Hold, session: Session) -> dict[str, Any]:
+    request: dict[str, Any] = {"op": "release", "id": hold.id}
+    if hold.stalled() and "stall" in session.agent.features:
+        request["body"] = {"no_progress": True}
+    return request
 
 
 def _is_interrupt(error: BaseException | None) -> bool:

@@ -56,7 +56,7 @@ def _reason(output: bytearray, url: str) -> str:
 class PrivateAgent:
     """The agent exits at the end of its input, so only this process may keep that pipe open."""
 
-    def __init__(self, url: str, folder: str | None) -> None:
+    def __init__(self, url: str, label: str, folder: str | None) -> None:
         command = find_command()
         options: dict[str, Any] = {"start_new_session": True}  # Signals to the program's group must miss it.
         if sys.platform == "win32":
@@ -82,18 +82,18 @@ class PrivateAgent:
             source = " from HOLDFAST_COMMAND" if os.getenv("HOLDFAST_COMMAND", "").strip() else ""
             raise UnavailableError(f"cannot start {command}{source}: {error.strerror}", "no_agent") from None
         try:
-            self.agent = self._greet(command, url)
+            self.agent = self._greet(command, url, label)
         except BaseException:
             self.stop()
             raise
 
-    def _greet(self, command: str, url: str) -> Agent:
+    def _greet(self, command: str, url: str, label: str) -> Agent:
         answered = Latch()
         with contextlib.suppress(RuntimeError):  # No thread is left.
             in_background(lambda: None if answered.wait(_START_LIMIT) else self._process.kill())
         try:
             with contextlib.suppress(OSError):  # If it has exited, its output or its code says why.
-                os.write(self._input, encode({"store": url, **program()}) + b"\n")
+                os.write(self._input, encode({"store": url, "label": label, **program()}) + b"\n")
             answer, other = self._read_answer()
         finally:
             answered.open()

@@ -59,7 +59,7 @@ class Renewer:
                 warn_once("Python is exiting and starts no thread, so new leases are not renewed")
                 return
             self._start()
-            if min(hold.renew_at, hold.deadline) < self._wake_at:
+            if min(hold.renew_at, hold.ends_at()) < self._wake_at:
                 self._alarm.ring()
 
     def remove(self, hold: Hold) -> None:
@@ -115,12 +115,7 @@ class Renewer:
         if idle:
             return math.inf
         end_interrupted()
-        holds = []
-        for hold in self.holds():
-            if hold.loss():
-                self.remove(hold)
-            else:
-                holds.append(hold)
+        holds = self._drop_ended()
         time = now()
         for hold in holds:
             if hold.warn_at <= time:
@@ -128,10 +123,24 @@ class Renewer:
                 later(functools.partial(warn_once, _OWN_LEASE % hold.name))
         if self._busy < _MAX_SENDERS and any(hold.renew_at <= time for hold in holds):
             self._renew([hold for hold in holds if hold.renew_at <= time + PERIOD * 0.75], time)
-        times = [hold.deadline for hold in holds]
+        times = [hold.ends_at() for hold in holds]
         if self._busy < _MAX_SENDERS:  # Otherwise the first sender that is done rings the alarm.
             times += [hold.renew_at for hold in holds]
         return min([time + PERIOD, *times])  # A timer does not count a suspend.
+
+    def _drop_ended(self) -> list[Hold]:
+        """Return the other holds. If the news of a stall is lost, the agent acts on the silence instead."""
+        holds, stalled = [], []
+        for hold in self.holds():
+            if not hold.loss():
+                holds.append(hold)
+                continue
+            self.remove(hold)
+            if hold.stalled():
+                stalled.append(hold)
+        if stalled and self._busy < _MAX_SENDERS:
+            self._renew(stalled, now())
+        return holds
 
     def _renew(self, holds: list[Hold], time: float) -> None:
         holds.sort(key=lambda hold: hold.deadline)
@@ -172,10 +181,15 @@ class Renewer:
     def _send(self, holds: list[Hold], timeout: float, connection: Connection) -> None:
         sent = now()
         ids = [hold.id for hold in holds]
-        requests = [b'{"op": "renew", "id": "%s"}' % key.encode() for key in ids]
+        requests = [_request(hold) for hold in holds]
         replies = self._agent.batch(b"", ids, requests, timeout, connection)
         for hold, reply in zip(holds, replies, strict=True):
             _apply(hold, reply, sent)
+
+
+def _request(hold: Hold) -> bytes:
+    op = b"stall" if hold.stalled() else b"renew"
+    return b'{"op": "%s", "id": "%s"}' % (op, hold.id.encode())
 
 
 def _apply(hold: Hold, reply: Reply, sent: float) -> None:

@@ -23,8 +23,10 @@ class Store:
     The private agent starts at the first call, is replaced if it dies, and stops when the last user has left.
     """
 
-    def __init__(self, url: str, token: str | None = None, quiet: bool = False) -> None:
-        self._url, self._token, self._quiet = url, token, quiet
+    def __init__(
+        self, url: str, token: str | None = None, quiet: bool = False, label: str | None = None
+    ) -> None:
+        self._url, self._token, self._quiet, self._label = url, token, quiet, label
         self._folder: str | None = None
         self.max_wait: float | None = None  # set only for the store of a test
         self._users: set[object] = set()
@@ -44,6 +46,10 @@ class Store:
         self._process: PrivateAgent | None = None
         self._checked: str | None = None  # the setting that the agent has accepted
         self._opening: Task[Session] | None = None
+
+    def label(self) -> str:
+        """Return what operators should see with this store's locks."""
+        return os.getenv("HOLDFAST_LABEL", "") if self._label is None else self._label
 
     def use(self, user: object) -> None:
         """Keep the agent until the user leaves. Every call that needs the agent begins here."""
@@ -131,7 +137,7 @@ class Store:
                 if self._url.lower().startswith("sqlite"):  # A relative path must not follow a chdir.
                     self._folder = self._folder or _working_folder()
                 folder = self._folder if self._folder and os.path.isdir(self._folder) else None
-                self._process = PrivateAgent(self._url, folder)
+                self._process = PrivateAgent(self._url, self.label(), folder)
             agent = self._process.agent if self._process else Agent(self._url, self._token or "")
             session = self.session = Session(agent)
         body = encode({"store": setting} if setting else {})
@@ -184,7 +190,7 @@ def _own_store() -> str:
     return scheme[0] if scheme else "unknown:"
 
 
-_stores: dict[tuple[str, str | None], Store] = {}
+_stores: dict[tuple[str, str | None, str | None], Store] = {}
 _defaults: set[Store] = set()
 stand_ins: list[Store] = []  # In a test, the last one serves all calls.
 
@@ -197,8 +203,11 @@ def _after_fork() -> None:
 at_fork(_after_fork)
 
 
-def store_at(url: str, token: str | None = None) -> Store:
-    return _stores.get((url, token)) or _stores.setdefault((url, token), Store(url, token))
+def store_at(url: str, token: str | None = None, label: str | None = None) -> Store:
+    """A store records one label for each agent, so each label needs its own."""
+    in_memory = url.lower().startswith("memory")  # Another agent would have other locks.
+    key = url, token, None if in_memory else label
+    return _stores.get(key) or _stores.setdefault(key, Store(url, token, label=label))
 
 
 def default_store() -> Store:
