@@ -57,20 +57,6 @@ func importUnlessRunning(ctx context.Context, locks *holdfast.Client) error {
 	return err
 }
 
-func lead(ctx context.Context, locks *holdfast.Client, ttl time.Duration) error {
-	mutex := locks.Mutex("lock:leader", &holdfast.MutexOptions{TTL: ttl, NoRenew: true})
-	return mutex.Do(ctx, func(ctx context.Context, lease *holdfast.Lease) error {
-		for {
-			if err := lease.Extend(ctx, ttl); err != nil {
-				return err
-			}
-			if err := takeTurn(ctx, lease); err != nil { // one turn of your loop, with its pause
-				return err
-			}
-		}
-	})
-}
-
 func pollIfDue(ctx context.Context, locks *holdfast.Client, period time.Duration) error {
 	ran, err := locks.Once("lock:poll", period, nil).TryDo(ctx, func(ctx context.Context, _ *holdfast.Lease) error {
 		return pollFeed(ctx)
