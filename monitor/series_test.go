@@ -21,7 +21,7 @@ func TestSeriesStartAtZero(t *testing.T) {
 		e.expect(samples{
 			"locks_held": 0, "calls_waiting": 0, "request_failures acquire": 0, "request_failures release": 0,
 			"renewal_failures": 0, "late_renewals": 0, "deadlocks": 0, "leaks": 0, "losses expired": 0, "losses gone": 0,
-			"losses revoked": 0, "losses max_hold": 0, "losses closed": 0,
+			"losses revoked": 0, "losses max_hold": 0, "losses no_progress": 0, "losses closed": 0, "blocked_calls": 0,
 		})
 		if _, ok := e.prometheus()["wait error"]; !ok {
 			e.Error("Prometheus has no wait histogram for errors")

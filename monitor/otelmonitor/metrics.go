@@ -18,7 +18,7 @@ type metrics struct {
 	wait, hold    metric.Float64Histogram
 	held, waiting metric.Int64UpDownCounter
 
-	losses, requestFailures, renewalFailures, lateRenewals, deadlocks, leaks metric.Int64Counter
+	losses, requestFailures, renewalFailures, lateRenewals, blocked, deadlocks, leaks metric.Int64Counter
 
 	groupOf func(name string) string
 	groups  *group.Table[*attributes]
@@ -55,6 +55,7 @@ func newMetrics(meter metric.Meter, groupOf func(string) string) *metrics {
 		requestFailures: counter("holdfast.request.failures", "{request}", "Failed requests of waiting calls and of Unlock."),
 		renewalFailures: counter("holdfast.renewal.failures", "{renewal}", "Renewals that failed."),
 		lateRenewals:    counter("holdfast.late_renewals", "{renewal}", "Renewals that were confirmed more than a third of the TTL late."),
+		blocked:         counter("holdfast.blocked_calls", "{call}", "Calls that timed out behind a hold that was older than a minute."),
 		deadlocks:       counter("holdfast.deadlocks", "{call}", "Waiting calls that were found in a deadlock."),
 		leaks:           counter("holdfast.leaks", "{lease}", "Leases that were garbage collected without Unlock, and stay renewed."),
 		groupOf:         groupOf,
@@ -98,6 +99,7 @@ func (m *metrics) addGroup(label string) *attributes {
 	m.requestFailures.Add(ctx, 0, a.release)
 	m.renewalFailures.Add(ctx, 0, a.plain)
 	m.lateRenewals.Add(ctx, 0, a.plain)
+	m.blocked.Add(ctx, 0, a.plain)
 	m.deadlocks.Add(ctx, 0, a.plain)
 	m.leaks.Add(ctx, 0, a.plain)
 	return a
@@ -113,6 +115,9 @@ func (m *metrics) record(ctx context.Context, e holdfast.Event) {
 		m.wait.Record(ctx, e.Waited.Seconds(), a.outcomes[classify.OutcomeOf(e.Err)])
 		if e.Kind == holdfast.Acquired && !e.Nested {
 			m.held.Add(ctx, 1, a.plain)
+		}
+		if classify.Blocked(e.Err) {
+			m.blocked.Add(ctx, 1, a.plain)
 		}
 	case holdfast.AcquireFailed:
 		m.requestFailures.Add(ctx, 1, a.acquire)

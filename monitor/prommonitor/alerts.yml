@@ -11,6 +11,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost a lock while using it; check the store, and the work for a second holder."
 
+      - alert: HoldfastLeaderStalled
+        expr: increase(holdfast_losses_total{cause="no_progress"}[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A leader on {{ $labels.instance }} made no progress and stepped down; find where its loop hangs."
+
       # A program that locks for its whole life avoids this hint by deferring Unlock.
       - alert: HoldfastLeaseLeaked
         expr: increase(holdfast_leaks_total[10m]) > 0
@@ -37,6 +44,16 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has waited for 10 minutes without getting a lock; find the holder with holdfast ls."
+
+      # This finds a stuck lock without a console, and also one whose waiters the store cannot show.
+      # "for" exceeds the range, so a single timeout does not fire.
+      - alert: HoldfastCallsBlocked
+        expr: increase(holdfast_blocked_calls_total{group!="election"}[2m]) > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls on {{ $labels.instance }} keep timing out behind a long hold; their errors name the lock and its holder."
 
       # The median ignores the moves of shards, and the moments in which a failing one is retried.
       - alert: HoldfastShardsUnserved

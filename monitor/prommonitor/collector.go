@@ -17,7 +17,7 @@ type series struct {
 	held, waiting prometheus.Gauge
 	losses        [len(classify.Causes)]prometheus.Counter
 
-	acquireFailures, releaseFailures, renewalFailures, lateRenewals, deadlocks, leaks prometheus.Counter
+	acquireFailures, releaseFailures, renewalFailures, lateRenewals, blocked, deadlocks, leaks prometheus.Counter
 }
 
 // A collector has all metrics, so that they are registered in one step and the monitors of
@@ -49,11 +49,12 @@ func newCollector(buckets []float64) *collector {
 		requests  = counter("holdfast_request_failures_total", "Failed requests of waiting calls and of Unlock.", "operation")
 		renewals  = counter("holdfast_renewal_failures_total", "Renewals that failed.")
 		late      = counter("holdfast_late_renewals_total", "Renewals that were confirmed more than a third of the TTL late.")
+		blocked   = counter("holdfast_blocked_calls_total", "Calls that timed out behind a hold that was older than a minute.")
 		deadlocks = counter("holdfast_deadlocks_total", "Waiting calls that were found in a deadlock.")
 		leaks     = counter("holdfast_leaks_total", "Leases that were garbage collected without Unlock, and stay renewed.")
 	)
 	return &collector{
-		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, deadlocks, leaks},
+		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, blocked, deadlocks, leaks},
 		groups: group.NewTable(func(label string) *series {
 			s := &series{
 				hold:            hold.WithLabelValues(label),
@@ -63,6 +64,7 @@ func newCollector(buckets []float64) *collector {
 				releaseFailures: requests.WithLabelValues("release", label),
 				renewalFailures: renewals.WithLabelValues(label),
 				lateRenewals:    late.WithLabelValues(label),
+				blocked:         blocked.WithLabelValues(label),
 				deadlocks:       deadlocks.WithLabelValues(label),
 				leaks:           leaks.WithLabelValues(label),
 			}

@@ -78,6 +78,9 @@ func (m *Monitor) Observe(_ context.Context, e holdfast.Event) {
 		if e.Kind == holdfast.Acquired && !e.Nested {
 			s.held.Inc()
 		}
+		if classify.Blocked(e.Err) {
+			s.blocked.Inc()
+		}
 	case holdfast.AcquireFailed:
 		s.acquireFailures.Inc()
 	case holdfast.Released:

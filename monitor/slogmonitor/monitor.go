@@ -61,11 +61,12 @@ var (
 		classify.Deadlock: slog.LevelError,
 	}
 	causeLevels = [len(classify.Causes)]slog.Level{
-		classify.Closed:  slog.LevelInfo,
-		classify.MaxHold: slog.LevelWarn,
-		classify.Revoked: slog.LevelWarn,
-		classify.Expired: slog.LevelError,
-		classify.Gone:    slog.LevelError,
+		classify.Closed:     slog.LevelInfo,
+		classify.MaxHold:    slog.LevelWarn,
+		classify.Revoked:    slog.LevelWarn,
+		classify.NoProgress: slog.LevelError,
+		classify.Expired:    slog.LevelError,
+		classify.Gone:       slog.LevelError,
 	}
 )
 

@@ -4,6 +4,7 @@ package classify
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
@@ -47,6 +48,19 @@ func OutcomeOf(err error) Outcome {
 	return Error
 }
 
+// longHold is the age from which a hold is to blame for the calls that time out behind it.
+const longHold = time.Minute
+
+// Blocked reports whether err is the timeout of a call behind a long hold, as opposed to one
+// behind a busy lock that changes hands.
+func Blocked(err error) bool {
+	held, ok := errors.AsType[*holdfast.HeldError](err)
+	if !ok || held.Since.IsZero() {
+		return false
+	}
+	return OutcomeOf(err) == Timeout && time.Since(held.Since) >= longHold
+}
+
 func storeFailed(err error) bool {
 	return errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, holdfast.ErrRefused) ||
 		errors.Is(err, holdfast.ErrNoQuorum) || errors.Is(err, holdfast.ErrNotReplicated)
@@ -61,11 +75,12 @@ const (
 	Gone                 // the store no longer had the hold
 	Revoked
 	MaxHold
+	NoProgress // a leader's progress timeout passed
 	Closed
 )
 
 // Causes has the name of each Cause.
-var Causes = [...]string{"expired", "gone", "revoked", "max_hold", "closed"}
+var Causes = [...]string{"expired", "gone", "revoked", "max_hold", "no_progress", "closed"}
 
 func (c Cause) String() string { return Causes[c] }
 
@@ -84,6 +99,8 @@ func Loss(e holdfast.Event) (Cause, bool) {
 		return Revoked, true
 	case errors.Is(e.Err, holdfast.ErrMaxHold):
 		return MaxHold, true
+	case errors.Is(e.Err, holdfast.ErrNoProgress):
+		return NoProgress, true
 	case errors.Is(e.Err, holdfast.ErrClosed):
 		return Closed, true
 	case !errors.Is(e.Err, holdfast.ErrLost):

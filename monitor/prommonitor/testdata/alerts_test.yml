@@ -12,6 +12,7 @@ tests:
       - {series: 'holdfast_losses_total{cause="revoked"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="max_hold"}', values: 0 0 1x30}
       - {series: 'holdfast_losses_total{cause="closed"}', values: 0 0 1x30}
+      - {series: 'holdfast_losses_total{cause="no_progress"}', values: 0 0 1x30}
       - {series: holdfast_deadlocks_total, values: 0 0 1x30}
       - {series: holdfast_leaks_total, values: 0 0 1x30}
     promql_expr_test:
@@ -20,6 +21,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="HoldfastLockLost", cause="expired"}', value: 1}
           - {labels: '{alertname="HoldfastLockLost", cause="gone"}', value: 1}
+          - {labels: '{alertname="HoldfastLeaderStalled", cause="no_progress"}', value: 1}
           - {labels: '{alertname="HoldfastLeaseLeaked"}', value: 1}
           - {labels: '{alertname="HoldfastDeadlock"}', value: 1}
       - {expr: *firing, eval_time: 15m}
@@ -43,6 +45,20 @@ tests:
           - exp_labels: {instance: stuck, severity: warning}
             exp_annotations:
               summary: stuck has waited for 10 minutes without getting a lock; find the holder with holdfast ls.
+
+  - name: timeouts alert if they continue behind a long hold, although other locks are acquired
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_blocked_calls_total{instance="stuck"}', values: 0+120x5 600x5}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="stuck", outcome="acquired"}', values: 0+900x10}
+      - {series: 'holdfast_blocked_calls_total{instance="once"}', values: 0 1x10}
+      - {series: 'holdfast_blocked_calls_total{instance="busy"}', values: 0x10}
+      - {series: 'holdfast_wait_duration_seconds_count{instance="busy", outcome="timeout"}', values: 0+120x10}
+      - {series: 'holdfast_blocked_calls_total{instance="standby", group="election"}', values: 0+1x10}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m}
+      - {expr: *firing, eval_time: 4m, exp_samples: [{labels: '{alertname="HoldfastCallsBlocked", instance="stuck"}', value: 1}]}
+      - {expr: *firing, eval_time: 8m}
 
   - name: failures alert if they continue
     interval: 1m
