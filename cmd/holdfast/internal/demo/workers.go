@@ -25,6 +25,7 @@ type job func(context.Context, *holdfast.Client) error
 var teams = []team{
 	{workers: replicas("billing", 4, mutex("invoices:numbering", 8*time.Second)), pause: 2 * time.Second},
 	{workers: []worker{{"nightly-backup", mutex("db:backup", time.Hour)}}, pause: 10 * time.Second},
+	{workers: []worker{{"schema-update", impatient("db:backup", 3*time.Second)}}, pause: 5 * time.Second},
 	{workers: replicas("storefront", 3, read("catalog", 10*time.Second)), pause: 2 * time.Second},
 	{workers: []worker{{"catalog-import", write("catalog", 5*time.Second)}}, pause: 25 * time.Second},
 	{workers: replicas("encoder", 5, permit("video:encoders", 3, 15*time.Second)), pause: 2 * time.Second},
@@ -59,6 +60,13 @@ func work(d time.Duration) func(context.Context, *holdfast.Lease) error {
 func mutex(name string, d time.Duration) job {
 	return func(ctx context.Context, c *holdfast.Client) error {
 		return c.Mutex(name, &holdfast.MutexOptions{Fair: true}).Do(ctx, work(d))
+	}
+}
+
+// impatient gives up after a short wait.
+func impatient(name string, wait time.Duration) job {
+	return func(ctx context.Context, c *holdfast.Client) error {
+		return c.Mutex(name, &holdfast.MutexOptions{Wait: wait}).Do(ctx, work(time.Second))
 	}
 }
 
