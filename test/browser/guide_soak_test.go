@@ -25,10 +25,10 @@ type shop struct {
 	replicas          []*servertest.Process
 }
 
-func newShop(t *testing.T) *shop {
+func newShop(t *testing.T, serveFlags ...string) *shop {
 	addr := servertest.Addr(t)
 	s := &shop{t: t, dir: servertest.Dir(t), store: redistest.Start(t, redistest.Spec{}).URL(), url: "http://" + addr + "/", token: console.NewToken()}
-	server := s.command("holdfast serve --allow-revoke --refresh 200ms --listen " + addr)
+	server := s.command("holdfast serve --allow-revoke --refresh 200ms --listen " + addr + " " + strings.Join(serveFlags, " "))
 	server.Ready = func() error { return servertest.Listening(addr) }
 	servertest.Start(t, server)
 	return s

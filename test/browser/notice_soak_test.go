@@ -1,0 +1,67 @@
+//go:build soak
+
+package browser
+
+import (
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+)
+
+func TestDoubleClickShowsANoticeThatGoesWithItsState(t *testing.T) {
+	s := newSite(t)
+	s.record(pastJob{"report", "@yearly", "worker-1", "", "s"})
+	b := newTab(t)
+	b.open(s.loginLink())
+	b.open(s.url + "pause?name=report")
+	s.network.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{After: 200 * time.Millisecond} })
+	b.eval(`document.forms[1].addEventListener("submit", e => setTimeout(() => e.submitter.click(), 150), {once: true})`)
+	b.follow(chromedp.Click(chromedp.CSS("button.primary")))
+	s.network.Plan(nil)
+	b.awaitText("The job was paused.")
+	b.want("location.search", "?name=report")
+
+	s.record(pastJob{"other", "@yearly", "worker-1", "", "f"})
+	b.await(`document.querySelector("#nav .badge")`)
+	b.awaitText("The job was paused.") // It has outlasted an update.
+	servertest.Check(t, s.client("", "app-1", 1).Job("report").Resume(t.Context(), holdfast.Tick{}))
+	b.await(`!document.body.innerText.includes("paused")`)
+
+	b.click(`a[href^="reset"]`)
+	b.click("button.destroy")
+	b.awaitText("The job report was forgotten.")
+	b.shoot("job-forgotten")
+}
+
+func TestScreenshotsOfAHolderThatGoesSilent(t *testing.T) {
+	s := newSite(t)
+	network := drivertest.NewFaulty(s.store.Store())
+	s.keep(s.open(remoteStore{network, "app-1", 4120}, "checkout").Mutex("item:1", &holdfast.MutexOptions{TTL: 24 * time.Second}).Lock(t.Context()))
+	network.Partition(driver.ErrUnavailable)
+	go s.client("refunds", "app-2", 77).Mutex("item:1", nil).Lock(t.Context())
+	b := newTab(t)
+	b.open(s.loginLink())
+	b.awaitText("silent for")
+	b.shoot("list-silent")
+	b.click("tbody a.name")
+	b.awaitText("A holder has been silent")
+	b.shoot("lock-silent")
+	b.click("a.danger")
+	b.shoot("revoke-silent")
+	b.do(chromedp.Click(chromedp.CSS("input[name=now]")))
+	b.click("button.destroy")
+	b.awaitText("An earlier hold was revoked.")
+	b.shoot("lock-next-holder")
+
+	s.network.Partition(driver.ErrUnavailable)
+	b.awaitText("The store is unreachable")
+	b.open(s.url + "doctor")
+	b.awaitText("The store is unreachable")
+	b.shoot("doctor-outage")
+}
