@@ -1,0 +1,136 @@
+"""The scheduler with the real Celery, on a store in memory and a clock that the tests set."""
+
+import itertools
+import os
+import random
+import tempfile
+import unittest
+from datetime import datetime, timedelta, timezone
+from typing import Any
+from unittest import mock
+
+from celery import Celery
+from celery.schedules import crontab, schedule, solar
+
+import holdfast
+import holdfast.testing
+from holdfast._beat_entries import plan_of
+from holdfast.celery import Scheduler
+
+HOUR = timedelta(hours=1)
+
+
+class Custom(crontab):
+    pass
+
+
+class Beats(unittest.TestCase):
+    def setUp(self) -> None:
+        self.enterContext(holdfast.testing.store())
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.files = map(str, itertools.count())
+        self.now = datetime(2025, 10, 25, 12, 0, 1, tzinfo=timezone.utc)
+        self.sent: list[str] = []
+
+    def start(self, when: object, main: str | None = "shop", file: str = "", **conf: object) -> Any:
+        app = Celery(main, broker="memory://")
+        app.conf.update(conf, beat_schedule={"job": {"task": "job", "schedule": when}})
+        app.now = lambda: self.now.astimezone(app.timezone)
+        beat = Scheduler(app, schedule_filename=f"{self.folder}/{file or next(self.files)}")
+        beat.apply_async = lambda entry, **_: self.sent.append(f"{entry.name} {self.now:%d %H:%M}")
+        self.addCleanup(beat._store.close)
+        return beat
+
+    def advance(self, time: timedelta, *beats: Any) -> None:
+        self.now += time
+        for beat in beats:
+            beat.tick()
+
+    def jobs(self) -> list[str]:
+        return [line.removeprefix("job ") for line in self.sent if line.startswith("job ")]
+
+    def test_beats_that_start_at_different_times_share_an_interval(self) -> None:
+        beats = []
+        for _ in range(9):
+            beats.insert(0, self.start(3600))
+            self.advance(HOUR / 3, *beats[:3])
+        self.assertEqual(self.jobs(), ["25 13:00", "25 14:00", "25 15:00"])
+
+    def test_beat_that_starts_in_the_repeated_hour_does_not_repeat_the_tick(self) -> None:
+        beats = []
+        self.now += 11 * HOUR
+        for _ in range(8):
+            beats.insert(0, self.start(crontab(30, 2), timezone="Europe/Berlin"))
+            self.advance(HOUR / 2, *beats[:3])
+        self.assertEqual(self.jobs(), ["26 00:30"])
+
+    def test_restarted_beat_catches_up_only_on_a_tick_that_nobody_has_sent(self) -> None:
+        for file in "a", "b":
+            self.start(crontab(0, 13), file=file).close()
+        self.now += 50 * HOUR
+        self.start(crontab(0, 13)).tick()
+        self.assertEqual(self.jobs(), [])
+        self.advance(HOUR, self.start(crontab(0, 13), file="a"))
+        self.advance(HOUR, self.start(crontab(0, 13), file="b"))
+        self.assertEqual(self.jobs(), ["27 15:00"])
+
+    def test_starting_deadline_limits_the_catch_up(self) -> None:
+        beat = self.start(crontab(0, 13), beat_cron_starting_deadline=60)
+        self.advance(2 * HOUR, beat)
+        self.advance(23 * HOUR, beat)
+        self.assertEqual(self.jobs(), ["26 13:00"])
+
+    def test_clock_that_is_set_back_neither_repeats_nor_stops_the_ticks(self) -> None:
+        beat = self.start(3600)
+        for hours in 1, -1, 1, 1:
+            self.advance(hours * HOUR, beat)
+        self.assertEqual(self.jobs(), ["25 13:00", "25 14:00"])
+
+    def test_each_app_sends_the_built_in_cleanup_once(self) -> None:
+        self.advance(16 * HOUR, *(self.start(3600, main) for main in ("shop", "shop", "blog", "blog")))
+        self.assertEqual(self.sent.count("celery.backend_cleanup 26 04:00"), 2)
+
+    def test_two_apps_of_one_name_are_reported(self) -> None:
+        with self.assertLogs("celery.beat", "ERROR") as log:
+            self.advance(HOUR, self.start(3600), self.start(3600, task_default_queue="blog"))
+        self.assertIn("give each job its own name", log.output[0])
+
+    def test_failed_send_is_reported_by_each_beat_and_not_repeated(self) -> None:
+        beats = [self.start(3600) for _ in range(3)]
+        beats[0].apply_async = mock.Mock(side_effect=OSError("no reply"))
+        with self.assertLogs("celery.beat", "ERROR") as log:
+            self.advance(HOUR, *beats)
+        self.assertEqual(sum("may not have been sent" in line for line in log.output), 3)
+        self.advance(HOUR / 2, *beats[::-1])
+        self.advance(HOUR / 2, *beats[::-1])
+        self.assertEqual(self.jobs(), ["25 14:00"])
+
+    def test_solar_event_is_sent_once_by_beats_that_start_at_different_times(self) -> None:
+        beats = []
+        for _ in range(8):
+            beats.insert(0, self.start(solar("sunrise", 52.5, 13.4)))
+            self.advance(6 * HOUR, *beats[:3])
+        self.assertEqual(self.jobs(), ["26 06:00", "27 06:00"])
+
+    def test_ticks_are_celerys_own_while_the_clocks_do_not_change(self) -> None:
+        rng = random.Random(1)
+        choices = ["*", "*/7", "5"], ["*", "3,20"], ["*", "sun", "1-5"], ["*", "*/2", "13"], ["*", "6-7"]
+        schedules = [crontab(*map(rng.choice, choices)) for _ in range(30)]
+        schedules += [schedule(hours * HOUR, relative=True) for hours in (1, 24)]
+        for when in [*schedules, solar("sunset", -37.8, 145), solar("sunrise", 78, 15)]:
+            self.now += rng.randrange(10**6) * timedelta(seconds=1)
+            beat = self.start(when, timezone="Asia/Kolkata")
+            entry = beat.schedule["job"]
+            want = self.now + entry.schedule.remaining_estimate(beat.app.now())
+            _, got = plan_of(entry, beat.app).ticks.around(self.now)
+            self.assertAlmostEqual(got, want, delta=timedelta(seconds=2), msg=when)
+
+    def test_what_cannot_be_shared_is_refused_at_the_start(self) -> None:
+        for when, text in (Custom(), "custom"), (crontab(nowfun=datetime.now), "nowfun"), (-1, "above 0"):
+            self.assertRaisesRegex(holdfast.Error, text, self.start, when)
+        self.assertRaisesRegex(holdfast.Error, "no name", self.start, 1, None)
+        with mock.patch("holdfast._client.stand_ins", []), mock.patch.dict(os.environ, HOLDFAST_STORE=""):
+            self.assertRaisesRegex(holdfast.Error, "HOLDFAST_STORE", self.start, 1)
+
+
+unittest.main()

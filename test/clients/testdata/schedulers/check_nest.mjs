@@ -1,0 +1,178 @@
+// The adapter with the real NestJS, on a store in memory.
+
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { Module } from "@nestjs/common";
+import { NestFactory } from "@nestjs/core";
+import * as schedule from "@nestjs/schedule";
+import holdfast from "holdfast";
+
+const { until } = await import(`${process.env.ROOT}/clients/node/test/support.mjs`);
+const minute = 60_000;
+
+const opened = [];
+afterEach(async () => {
+  while (opened.length > 0) await opened.pop().close();
+});
+
+// start runs a program with one method, which has the decorators that choose returns.
+async function start(choose, work, providers = (tickProvider) => [tickProvider()]) {
+  const { tickProvider, ...decorators } = holdfast.forNest(schedule);
+  class Jobs {
+    work(lease) {
+      return work(lease);
+    }
+  }
+  const descriptor = Object.getOwnPropertyDescriptor(Jobs.prototype, "work");
+  Object.defineProperty(Jobs.prototype, "work", Reflect.decorate(choose(decorators), Jobs.prototype, "work", descriptor));
+  class Root {}
+  Module({ imports: [schedule.ScheduleModule.forRoot()], providers: [Jobs, ...providers(tickProvider)] })(Root);
+  const errors = [];
+  const logger = { log() {}, warn() {}, error: (error) => errors.push(String(error)) };
+  const app = await NestFactory.createApplicationContext(Root, { logger, abortOnError: false });
+  opened.push(app);
+  return { app, errors, jobs: app.get(Jobs), registry: app.get(schedule.SchedulerRegistry) };
+}
+
+const eachSecond = ({ Cron }) => [Cron("* * * * * *", { name: "job" })];
+const never = ({ Cron }) => [Cron("0 3 * * *", { name: "job", disabled: true })];
+
+// fire does what the job's timer does at a time.
+async function fire(t, { registry }, time) {
+  const job = registry.getCronJob("job");
+  const now = t.mock.method(Date, "now", () => time);
+  job.lastExecution = new Date(time);
+  job.waitForCompletion = true;
+  const done = job.fireOnTick();
+  now.mock.restore();
+  await done;
+}
+
+test("replicas that start at any time or fire late name the ticks of one that always runs", async (t) => {
+  const days = [
+    ["2025-03-29T22:00Z", { timeZone: "Europe/Berlin" }],
+    ["2025-10-25T22:00Z", { timeZone: "Europe/Berlin" }],
+    ["2025-04-05T13:00Z", { timeZone: "Australia/Sydney" }],
+    ["2025-10-04T13:00Z", { timeZone: "Australia/Sydney" }],
+    ["2025-04-05T13:00Z", { timeZone: "Australia/Lord_Howe" }],
+    ["2025-06-01T03:00Z", { utcOffset: -210 }],
+  ];
+  for (const [day, zone] of days) {
+    for (const expression of ["30 2 * * *", "45 1 * * *", "15 */20 * * * *", "0 * * * *"]) {
+      let named;
+      const locks = { withTick: async (_, tick) => (named = Date.parse(tick.fields.tick)) };
+      const choose = ({ Cron }) => [Cron(expression, { name: "job", disabled: true, ...zone })];
+      const program = await start(choose, assert.fail, (tickProvider) => [tickProvider({ useFactory: () => locks })]);
+      const nextFiring = (time) => {
+        const now = t.mock.method(Date, "now", () => time);
+        const next = program.registry.getCronJob("job").nextDate().toMillis();
+        now.mock.restore();
+        return next;
+      };
+      const [begin, end] = [Date.parse(day), Date.parse(day) + 300 * minute];
+      const ticks = [begin];
+      while (ticks.at(-1) < end) ticks.push(nextFiring(ticks.at(-1)));
+      for (let started = begin; started < end; started += 23 * minute) {
+        for (const late of [0, 7 * minute]) {
+          const time = nextFiring(started) + late;
+          await fire(t, program, time);
+          assert.deepEqual(new Date(named), new Date(ticks.findLast((tick) => tick <= time)), `${expression} from ${new Date(started).toISOString()}`);
+        }
+      }
+    }
+  }
+});
+
+test("a replica whose local zone gives it other ticks is refused", async (t) => {
+  opened.push(holdfast.testStore());
+  const errors = [];
+  let runs = 0;
+  for (const [zone, time] of [["Europe/Berlin", "2025-06-01T01:00Z"], ["Europe/London", "2025-06-01T02:00Z"]]) {
+    process.env.TZ = zone;
+    const program = await start(never, () => runs++);
+    await fire(t, program, Date.parse(time));
+    errors.push(...program.errors);
+  }
+  assert.equal(runs, 1);
+  assert.match(errors.join(), /Jobs.work was not run here.*the option timeZone/);
+});
+
+test("other decorators apply in either order", async () => {
+  opened.push(holdfast.testStore());
+  for (const order of ["slice", "reverse"]) {
+    let calls = 0;
+    const replace = () => ({ value: () => calls++ });
+    await start(({ Cron }) => [replace, Cron("* * * * * *", { name: order })][order](), assert.fail);
+    await until(() => calls > 0);
+  }
+});
+
+test("a direct call and fireOnTick run each time", async (t) => {
+  opened.push(holdfast.testStore());
+  const leases = [];
+  const program = await start(never, (lease) => leases.push(lease));
+  await fire(t, program, Date.now());
+  await program.jobs.work();
+  for (let i = 0; i < 2; i++) await program.registry.getCronJob("job").fireOnTick();
+  assert.deepEqual(leases.map((lease) => lease?.name), ["job", undefined, "job", "job"]);
+});
+
+test("a failure is logged, and another replica makes the next attempt", async (t) => {
+  opened.push(holdfast.testStore());
+  const choose = ({ Cron }) => [Cron("0 3 * * *", { name: "job", disabled: true, attempts: 2 })];
+  const [now, attempts] = [Date.now(), []];
+  const failing = await start(choose, () => Promise.reject(new holdfast.NotDueError("of another lock")));
+  await fire(t, failing, now);
+  assert.match(failing.errors.join(), /of another lock/);
+  await fire(t, await start(choose, (lease) => attempts.push(lease.attempt)), now);
+  assert.deepEqual(attempts, [2]);
+});
+
+test("a long run is not overlapped, and shutdown waits for it but starts no other", async () => {
+  opened.push(holdfast.testStore());
+  let [runs, finish] = [0];
+  const program = await start(eachSecond, () => new Promise((resolve) => ([runs, finish] = [runs + 1, resolve])));
+  await until(() => program.errors.some((text) => text.includes("was not run here")));
+  const closing = program.app.close();
+  assert.equal(await Promise.race([closing, sleep(1500, "waiting")]), "waiting");
+  finish();
+  await closing;
+  assert.equal(runs, 1);
+});
+
+test("an interval ends when it is cleared or deleted", async () => {
+  opened.push(holdfast.testStore());
+  for (const stop of [(registry) => clearInterval(registry.getInterval("job")), (registry) => registry.deleteInterval("job")]) {
+    let runs = 0;
+    const program = await start(({ Interval }) => [Interval("job", 300)], () => runs++);
+    await until(() => runs > 0);
+    await new Promise((resolve) => {
+      const timer = program.registry.getInterval("job");
+      const call = timer._onTimeout;
+      timer._onTimeout = () => resolve(void call()); // The next multiple is now planned.
+    });
+    stop(program.registry);
+    await sleep(0);
+    const before = runs;
+    await sleep(700);
+    assert.equal(runs, before);
+  }
+});
+
+test("the client can be injected", async (t) => {
+  const locks = holdfast.connect("memory:");
+  opened.push(locks);
+  let holders;
+  const providers = (tickProvider) => [{ provide: "locks", useValue: { locks } }, tickProvider({ inject: ["locks"], useFactory: (all) => all.locks })];
+  await fire(t, await start(never, async () => (holders = await locks.holders("job")), providers), Date.now());
+  assert.equal(holders.length, 1);
+});
+
+test("a missing provider or store shows at the start", async () => {
+  const { errors } = await start(never, assert.fail, () => []);
+  await until(() => errors.join().includes("add tickProvider()"));
+  delete process.env.HOLDFAST_STORE;
+  await assert.rejects(start(never, assert.fail), /HOLDFAST_STORE/);
+});
