@@ -12,14 +12,20 @@ import (
 // A store's refusal has only an owner ID, so naming the holder in the error of a wait takes a
 // lookup. That starts shortly before the wait ends, because callers rely on their deadlines.
 const (
-	lookupLead  = 500 * time.Millisecond // before the end of a wait, but at most half of the wait
+	// An early lookup has time for a slow store, and a late one finds a holder that is new. Each
+	// starts this long before the end of a wait, but not in its first half.
+	earlyLead = 2 * time.Second
+	lateLead  = 500 * time.Millisecond
+
 	lookupGrace = 100 * time.Millisecond // how long a lookup may delay the error of a call with Wait
 	lookupReuse = 250 * time.Millisecond // for this long, a lookup serves all waiters of its lock
 
+	lookupFresh = time.Second // after that, a lookup identifies clients but no longer their holds
+
 	// maxLookups limits the lookups that are in flight or began within lookupMemory, so that
 	// timeouts add little to the load on a store that may be causing them.
-	maxLookups   = 16
-	lookupMemory = 2 * time.Second
+	maxLookups   = 32
+	lookupMemory = 4 * time.Second
 )
 
 // holderLookups has a client's recent lookups. The zero value is ready for use.
@@ -87,7 +93,7 @@ func (ls *holderLookups) describe(held *HeldError) bool {
 		if i < 0 {
 			continue
 		}
-		if l.name == held.Name && time.Since(l.began) < lookupLead+2*lookupReuse {
+		if l.name == held.Name && time.Since(l.began) < lookupFresh {
 			held.setHolder(l.holders[i])
 			held.Since = oldestHold(l.holders)
 			return true

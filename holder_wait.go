@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -24,19 +25,19 @@ func (c *Client) wait(ctx context.Context, key engine.Key, cfg engine.HoldConfig
 	limits.Blocked = alarm.set
 	h, err := c.engine.Lock(ctx, key, cfg, limits)
 	limits.Blocked = alarm.blocked
-	if alarm.timer != nil {
-		alarm.timer.Stop()
+	for _, t := range alarm.timers {
+		t.Stop()
 	}
 	return h, err
 }
 
-// A lookupAlarm starts a lookup shortly before one wait ends. A free lock never sets it.
+// A lookupAlarm starts the lookups shortly before one wait ends. A free lock never sets it.
 type lookupAlarm struct {
 	client  *Client
 	name    string
 	end     time.Time
 	blocked func() // the caller's WaitLimits.Blocked
-	timer   *time.Timer
+	timers  []*time.Timer
 }
 
 // set follows the rules of WaitLimits.Blocked.
@@ -44,8 +45,12 @@ func (a *lookupAlarm) set() {
 	if a.blocked != nil {
 		a.blocked()
 	}
-	if left := time.Until(a.end); left > 0 && a.timer == nil {
-		a.timer = time.AfterFunc(left-min(left/2, lookupLead), func() { a.client.lookUpHolders(a.name) })
+	left := time.Until(a.end)
+	if left <= 0 || a.timers != nil {
+		return
+	}
+	for _, lead := range slices.Compact([]time.Duration{min(left/2, earlyLead), min(left/2, lateLead)}) {
+		a.timers = append(a.timers, time.AfterFunc(left-lead, func() { a.client.lookUpHolders(a.name) }))
 	}
 }
 

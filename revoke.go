@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/output/who"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
@@ -160,12 +162,6 @@ func (c *Client) explainGone(ctx context.Context, h Holder, now bool) error {
 const errHolderChanged notHeldError = "the holder has changed"
 
 func holderChanged(to Holder) error {
-	holder := "owner " + to.Owner
-	if to.Host != "" || to.PID != 0 {
-		holder = fmt.Sprintf("pid %d on %q", to.PID, to.Host)
-	}
-	if to.Label != "" {
-		holder += fmt.Sprintf(" (%q)", to.Label)
-	}
+	holder := cmp.Or(who.Process(to.Host, to.PID, strconv.Quote), "owner "+to.Owner) + who.Program("", to.Label, strconv.Quote)
 	return fmt.Errorf("%w: now %s holds it, with token %d", errHolderChanged, holder, to.Token)
 }

@@ -50,6 +50,7 @@ func TestNamingTheHolderHardlyDelaysTheError(t *testing.T) {
 		"Wait":                    {3000 * ms, 0, 400 * ms, 3000 * ms, true},
 		"deadline":                {0, 3000 * ms, 400 * ms, 3000 * ms, true},
 		"deadline before Wait":    {9000 * ms, 3000 * ms, 400 * ms, 3000 * ms, true},
+		"slow store":              {0, 3000 * ms, 1400 * ms, 3000 * ms, true},
 		"short Wait":              {10 * ms, 0, 30 * ms, 35 * ms, true},
 		"short deadline":          {0, 10 * ms, 30 * ms, 10 * ms, false},
 		"deadline soon after":     {10 * ms, 20 * ms, 30 * ms, 10 * ms, false},
@@ -99,7 +100,7 @@ func TestErrorNamesTheHolderThatCameLast(t *testing.T) {
 }
 
 func TestWaitersThatTimeOutTogetherShareLookups(t *testing.T) {
-	for locks, most := range map[int]int{1: 1, 1000: 16} {
+	for locks, most := range map[int]int{1: 1, 1000: 32} {
 		inBubble(t, func(e *env) {
 			holder, waiter := e.open(nil), e.open(nil)
 			for i := range locks {
