@@ -198,7 +198,8 @@ func TestThreeNestJSProgramsRunEachTickOnce(t *testing.T) {
 		t.Run(store, func(t *testing.T) {
 			s := newSchedulerSite(t)
 			s.env = append(s.env, "HOLDFAST_STORE="+stores.Named(store).URL(t))
-			s.run(`"$ROOT/clients/node/node_modules/.bin/tsc" --strict --skipLibCheck --experimentalDecorators --module nodenext app.mts`)
+			s.run(`"$ROOT/clients/node/node_modules/.bin/tsc" --strict --skipLibCheck --declaration \
+				--experimentalDecorators --emitDecoratorMetadata --module nodenext app.mts`)
 			f := &fleet{site: s, command: "node replica.mjs", firings: func() (list []firing) {
 				text, _ := os.ReadFile(s.dir + "/runs")
 				for line := range strings.Lines(string(text)) {

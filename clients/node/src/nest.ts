@@ -18,13 +18,13 @@ interface ScheduleModule<CronOptions> {
   SchedulerRegistry: unknown;
 }
 
-/** NestJS's type for a provider, whose tokens and dependencies can be anything. */
-interface Factory<T> {
+/** A part of NestJS's provider. As an interface, it would break the declarations of a program that exports tickProvider. */
+type Factory<T> = {
   /* eslint-disable @typescript-eslint/no-explicit-any */
   inject?: any[];
   useFactory: (...dependencies: any[]) => T | Promise<T>;
   /* eslint-enable */
-}
+};
 
 /**
  * A decorated method gets the lease as its argument. The order of its decorators does not matter, and a direct
