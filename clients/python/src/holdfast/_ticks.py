@@ -46,7 +46,7 @@ class _ByDay(Ticks):
 
     def _days(self, first: date, step: timedelta) -> Iterator[date]:
         yield from (first + n * step for n in range(self.horizon))
-        raise Error("the schedule is never due; correct it", "invalid")
+        raise Error(f"{self} is never due; correct that schedule", "invalid")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -94,7 +94,7 @@ class Solar(_ByDay):
     """The times of an event of the sun, rounded up to a second."""
 
     event: str
-    until_next: Callable[[datetime], timedelta] = dataclasses.field(compare=False)
+    until_next: Callable[[datetime], timedelta] = dataclasses.field(compare=False, repr=False)
     horizon = 400
 
     def on(self, day: date) -> list[datetime]:

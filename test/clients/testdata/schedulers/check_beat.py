@@ -3,6 +3,8 @@
 import itertools
 import os
 import random
+import signal
+import sys
 import tempfile
 import unittest
 from datetime import datetime, timedelta, timezone
@@ -104,6 +106,22 @@ class Beats(unittest.TestCase):
         self.advance(HOUR / 2, *beats[::-1])
         self.advance(HOUR / 2, *beats[::-1])
         self.assertEqual(self.jobs(), ["25 14:00"])
+
+    def test_request_to_stop_lets_the_send_finish(self) -> None:
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: sys.exit()))
+        beat = self.start(3600)
+        send = beat.apply_async
+        beat.apply_async = lambda entry, **_: (signal.raise_signal(signal.SIGTERM), send(entry))
+        self.assertRaises(SystemExit, self.advance, HOUR, beat)
+        self.assertEqual(self.jobs(), ["25 13:00"])
+
+    def test_beat_without_a_broker_leaves_the_tick_to_others(self) -> None:
+        cut_off, other = self.start(3600), self.start(3600)
+        cut_off.app.connection_for_write = lambda: mock.Mock(**{"ensure_connection.side_effect": OSError()})
+        with self.assertLogs("celery.beat", "ERROR"):
+            self.advance(HOUR, cut_off)
+        self.advance(HOUR / 2, other)
+        self.assertEqual(self.jobs(), ["25 13:30"])
 
     def test_solar_event_is_sent_once_by_beats_that_start_at_different_times(self) -> None:
         beats = []
