@@ -35,7 +35,7 @@ func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 	if l.inseparable {
 		return "", wrap("detach", l.Name(), lockerr.Invalid("a lease of a Multi, an Election or a Once cannot be detached; use a mutex"))
 	}
-	hold, err := l.handle.Detach(ctx, defaultTTL)
+	hold, err := l.handle.Detach(ctx, handlePatience(l.handle.Config().TTL))
 	if err != nil {
 		return "", wrapContext(ctx, "detach", l.Name(), err)
 	}
@@ -64,8 +64,9 @@ type AdoptOptions struct {
 // works, so of several callers only one succeeds. The others get [ErrLost], as does a caller
 // whose lock has expired or was released.
 //
-// If the store fails, Adopt retries for up to 30 seconds. If it then fails, or if ctx ends
-// during the request, the lock is either still detached or released. Another call tells which.
+// If the store fails, Adopt retries for the handle's TTL, but for at least 30 seconds and at most
+// two minutes. If it then fails, or if ctx ends during the request, the lock is either still
+// detached or released. Another call tells which.
 func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, error) {
 	if o == nil {
 		o = new(AdoptOptions)
@@ -74,7 +75,7 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin})
 	var handle *engine.Handle
 	if err == nil {
-		handle, err = c.engine.Adopt(ctx, d.hold, d.token, cfg, defaultTTL)
+		handle, err = c.engine.Adopt(ctx, d.hold, d.token, cfg, handlePatience(d.hold.TTL))
 	}
 	if err != nil {
 		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
@@ -95,8 +96,9 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until time.Time, err error) {
 	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: ttl})
 	if err == nil {
+		patience := handlePatience(d.hold.TTL)
 		d.hold.TTL = cfg.TTL
-		until, err = c.engine.RenewDetached(ctx, d.hold, cfg, defaultTTL)
+		until, err = c.engine.RenewDetached(ctx, d.hold, cfg, patience)
 	}
 	return until, wrapContext(ctx, "renew", d.hold.Name, err)
 }
@@ -108,9 +110,15 @@ func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until 
 func (c *Client) Release(ctx context.Context, h Handle) error {
 	d, _, err := c.openHandle(ctx, h, MutexOptions{})
 	if err == nil {
-		err = c.engine.ReleaseDetached(ctx, d.hold, defaultTTL)
+		err = c.engine.ReleaseDetached(ctx, d.hold, handlePatience(d.hold.TTL))
 	}
 	return wrapContext(ctx, "release", d.hold.Name, err)
+}
+
+// handlePatience returns how long a request for a detached lock is retried. A TTL of up to two
+// minutes is chosen to outlast a failover. A longer one covers the work, and must not hang the caller.
+func handlePatience(ttl time.Duration) time.Duration {
+	return min(max(ttl, defaultTTL), 2*time.Minute)
 }
 
 // openHandle validates a call with a handle. The TTL defaults to the handle's.

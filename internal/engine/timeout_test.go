@@ -73,7 +73,7 @@ func TestTimeoutsNameTheirLimit(t *testing.T) {
 			a.net.Next(drivertest.Renew, drivertest.Fault{LoseReply: true})
 			return l.Extend(e.Context(), time.Minute)
 		},
-		"gave up after 30s, the fixed limit for retries with a handle": func(e *env, a *client) error {
+		"gave up after 30s, the limit for retries with a handle": func(e *env, a *client) error {
 			h := e.detach(e.lock(a, "k", nil))
 			a.net.Partition(nil)
 			return a.Release(e.Context(), h)

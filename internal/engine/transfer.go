@@ -25,7 +25,7 @@ var (
 		"released it, or it had expired or was released or adopted before", driver.ErrUnknown)
 )
 
-const handleSetting = "the fixed limit for retries with a handle"
+const handleSetting = "the limit for retries with a handle"
 
 // Detach ends the handle and returns the detached hold. After any error except ErrInvalid, the
 // lock is released.

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-// adoptWait is how long an adoption waits for a store that has never replied. Adopt itself retries as long.
+// adoptWait is how long an adoption waits for a store that has never replied. Adopt itself retries at least as long.
 const adoptWait seconds = 30
 
 // An adoption is the body of a request that takes over a detached lock.
