@@ -101,7 +101,7 @@ func (in *jobsCommand) printEnd(r jobrequest.Request, joined bool) error {
 	}
 	switch r.State {
 	case jobrequest.Untaken:
-		return exit.Errorf(code, "job %q did not start, because %s; check holdfast jobs --replicas and their --max-jobs", r.Job, r.Details)
+		return exit.Errorf(code, "job %q did not start, because %s; ask again, or check the replicas and their --max-jobs", r.Job, r.Details)
 	case jobrequest.Unstarted:
 		return exit.Errorf(code, "job %q did not start on host %.100q: %s", r.Job, r.Host, r.Details)
 	case jobrequest.Lost:
