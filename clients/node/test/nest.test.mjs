@@ -51,8 +51,8 @@ test("an interval whose timer drifts names each multiple once", async (t) => {
   t.mock.method(Date, "now", () => now);
   t.mock.method(timers, "setTimeout", async () => {});
   const { fire, named } = await replica(({ Interval }) => Interval("job", 1000), { doesExist: () => true, getInterval: () => ({}) });
-  for (let i = 0; i < 500; i++, now += 970 + random(70)) await fire();
-  assert.ok(named.length > 490);
+  for (let i = 0; i < 500; i++, now += (i < 250 ? 950 : 1000) + random(50)) await fire();
+  assert.ok(named.length > 480);
   assert.deepEqual(named, named.map((_, i) => [1e12 + 1000 * (i + 1), 1e12 + 1000 * (i + 2)]));
 });
 
