@@ -45,7 +45,8 @@ type ElectionOptions struct {
 	// ProgressTimeout ends a leader's lease with [ErrNoProgress] if this long passes without a
 	// call of [Lease.Progress], so that a leader that hangs is replaced. It first counts from the
 	// return of Campaign. As after MaxHold, renewals stop, and the lock stays held until Unlock
-	// or its expiry. Zero means no limit.
+	// or its expiry. The client's next Campaign then pauses for a second, so that a standby goes
+	// first. Zero means no limit.
 	ProgressTimeout time.Duration
 
 	// Margin is how long before the lock expires a leader's lease ends if renewals fail.

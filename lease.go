@@ -198,6 +198,7 @@ func (l *Lease) unlock() error {
 	l.cleanup.Stop()
 	select {
 	case l.released <- err:
+		l.handle.YieldIfStalled()
 	default:
 	}
 	return err

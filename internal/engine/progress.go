@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -43,5 +44,13 @@ func (hd *Handle) Progress() error {
 func (hd *Handle) Stall() {
 	if hd.Err() == nil {
 		hd.hold.end(lockerr.ErrNoProgress)
+	}
+}
+
+// YieldIfStalled lets other clients have the lock first if the handle has ended for lack of
+// progress. It follows Unlock.
+func (hd *Handle) YieldIfStalled() {
+	if h := hd.hold; errors.Is(hd.Err(), lockerr.ErrNoProgress) {
+		h.engine.queues.recordStall(Key{Name: h.record.Name, Kind: h.record.Kind})
 	}
 }

@@ -174,3 +174,30 @@ func TestNegativeProgressTimeoutIsRefused(t *testing.T) {
 		e.wantErr(errorOf(election.Campaign(e.Context(), "")), holdfast.ErrInvalid)
 	})
 }
+
+// Without a queue in the store, a standby needs time to find the lock free.
+func TestStalledLeaderPausesBeforeItsNextCampaign(t *testing.T) {
+	for _, hang := range []time.Duration{progressTimeout, 28 * time.Second} { // The second is past the deadline.
+		inBubble(t, func(e *env) {
+			a := e.open(nil)
+			l := e.lead(a, holdfast.ElectionOptions{})
+			time.Sleep(hang)
+			_ = l.Unlock()
+			released := time.Now()
+			e.lead(a, holdfast.ElectionOptions{})
+			if got := time.Since(released); got != time.Second {
+				t.Errorf("after a hang of %v, it led again %v after its release, want 1s", hang, got)
+			}
+		})
+	}
+}
+
+func TestPauseAfterAStallDoesNotFailAShortWait(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.open(nil)
+		l := e.lead(a, holdfast.ElectionOptions{})
+		time.Sleep(progressTimeout)
+		e.noErr(l.Unlock())
+		e.lead(a, holdfast.ElectionOptions{Wait: time.Millisecond})
+	})
+}

@@ -60,3 +60,10 @@ func (s *queueSet) recordDetach(key Key) {
 	q := s.getLocked(queueKey{Key: key})
 	q.fairness = fairness.Detached(time.Now())
 }
+
+// recordStall makes the client pause before its next request.
+func (s *queueSet) recordStall(key Key) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.getLocked(queueKey{Key: key}).fairness = fairness.Stalled(time.Now())
+}

@@ -51,7 +51,14 @@ const (
 	// pollerDelay is a single pause that replaces yielding if the store cannot count
 	// waiters. It gives clients that poll a chance to acquire the lock.
 	pollerDelay = 50 * time.Millisecond
+
+	// stallDelay lets even a standby that polls find the lock free.
+	stallDelay = time.Second
 )
+
+// Stalled returns the State of a leader that has just resigned for lack of progress. It would
+// probably stall again, so any other candidate goes first.
+func Stalled(now time.Time) *State { return &State{notBefore: now.Add(stallDelay), updated: now} }
 
 // Detached returns the State of a client that has just detached its hold. It races at random until
 // its next grant. It cannot track its lead, because it does not learn how long a detached hold lasts.
