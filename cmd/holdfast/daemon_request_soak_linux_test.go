@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/testutil/stores"
@@ -119,5 +120,18 @@ func TestRequestNeedsOnlyTheManualsRedisACL(t *testing.T) {
 	e.jobs(url, "--run", "g/job").wantExit(0)
 	if stopAll(replica); strings.Contains(replica.err.String(), "jobs still run") {
 		t.Error(replica.err)
+	}
+}
+
+func TestRequestNeedsOnlyTheManualsNamesInANarrowPolicy(t *testing.T) {
+	const names = "--lock g/job --lock holdfast:job:g/job --lock holdfast:group:g --lock holdfast:run:g/job --lock holdfast:inbox:g"
+	for name, grant := range map[string]func(*testing.T, string, func(string) string) account{"kubernetes": serviceAccount, "minio": minIOAccount} {
+		t.Run(name, func(t *testing.T) {
+			a := grant(t, names, strings.Clone)
+			a.write("crontab", "# holdfast: --name job\n@yearly true")
+			a.start("cron g crontab")
+			testutil.Eventually(t, "the job is on record", func() bool { return a.start("jobs g/job").awaitExit() == 0 })
+			a.run(0, "jobs --run g/job")
+		})
 	}
 }
