@@ -95,7 +95,7 @@ func (c *Client) hostAndPID() (string, int) {
 
 func (c *Client) info() driver.ClientInfo {
 	host, pid := c.hostAndPID()
-	program := filepath.Base(os.Args[0])
+	program := cmp.Or(c.opts.Program, filepath.Base(os.Args[0]))
 	if c.isProxy() {
 		program = c.opts.Agent.Program
 	} else if c.opts.Agent.hasCalls() {

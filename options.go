@@ -16,6 +16,9 @@ type Options struct {
 	// Label describes the client to operators. It is shown with the client's locks.
 	Label string
 
+	// Program is shown as the holder's program. The default is the name of the executable.
+	Program string
+
 	// TTL is the TTL of each lock that sets none. The default is the parameter ttl of the URL, and
 	// otherwise 30 s. It gives at least 30 s to a lock that nothing renews, after NoRenew or Detach.
 	TTL time.Duration

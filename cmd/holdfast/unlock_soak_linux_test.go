@@ -37,7 +37,7 @@ func TestUnlockConfirmation(t *testing.T) {
 			r.startOnTerminal()
 			e.awaitOutput(r, c.prompt)
 			e.awaitOutput(r, fmt.Sprintf(`lock "job" is held by pid %d on `, holder.Process.Pid))
-			e.awaitOutput(r, "(holdfast night shift), token ")
+			e.awaitOutput(r, "(hold night shift), token ")
 			e.awaitOutput(r, e.storeDir())
 			if warns := strings.Contains(r.out.String(), "may acquire the lock while this holder is still running"); warns != (c.flags != nil) {
 				t.Errorf("flags %q: want a warning only with --now, got\n%s", c.flags, r.out.String())
@@ -91,7 +91,7 @@ func TestUnlockRevokesOnlyConfirmedHold(t *testing.T) {
 	r.sendKeys("y\n")
 	r.wantExit(exit.Held)
 	e.awaitOutput(r, fmt.Sprintf(`the holder has changed; it is held by pid %d on `, second.Process.Pid))
-	e.awaitOutput(r, `(holdfast the next), fingerprint `)
+	e.awaitOutput(r, `(hold the next), fingerprint `)
 	e.write("stop2", "now")
 	second.wantExit(0)
 

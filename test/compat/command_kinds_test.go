@@ -196,7 +196,7 @@ func testInitJSON(t *testing.T, c cli) {
 	checkFields(t, c.run(t, 0, "init --json").withField(t, "ready"), "ready=true store=sqlite location:string")
 }
 
-const memberFields = "host:string pid:float64 program=holdfast label:string owner:string holds:string waits_for:string kind=mutex since:time nested_pid:float64"
+const memberFields = "host:string pid:float64 program:string label:string owner:string holds:string waits_for:string kind=mutex since:time nested_pid:float64"
 
 // withFixture points c at a SQLite store that has every kind of lock, and a deadlock.
 func (c cli) withFixture(t *testing.T) cli {

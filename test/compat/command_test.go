@@ -134,7 +134,7 @@ func checkFields(t *testing.T, value any, fields string) {
 }
 
 const (
-	holderFields = "host:string pid:float64 program=holdfast label:string owner:string since:time"
+	holderFields = "host:string pid:float64 program:string label:string owner:string since:time"
 	lockFields   = "name=job kind=mutex token:float64 fingerprint:string"
 	heldFields   = lockFields + " state=held until:time left:float64 waiters:float64"
 )

@@ -59,5 +59,6 @@ func (l *Locker) currentBlockers(ctx context.Context, held *holdfast.HeldError) 
 			return output.ReservedFor(ws[0])
 		}
 	}
-	return output.Blockers{Holder: &output.Holder{Client: lockjson.Client{Owner: held.Owner, Resting: held.Resting}}, Kind: held.Kind, Behind: held.WriterWaiting}
+	last := lockjson.Client{Host: held.Host, PID: held.PID, Program: held.Program, Label: held.Label, Owner: held.Owner, Resting: held.Resting}
+	return output.Blockers{Holder: &output.Holder{Client: last}, Kind: held.Kind, Behind: held.WriterWaiting}
 }

@@ -3,6 +3,7 @@
 package locker
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -48,7 +49,7 @@ type Grant struct {
 func (l *Locker) Prepare() {
 	l.cursor.names = slices.Sorted(slices.Values(l.names()))
 	report := l.QuietWhileBusy(connect.NewObserver(l.Out))
-	o := holdfast.Options{Label: l.label(), Observer: func(ctx context.Context, e holdfast.Event) {
+	o := holdfast.Options{Program: l.commandName(), Label: cmp.Or(l.Flags.Label, l.commandName()), Observer: func(ctx context.Context, e holdfast.Event) {
 		l.cursor.observe(e)
 		l.brake.Observe(e)
 		l.observeStandBy(e)
@@ -60,11 +61,10 @@ func (l *Locker) Prepare() {
 	l.Waiter.Prepare(l.cursor.names, l.cursor.name, o)
 }
 
-// label returns --label or the command's name. It omits the arguments, which may
-// contain secrets.
-func (l *Locker) label() string {
-	if l.Flags.Label != "" || l.Command == "" {
-		return l.Flags.Label
+// commandName omits the arguments, which may contain secrets.
+func (l *Locker) commandName() string {
+	if l.Command == "" {
+		return ""
 	}
 	if l.Flags.FromCron() {
 		return l.Program
