@@ -33,8 +33,9 @@ func TestExamplesOfThePythonGuideRun(t *testing.T) {
 		sql 'CREATE TABLE invoices AS SELECT 42 AS id, false AS paid'
 		python3 guide.py; python3 readme.py; sql 'SELECT name, paid FROM holdfast_fence, invoices'`)
 	for want, n := range map[string]int{
-		"fencing token: 1": 5, "a test has taken it away": 1, "released lock:invoice:43": 1, "added hat": 1,
+		"fencing token: 1": 5, "released lock:invoice:43": 1, "added hat": 1,
 		"exporting": 1, "order confirmed\nreceipt sent": 1, "('lock:invoice:42', 1)": 1,
+		"a test has taken it away": 2, // in the log and in the error
 	} {
 		if strings.Count(out, want) != n {
 			t.Errorf("want %q %d times in:\n%s", want, n, out)
