@@ -115,7 +115,7 @@ func TestOperatorRepairsAFailedJobAsInTheGuide(t *testing.T) {
 	servertest.WriteFile(t, s.dir, "crontab", strings.Replace(crontab, "0 3 * * *", "*/4 * * * * * *", 1))
 	s.script("sync.sh", "true")
 	s.script("report.sh", `echo "$HOLDFAST_TICK" >>runs; [ -e repaired ] || { echo '`+cause+`' >&2; exit 3; }`)
-	s.script("notify.sh", `echo "$HOLDFAST_TICK|$HOLDFAST_JOB|$HOLDFAST_OUTCOME|$HOLDFAST_DETAILS|$(echo $HOLDFAST_OUTPUT)" >>alerts`)
+	s.script("notify.py", `echo "$HOLDFAST_TICK|$HOLDFAST_JOB|$HOLDFAST_OUTCOME|$HOLDFAST_DETAILS|$(echo $HOLDFAST_OUTPUT)" >>alerts`)
 	s.run("holdfast cron --check", "shop/report")
 	for range 3 {
 		s.replicas = append(s.replicas, servertest.Start(t, s.command(s.line("holdfast cron --label-output"))))
@@ -143,7 +143,7 @@ func TestOperatorRepairsAFailedJobAsInTheGuide(t *testing.T) {
 
 	before := len(s.lines("runs"))
 	servertest.WriteFile(t, s.dir, "repaired")
-	s.run("holdfast cron --run")
+	s.run("holdfast jobs --run")
 	b.await(state + ` == "paused"`)
 	s.awaitGauges("0", "1")
 	b.awaitText(cause) // The failure stays on record.

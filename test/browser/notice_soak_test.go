@@ -3,6 +3,7 @@
 package browser
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -39,11 +40,18 @@ func TestDoubleClickShowsANoticeThatGoesWithItsState(t *testing.T) {
 	b.shoot("job-forgotten")
 }
 
-func TestScreenshotsOfAHolderThatGoesSilent(t *testing.T) {
+// A lateStore grants half of the TTL, so a new hold looks as if it had missed a renewal.
+type lateStore struct{ remoteStore }
+
+func (s lateStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
+	r.TTL /= 2
+	return s.remoteStore.Try(ctx, r)
+}
+
+func TestScreenshotsOfASilentHolderAndAnOutage(t *testing.T) {
 	s := newSite(t)
-	network := drivertest.NewFaulty(s.store.Store())
-	s.keep(s.open(remoteStore{network, "app-1", 4120}, "checkout").Mutex("item:1", &holdfast.MutexOptions{TTL: 24 * time.Second}).Lock(t.Context()))
-	network.Partition(driver.ErrUnavailable)
+	checkout := s.open(lateStore{remoteStore{drivertest.NewFaulty(s.store.Store()), "app-1", 4120}}, "checkout")
+	s.keep(checkout.Mutex("item:1", &holdfast.MutexOptions{TTL: time.Hour}).Lock(t.Context()))
 	go s.client("refunds", "app-2", 77).Mutex("item:1", nil).Lock(t.Context())
 	b := newTab(t)
 	b.open(s.loginLink())
