@@ -4,6 +4,7 @@ export { HeldError, HoldfastError, LostError, NotDueError, StaleError, Unavailab
 export { onEvent } from "./events";
 export { fenceSchema } from "./fence";
 export { connect } from "./locks";
+export { forNest, type NestSchedule, type NestTickOptions } from "./nest";
 export { fenceRedis } from "./redis";
 export { testStore } from "./testing";
 export type * from "./types";

@@ -254,6 +254,24 @@ var require_node_stream = __commonJS({
   }
 });
 
+// builtin:node:events
+var require_node_events = __commonJS({
+  "builtin:node:events"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
+    module2.exports = process.getBuiltinModule?.("node:events") ?? require("node:events");
+  }
+});
+
+// builtin:node:timers/promises
+var require_promises = __commonJS({
+  "builtin:node:timers/promises"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
+    module2.exports = process.getBuiltinModule?.("node:timers/promises") ?? require("node:timers/promises");
+  }
+});
+
 // src/index.ts
 var index_exports = {};
 __export(index_exports, {
@@ -269,6 +287,7 @@ __export(index_exports, {
   election: () => election,
   fenceRedis: () => fenceRedis,
   fenceSchema: () => fenceSchema,
+  forNest: () => forNest,
   holders: () => holders2,
   leader: () => leader2,
   lock: () => lock,
@@ -426,11 +445,11 @@ var threadStart = 0;
 var wallClock = Date.now;
 var reading = { wall: NaN, fine: 0, coarse: 0 };
 function now() {
-  const fine2 = fineTime();
-  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };
+  const fine = fineTime();
+  if (!onLinux && !onBun) return { fine, coarse: fine };
   const wall = wallClock();
-  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };
-  return { fine: fine2, coarse: reading.coarse };
+  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };
+  return { fine, coarse: reading.coarse };
 }
 function fineTime() {
   return process.uptime() + threadStart;
@@ -444,8 +463,8 @@ function systemUptime() {
   }
 }
 function since(start) {
-  const { fine: fine2, coarse: coarse2 } = now();
-  return Math.max(fine2 - start.fine, coarse2 - start.coarse - coarseStep);
+  const { fine, coarse } = now();
+  return Math.max(fine - start.fine, coarse - start.coarse - coarseStep);
 }
 function after(seconds, action) {
   return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));
@@ -528,6 +547,9 @@ var import_node_path = __toESM(require_node_path());
 function program() {
   return { program: (0, import_node_path.basename)(process.argv[1] ?? process.argv0), pid: process.pid };
 }
+function labelInEnvironment() {
+  return process.env.HOLDFAST_LABEL ?? "";
+}
 
 // src/protocol.ts
 init_define_FENCE_STATEMENTS();
@@ -538,7 +560,9 @@ var retryDelay = 0.05;
 function errorOf({ status, body }) {
   if (!body?.error || !body.code) return void 0;
   const byCode = { held: HeldError, not_due: NotDueError }[body.code] ?? HoldfastError;
-  return new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+  const error = new ({ 410: LostError, 503: UnavailableError }[status] ?? byCode)(body.error, body.code);
+  if (error instanceof HeldError && body.holder) error.holder = body.holder;
+  return error;
 }
 function unconfirmedError() {
   return new UnavailableError("the store has not confirmed the end of the lease yet; the agent keeps trying", "unavailable");
@@ -1203,7 +1227,7 @@ function reasonIn(errorOutput, store) {
 var startLimit = 30;
 var stopLimit = 10;
 var maxLine = 1 << 20;
-async function startChild(store, cwd) {
+async function startChild(store, label, cwd) {
   const command = findCommand();
   const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
   const exited = new Promise((resolve) => child.on("exit", () => resolve()));
@@ -1231,7 +1255,7 @@ async function startChild(store, cwd) {
       for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.on("error", () => {
       }).unref?.();
       child.unref();
-      child.stdin.write(`${JSON.stringify({ store, ...program() })}
+      child.stdin.write(`${JSON.stringify({ store, label, ...program() })}
 `);
     });
     const dismiss = () => void child.stdin.destroy();
@@ -1273,9 +1297,10 @@ init_define_REDIS_GUARD();
 // src/deadline.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var [fine, coarse, final, ended] = [0, 1, 2, 3];
+var [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];
+var [running, over, stalled] = [0n, 1n, 2n];
 var Deadline = class {
-  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.memory = memory;
     this.#cells = new BigInt64Array(memory);
   }
@@ -1284,21 +1309,45 @@ var Deadline = class {
   /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
   extend(grant, sent) {
     if (grant.final) Atomics.store(this.#cells, final, 1n);
-    this.#raise(fine, sent.fine + grant.valid);
-    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);
+    this.#raiseLimit(granted, sent, grant.valid);
+  }
+  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program's thread calls it. */
+  expectProgress(timeout2) {
+    const at = now();
+    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout2);
   }
   /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */
   left(at = now()) {
-    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);
-    if (left <= 0) this.end();
+    const untilExpiry = this.grantedFor(at);
+    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;
+    const left = Math.min(untilExpiry, untilStall);
+    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);
     return this.#read(ended) ? 0 : left;
   }
+  /** Returns the seconds that are left of the agent's promise, even if the lease has ended. */
+  grantedFor(at) {
+    return this.#until(granted, at);
+  }
   end() {
-    Atomics.store(this.#cells, ended, 1n);
+    this.#endAs(over);
   }
   /** Reports whether this is the deadline of maxHoldMs. */
   isFinal() {
     return this.#read(final) !== 0;
+  }
+  /** Reports whether the lease has ended for lack of progress. */
+  isStalled() {
+    return Atomics.load(this.#cells, ended) === stalled;
+  }
+  #endAs(cause) {
+    Atomics.compareExchange(this.#cells, ended, running, cause);
+  }
+  #until(limit, at) {
+    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);
+  }
+  #raiseLimit(limit, from, seconds) {
+    this.#raise(limit + 1, from.coarse + seconds + coarseStep);
+    this.#raise(limit, from.fine + seconds);
   }
   #read(cell) {
     return Number(Atomics.load(this.#cells, cell));
@@ -1313,6 +1362,7 @@ var Deadline = class {
 var longestInterval = 1;
 var maxOpen3 = 4;
 var maxBatch = 1e4;
+var longestTimeout = 3600;
 var Renewer = class {
   #groups = /* @__PURE__ */ new Map();
   #report;
@@ -1330,6 +1380,10 @@ var Renewer = class {
     group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
   }
 };
+function needsRequest({ deadline, told }, at) {
+  if (deadline.left(at) > 0) return true;
+  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;
+}
 var Group = class {
   constructor(address, report, onEmpty) {
     this.address = address;
@@ -1361,12 +1415,12 @@ var Group = class {
   #renew() {
     const at = now();
     let [shortest, longest] = [Infinity, 0];
-    this.#members = this.#members.filter(({ deadline }) => {
-      const left = deadline.left(at);
-      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);
+    this.#members = this.#members.filter((member) => needsRequest(member, at));
+    for (const { deadline } of this.#members) {
+      const left = deadline.grantedFor(at);
+      if (!deadline.isFinal()) shortest = Math.min(shortest, left);
       longest = Math.max(longest, left);
-      return left > 0;
-    });
+    }
     if (this.#members.length === 0) {
       this.#abort(this.#open.length);
       this.#connections?.close();
@@ -1375,7 +1429,7 @@ var Group = class {
     this.#due = Infinity;
     this.#renewBy(at.fine + this.#interval(shortest));
     if (this.#open.length >= maxOpen3) this.#open.pop()?.abort();
-    void this.#request(this.#members.slice(-maxBatch), longest);
+    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));
   }
   /** Gives up the oldest requests. */
   #abort(count) {
@@ -1393,6 +1447,7 @@ var Group = class {
     const at = now();
     members.forEach(({ id, token, deadline }, i) => {
       const { status, body, sent } = replies[i];
+      if (deadline.isStalled() && status !== 200) members[i].told = true;
       if (deadline.left(at) === 0) return;
       if (status === 200 && body?.token === token) {
         deadline.extend(body, sent);
@@ -1405,7 +1460,7 @@ var Group = class {
   async #send(members, timeout2, signal) {
     const connections = this.#connections ??= new Connections(this.address, 1);
     const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout: timeout2, signal, background: true };
-    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });
+    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });
     const reply = await connections.send({ ...request, body });
     return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));
   }
@@ -1426,7 +1481,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine2 = fineTime();\n  if (!onLinux && !onBun) return { fine: fine2, coarse: fine2 };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine2 - reading.fine > 1e-3) reading = { wall, fine: fine2, coarse: systemUptime() };\n  return { fine: fine2, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [fine, coarse, final, ended] = [0, 1, 2, 3];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raise(fine, sent.fine + grant.valid);\n    this.#raise(coarse, sent.coarse + grant.valid + coarseStep);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const left = Math.min(this.#read(fine) / 1e6 - at.fine, this.#read(coarse) / 1e6 - at.coarse);\n    if (left <= 0) this.end();\n    return this.#read(ended) ? 0 : left;\n  }\n  end() {\n    Atomics.store(this.#cells, ended, 1n);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter(({ deadline }) => {\n      const left = deadline.left(at);\n      if (left > 0 && !deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n      return left > 0;\n    });\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), longest);\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id }) => ({ op: "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    const mocked = /\\b(nock|msw)\\b/i.test(cause);\n    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.#cells, ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.#cells, ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1456,6 +1511,9 @@ function replaceWorker(cause) {
     lease.inWorker = false;
   }
 }
+function renewsOnEventLoop(spec) {
+  return spec.kind === "election" && spec.progress_timeout === void 0;
+}
 function startRenewal(order, needsEventLoop, onLoss) {
   if (!needsEventLoop) startWorker();
   const port = needsEventLoop ? void 0 : thread?.port;
@@ -1475,26 +1533,37 @@ function collectLosses() {
 }
 
 // src/private.ts
-var byURL = /* @__PURE__ */ new Map();
+var byKey = /* @__PURE__ */ new Map();
+function keyOf(url, label) {
+  return JSON.stringify([url, isInMemory(url) ? void 0 : label]);
+}
+function isInMemory(url) {
+  return /^\s*memory:/i.test(url);
+}
 var PrivateStore = class _PrivateStore {
   leases = /* @__PURE__ */ new Set();
   maxWait;
   #url;
   #quiet;
+  #label;
   #cwd;
   #users = 1;
   #stopped = false;
   #running;
   #started;
   // the result of #running, once it has one
-  /** Returns the one store for a URL, which the caller must leave. */
-  static enter(url) {
-    const store = byURL.get(url)?.enter() ?? new _PrivateStore(url);
-    byURL.set(url, store);
+  /** Returns the one store for a URL and a label, which the caller must leave. */
+  static enter(url, label) {
+    const key = keyOf(url, label);
+    const store = byKey.get(key)?.enter() ?? new _PrivateStore(url, false, label);
+    byKey.set(key, store);
     return store;
   }
-  constructor(url, quiet = false) {
-    [this.#url, this.#quiet] = [url, quiet];
+  constructor(url, quiet = false, label) {
+    [this.#url, this.#quiet, this.#label] = [url, quiet, label];
+  }
+  label() {
+    return this.#label ?? labelInEnvironment();
   }
   enter() {
     this.#users++;
@@ -1505,7 +1574,7 @@ var PrivateStore = class _PrivateStore {
   }
   async agent(limits, mayReplace = true) {
     if (this.#stopped) throw closedError();
-    if (!this.#running && /^\s*memory:/i.test(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
+    if (!this.#running && isInMemory(this.#url) && [...this.leases].some((lease) => lease.remaining() > 0)) {
       throw new UnavailableError("the agent with this store in its memory has died; try again when its leases have ended", "no_agent");
     }
     const agent = this.#started ?? (await awaitShared(this.#running ??= this.#start(), limits.signal)).agent;
@@ -1518,7 +1587,7 @@ var PrivateStore = class _PrivateStore {
     }
   }
   #start() {
-    const running = startChild(this.#url, this.#folder()).then((child) => {
+    const running2 = startChild(this.#url, this.label(), this.#folder()).then((child) => {
       const agent = new Agent(child.address, this.#quiet);
       void child.exited.then(() => {
         this.#running = this.#started = void 0;
@@ -1527,8 +1596,8 @@ var PrivateStore = class _PrivateStore {
       this.#started = agent;
       return { agent, child };
     });
-    running.catch(() => this.#running = void 0);
-    return running;
+    running2.catch(() => this.#running = void 0);
+    return running2;
   }
   // A relative path in the URL must mean the same to an agent that replaces the first one.
   #folder() {
@@ -1543,10 +1612,11 @@ var PrivateStore = class _PrivateStore {
   /** Ends the agent, whoever still uses it. */
   async stop() {
     this.#stopped = true;
-    if (byURL.get(this.#url) === this) byURL.delete(this.#url);
-    const running = this.#running && await awaitShared(this.#running).catch(() => void 0);
-    if (running?.agent.mayBeRecording) running.child.dismiss();
-    else await running?.child.stop();
+    const key = keyOf(this.#url, this.#label);
+    if (byKey.get(key) === this) byKey.delete(key);
+    const running2 = this.#running && await awaitShared(this.#running).catch(() => void 0);
+    if (running2?.agent.mayBeRecording) running2.child.dismiss();
+    else await running2?.child.stop();
     await stopIdleWorker();
   }
 };
@@ -2366,8 +2436,9 @@ var RenewedLease = class {
     this.tick = grant.tick ? new Date(grant.tick) : void 0;
     this.attempt = grant.attempt;
     this.#deadline.extend(grant, sent);
+    if (spec.progress_timeout) this.#deadline.expectProgress(spec.progress_timeout);
     const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
-    startRenewal(order, spec.kind === "election", (loss) => this.#finish(loss.error, loss.code));
+    startRenewal(order, renewsOnEventLoop(spec), (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
@@ -2382,11 +2453,17 @@ var RenewedLease = class {
     const loss = this.#loss();
     if (loss) throw loss;
   };
+  progress = () => {
+    const timeout2 = this.#origin.spec.progress_timeout;
+    if (timeout2) this.#deadline.expectProgress(timeout2);
+    this.check();
+  };
   remaining = () => {
     const left = this.#deadline.left();
     if (left > 0 || this.#end) return left;
     collectLosses();
-    if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
+    if (this.#deadline.isStalled()) this.#finish("it has reported no progress within its progressTimeoutMs", "no_progress");
+    else if (this.#deadline.isFinal()) this.#finish("it has reached its maxHoldMs", "max_hold");
     else this.#finish("it was not renewed in time, so another owner may have the lock", "expired");
     return 0;
   };
@@ -2429,6 +2506,7 @@ var RenewedLease = class {
     }
     const loss = this.#loss();
     const report = { outcome: !succeeded || loss ? "failed" : this.#interrupted ? "interrupted" : "succeeded", details };
+    if (this.#deadline.isStalled() && this.#origin.agent.features.includes("stall")) report.no_progress = true;
     this.#released ??= Promise.resolve().then(() => this.#release(report, loss));
     this.#finish("it was released", "released");
     return this.#released;
@@ -2440,6 +2518,7 @@ var RenewedLease = class {
       await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
+        if (!loss) this.#warnOfLoss(error.message);
         loss = this.#lostError(error.message, error.code);
       }
       if (!loss) this.#warnUnconfirmed(error);
@@ -2447,6 +2526,9 @@ var RenewedLease = class {
     this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
+  }
+  #warnOfLoss(reason) {
+    process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
   }
   #warnUnconfirmed(cause) {
     const name = JSON.stringify(this.name);
@@ -2467,8 +2549,11 @@ var RenewedLease = class {
     this.#timer = after(Math.min(left, 1), () => this.#watch());
     if (!this.#origin.keepAlive) this.#timer.unref();
   }
+  #describeEnd(reason) {
+    return `the lease on ${JSON.stringify(this.name)} has ended: ${reason}`;
+  }
   #lostError(reason, code) {
-    return new LostError(`the lease on ${JSON.stringify(this.name)} has ended: ${reason}`, code);
+    return new LostError(this.#describeEnd(reason), code);
   }
   /** Returns why the lease has ended, if it has. */
   #loss() {
@@ -2493,7 +2578,9 @@ var RenewedLease = class {
     clearTimeout(this.#timer);
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
-      if (code !== "released" && !this.#handle) this.#conclude("lost", code);
+      if (code === "released" || this.#handle) return;
+      this.#warnOfLoss(reason);
+      this.#conclude("lost", code);
     });
   }
 };
@@ -2602,7 +2689,7 @@ async function waitForGrant(spec, call, start) {
     const id = (0, import_node_crypto2.randomUUID)();
     const operation = operationFor(agent, id, { ...spec, wait }, call);
     try {
-      if (spec.kind !== "election") startWorker();
+      if (!renewsOnEventLoop(spec)) startWorker();
       const { body, sent } = await freshGrant(agent, operation, limits);
       const lease = new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, body, sent);
       if (operation.op === "adopt") unfencedAdopters.add(lease);
@@ -2623,11 +2710,18 @@ async function waitForGrant(spec, call, start) {
 }
 function operationFor(agent, id, spec, call) {
   const { held, earlier = [], handle } = call;
-  const atExit = call.releaseAtExit || void 0;
-  if (handle !== void 0) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, release_at_exit: atExit } };
+  const common = { label: labelFor(agent, call.source), release_at_exit: call.releaseAtExit || void 0 };
+  if (handle !== void 0) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
-  return { op: "acquire", id, body: { ...spec, release_at_exit: atExit }, within };
+  return { op: "acquire", id, body: { ...spec, ...common, progress_timeout: void 0 }, within };
+}
+function labelFor(agent, source) {
+  const label = source.label();
+  if (!label) return void 0;
+  if (agent.features.includes("label")) return label;
+  warnOnce("the agent is too old to show a label; upgrade the holdfast command");
+  return void 0;
 }
 async function freshGrant(agent, operation, limits) {
   for (let stale = 0; stale < 3; stale++) {
@@ -2710,7 +2804,7 @@ function mayStartAgain({ loss, longestWait: longestWait2 }, spec) {
   return loss.code !== "revoked";
 }
 async function acquireInOrder(names, specOf, call) {
-  let [granted, longestWait2] = [now(), 0];
+  let [granted2, longestWait2] = [now(), 0];
   const leases2 = [];
   const waiting = new AbortController();
   call.signal?.throwIfAborted();
@@ -2718,8 +2812,8 @@ async function acquireInOrder(names, specOf, call) {
   try {
     for (const name of names) {
       const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases2 });
-      if (leases2.length > 0) longestWait2 = Math.max(longestWait2, since(granted));
-      granted = now();
+      if (leases2.length > 0) longestWait2 = Math.max(longestWait2, since(granted2));
+      granted2 = now();
       leases2.push(lease);
       lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
       lease.check();
@@ -2729,7 +2823,7 @@ async function acquireInOrder(names, specOf, call) {
     return all;
   } catch (error) {
     const lost = leases2.find((lease) => lease.signal.reason === error);
-    longestWait2 = Math.max(longestWait2, since(granted));
+    longestWait2 = Math.max(longestWait2, since(granted2));
     await Promise.all(leases2.map((lease) => lease.settle(false)));
     if (lost) return { loss: error, longestWait: longestWait2 };
     throw error;
@@ -2779,6 +2873,7 @@ var options = {
   ttlMs: { field: "ttl", read: milliseconds(1, 36e5) },
   waitMs: { field: "wait", read: milliseconds(0, 1e12) },
   maxHoldMs: { field: "max_hold", read: milliseconds(100, 1e12) },
+  progressTimeoutMs: { field: "progress_timeout", read: milliseconds(100, 1e12) },
   signal: { field: "signal", read: (_, value) => signalFrom(value) },
   fair: { field: "fair", read: flagFrom },
   permits: { field: "permits", read: countFrom },
@@ -2802,10 +2897,20 @@ function milliseconds(min, max) {
   };
 }
 
+// src/tick.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var NamedTick = class {
+  constructor(fields) {
+    this.fields = fields;
+  }
+  fields;
+};
+
 // src/target.ts
 var longestPeriodMs = 366 * 864e5;
 var commonOptions = ["ttlMs", "waitMs", "maxHoldMs", "signal"];
-var kindsOptions = { mutex: ["fair"], permit: ["permits"], once: ["attempts"] };
+var kindsOptions = { mutex: ["fair"], permit: ["permits"], election: ["progressTimeoutMs"], once: ["attempts"] };
 var kindsWithLists = ["mutex", "read", "write"];
 var fieldReaders = {
   limit: (given) => countFrom("limit", given),
@@ -2819,7 +2924,8 @@ function wishOf(target, optionLists) {
   const names = Array.isArray(name) && kindsWithLists.includes(kind) ? Array.from(name, nameFrom) : void 0;
   if (names?.length === 0) throw invalid("the list of names must have at least one");
   const spec = { name: names?.[0] ?? nameFrom(name), kind };
-  for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
+  if (fields.schedule instanceof NamedTick) Object.assign(spec, fields.schedule.fields);
+  else for (const [field, given] of Object.entries(fields)) spec[field] = fieldReaders[field](given);
   const known = [...commonOptions, ...kindsOptions[kind] ?? []];
   for (const options2 of optionLists) Object.assign(spec, parseOptions(options2, known));
   const { signal, ...rest } = spec;
@@ -2967,12 +3073,15 @@ function refuseAwait() {
   return (onValue, onError) => Promise.reject(error).then(onValue, onError);
 }
 function connect2(url, options2) {
-  const releaseAtExit = flagFrom("releaseAtExit", optionsFrom(options2, ["releaseAtExit"]).releaseAtExit ?? false);
+  const given = optionsFrom(options2, ["label", "releaseAtExit"]);
+  const releaseAtExit = flagFrom("releaseAtExit", given.releaseAtExit ?? false);
+  const label = given.label ?? void 0;
+  if (label !== void 0 && typeof label !== "string") throw invalid("label must be a string");
   const text = url instanceof URL ? url.href : url;
   if (typeof text !== "string" || !text.trim()) {
     throw new HoldfastError("connect needs the URL of a store; use a server's URL, or sqlite: for the locks of this machine", "invalid");
   }
-  const store = PrivateStore.enter(text);
+  const store = PrivateStore.enter(text, label);
   let closing;
   const close = () => closing ??= store.leave();
   const source = () => {
@@ -2989,6 +3098,9 @@ var remedy = "start this program with: holdfast agent -- node app.js";
 var SharedAgent = class {
   leases = /* @__PURE__ */ new Set();
   #current;
+  label() {
+    return labelInEnvironment();
+  }
   enter() {
     return this;
   }
@@ -3032,6 +3144,200 @@ function sourceInEnvironment() {
     named = { url, store: PrivateStore.enter(url) };
   }
   return named.store;
+}
+
+// src/nest.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+
+// src/nest_runner.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var import_node_events = __toESM(require_node_events());
+var import_promises = __toESM(require_promises());
+
+// src/nest_ticks.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var second = 1e3;
+var clockChanges = [1800 * second, 3600 * second];
+function latestTick(next, now2) {
+  const before = (seconds) => next(now2 - seconds * second);
+  let [short, long] = [0, 1];
+  while (before(long) > now2) [short, long] = [long, long * 2];
+  while (long - short > 1) {
+    const middle = Math.floor((short + long) / 2);
+    if (before(middle) > now2) short = middle;
+    else long = middle;
+  }
+  return firstOccurrence(next, before(long));
+}
+function firstOccurrence(next, tick) {
+  const isSkippedAfter = (earlier) => next(earlier) > tick && next(earlier - second) === earlier;
+  return clockChanges.map((change) => tick - change).find(isSkippedAfter) ?? tick;
+}
+var Multiples = class {
+  constructor(every) {
+    this.every = every;
+  }
+  every;
+  #last;
+  /** Returns the next multiple, and the latest one if no call has had it. */
+  take(now2) {
+    const latest2 = now2 - now2 % this.every;
+    const [last, next] = [this.#last ?? latest2, latest2 + this.every];
+    this.#last = next;
+    if (last === next) return [];
+    return last < latest2 ? [latest2, next] : [next];
+  }
+};
+
+// src/nest_runner.ts
+var Runner = class {
+  #locks;
+  #registry;
+  #stop = new AbortController();
+  #calls = /* @__PURE__ */ new Set();
+  #firings = /* @__PURE__ */ new WeakSet();
+  #intervals = /* @__PURE__ */ new Map();
+  constructor(locks2, registry) {
+    [this.#locks, this.#registry] = [locks2, registry];
+    (0, import_node_events.setMaxListeners)(0, this.#stop.signal);
+  }
+  /** NestJS calls this at shutdown. A run that the exit cut short would block its job for a TTL. */
+  async onModuleDestroy() {
+    this.#stop.abort();
+    await Promise.allSettled(this.#calls);
+  }
+  async fireCron(job, localZone) {
+    const timer = this.#registry.getCronJob(job.name);
+    const fired = timer.lastDate();
+    if (!fired || this.#firings.has(fired)) return this.#runByHand(job);
+    this.#firings.add(fired);
+    const zoned = timer.nextDate();
+    const next = (time2) => timer.cronTime.getNextDateFrom(zoned.plus(time2 - zoned.toMillis())).toMillis();
+    const time = latestTick(next, fired.getTime());
+    await this.#runTick(job, { time, next: next(time), schedule: `${zoned.zoneName} ${String(timer.cronTime.source)}`, localZone });
+  }
+  async fireInterval(job, every) {
+    const multiples = this.#intervals.get(job.name) ?? new Multiples(every);
+    this.#intervals.set(job.name, multiples);
+    const runs = multiples.take(Date.now()).map(async (time) => {
+      await this.#sleepUntil(time);
+      if (this.#isActive(job.name)) await this.#runTick(job, { time, next: time + every, schedule: `every ${every / 1e3}s` });
+    });
+    for (const result of await Promise.allSettled(runs)) {
+      if (result.status === "rejected") throw result.reason;
+    }
+  }
+  /** The interval's own timer keeps the process alive. */
+  async #sleepUntil(time) {
+    await (0, import_promises.setTimeout)(Math.max(time - Date.now(), 0), void 0, { ref: false });
+  }
+  /** Programs stop an interval with deleteInterval or with clearInterval. */
+  #isActive(name) {
+    return this.#registry.doesExist("interval", name) && !this.#registry.getInterval(name)._destroyed;
+  }
+  /** A call of fireOnTick belongs to no tick, but must not overlap one. */
+  #runByHand(job) {
+    const { ttlMs, maxHoldMs } = job.options;
+    return this.#call(job, (work, signal) => this.#locks.withLock(job.name, work, { ttlMs, maxHoldMs, waitMs: 0, signal }));
+  }
+  #runTick(job, { time, next, schedule, localZone = false }) {
+    const iso = (ms) => new Date(ms).toISOString();
+    const tick = new NamedTick({ tick: iso(time), next: iso(next), schedule, local_zone: localZone, job: job.origin });
+    const waitMs = Math.max(next - Date.now() - Math.min((next - time) / 10, 1e3), 1);
+    return this.#call(job, (work, signal) => this.#locks.withTick(job.name, tick, work, { ...job.options, waitMs, signal }));
+  }
+  async #call(job, hold2) {
+    const { signal } = this.#stop;
+    if (signal.aborted) return;
+    let started = false;
+    const call = hold2((lease) => {
+      started = true;
+      return job.work(lease);
+    }, signal);
+    this.#calls.add(call);
+    try {
+      await call;
+    } catch (error) {
+      if (started) throw error;
+      if (!signal.aborted && !(error instanceof NotDueError)) throw notRun(job, error);
+    } finally {
+      this.#calls.delete(call);
+    }
+  }
+};
+function notRun(job, error) {
+  if (!(error instanceof HoldfastError)) return error;
+  const cause = error.message.replace("with CRON_TZ=ZONE before the schedule", "with the option timeZone");
+  return new HoldfastError(`${job.origin} was not run here: ${cause}`, error.code);
+}
+
+// src/nest.ts
+var longestTimer = 2 ** 31 - 1;
+function forNest(schedule) {
+  let current;
+  const runner = () => {
+    if (!current) throw invalid("scheduled methods cannot run; add tickProvider() to the providers of the root module");
+    return current;
+  };
+  return {
+    Cron(expression, given) {
+      const { ttlMs, maxHoldMs, attempts, ...options2 } = given ?? {};
+      if (typeof expression !== "string") throw invalid("a date has no following tick; use a cron expression");
+      const { timeZone, utcOffset } = options2;
+      const localZone = (timeZone ?? utcOffset ?? void 0) === void 0;
+      return decorator(options2.name, { ttlMs, maxHoldMs, attempts }, [
+        [schedule.Cron(expression, options2), (job) => runner().fireCron(job, localZone)],
+        [schedule.Timeout(0), () => void runner()]
+        // A missing provider must show long before a nightly tick.
+      ]);
+    },
+    Interval(name, ms, options2 = {}) {
+      const fire = (job) => runner().fireInterval(job, ms);
+      const decorate = decorator(name, options2, [
+        [schedule.Interval(name, ms), fire],
+        [schedule.Timeout(0), fire]
+        // The first multiple comes before the interval's first call.
+      ]);
+      if (!Number.isInteger(ms) || ms < 1 || ms > longestTimer) throw invalid("an interval must be whole milliseconds, up to 24 days");
+      return decorate;
+    },
+    tickProvider: ({ inject = [], useFactory } = { useFactory: defaultLocks }) => ({
+      provide: /* @__PURE__ */ Symbol("holdfast"),
+      inject: [schedule.SchedulerRegistry, ...inject],
+      useFactory: async (registry, ...dependencies) => {
+        current = new Runner(await useFactory(...dependencies), registry);
+        return current;
+      }
+    })
+  };
+}
+function defaultLocks() {
+  const source = () => standIns.at(-1) ?? sourceInEnvironment();
+  source();
+  return locksOn(source);
+}
+function decorator(name, options2, triggers) {
+  if (typeof name !== "string" || !name) {
+    throw invalid('a job needs the same name on all replicas; give one, as in @Cron("0 3 * * *", { name: "report" }) or @Interval("poll", 5000)');
+  }
+  parseOptions(options2, ["ttlMs", "maxHoldMs", "attempts"]);
+  return (prototype, key) => {
+    if (typeof prototype === "function") throw invalid(`NestJS does not schedule the static method ${String(key)}; remove static`);
+    const origin = `${prototype.constructor.name}.${String(key)}`;
+    for (const [i, [decorate, fire]] of triggers.entries()) {
+      const added = `${String(key)} (${name} ${i})`;
+      const descriptor = {
+        value() {
+          return fire({ name, origin, options: options2, work: (lease) => this[key](lease) });
+        }
+      };
+      decorate(prototype, added, descriptor);
+      Object.defineProperty(prototype, added, descriptor);
+    }
+  };
 }
 
 // src/testing.ts
@@ -3104,6 +3410,7 @@ var leader2 = locks.leader;
   election,
   fenceRedis,
   fenceSchema,
+  forNest,
   holders,
   leader,
   lock,

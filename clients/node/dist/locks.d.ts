@@ -2,6 +2,6 @@
 import type { Client, ConnectOptions } from "./types";
 /**
  * Returns the locks in the store with the given URL, such as "redis://localhost" or "sqlite:". The first
- * call starts an agent, which all clients of that URL share, and which ends with the program.
+ * call starts an agent, which all clients of that URL and label share, and which ends with the program.
  */
 export declare function connect(url: string | URL, options?: ConnectOptions): Client;

@@ -50,6 +50,8 @@ export interface Lease extends Hold {
     readonly tick?: Date;
     /** For a tick or a period, 1 for its first run, 2 for the second, and so on. */
     readonly attempt?: number;
+    /** Restarts a leader's `progressTimeoutMs`, or throws LostError like check. It sends no request. */
+    progress(): void;
     /** Makes a run count as interrupted although its function returns. Other kinds ignore it. */
     markInterrupted(): void;
     /**
@@ -79,7 +81,7 @@ export interface FenceOptions {
 }
 /** The options of every kind. */
 export interface Options {
-    /** How long the lock outlasts a holder that has crashed. The default is 30,000. */
+    /** How long the lock outlasts a holder that has crashed. The default is the URL's ttl, or 30,000. */
     ttlMs?: number;
     /**
      * How long to wait before HeldError is thrown. The default is no limit, and 0 tries once. If the store is
@@ -100,6 +102,13 @@ export interface SemaphoreOptions extends Options {
     /** How many permits to take. The default is 1. */
     permits?: number;
 }
+export interface ElectionOptions extends Options {
+    /**
+     * Ends the lease, with the code no_progress, if this long passes without a call of `lease.progress()`. As after
+     * maxHoldMs, renewals stop, and the lock is free at its release or expiry. The default is no limit.
+     */
+    progressTimeoutMs?: number;
+}
 export interface TickOptions extends Options {
     /** How often the tick or the period may be tried. The default is 1. */
     attempts?: number;
@@ -107,6 +116,8 @@ export interface TickOptions extends Options {
 /** The default TTL is that of the detached lease. A shorter one applies only once the lock's remaining time has passed. */
 export type AdoptOptions = Omit<Options, "waitMs">;
 export interface ConnectOptions {
+    /** What operators see with this client's locks. The default is HOLDFAST_LABEL. */
+    label?: string;
     /**
      * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
      * expire, because a child process may still work. `sqlite:` frees them without the option. Neither way
@@ -165,10 +176,10 @@ export interface Locks {
      */
     withSemaphore<T>(this: void, name: string, limit: number, work: Work<T>, options?: SemaphoreOptions): Promise<T>;
     /**
-     * Like withLock, but as the leader of an election, who publishes `value`. A leader whose event loop stays
-     * blocked is replaced within its TTL.
+     * Like withLock, but as the leader of an election, who publishes `value`. Without `progressTimeoutMs`, a leader
+     * whose event loop stays blocked is replaced within its TTL.
      */
-    withElection<T>(this: void, name: string, value: string, work: Work<T>, options?: Options): Promise<T>;
+    withElection<T>(this: void, name: string, value: string, work: Work<T>, options?: ElectionOptions): Promise<T>;
     /**
      * Like withLock, but for one caller in each tick of a cron expression. The others get NotDueError.
      * Work that throws counts as a failed attempt. In an outage, this waits about two TTLs for the outcome's record,
@@ -198,7 +209,7 @@ export interface Locks {
     writeLock(this: void, name: string, options?: Options): Lock;
     writeLock(this: void, names: string | readonly string[], options?: Options): Lock<MultiLease>;
     semaphore(this: void, name: string, limit: number, options?: SemaphoreOptions): Lock;
-    election(this: void, name: string, value: string, options?: Options): Lock;
+    election(this: void, name: string, value: string, options?: ElectionOptions): Lock;
     /**
      * Returns the leader of an election, if there is one. With `after`, which is a leader's token or 0n
      * for none, it waits up to 20 seconds for a change.
