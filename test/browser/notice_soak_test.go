@@ -40,17 +40,22 @@ func TestDoubleClickShowsANoticeThatGoesWithItsState(t *testing.T) {
 	b.shoot("job-forgotten")
 }
 
-// A lateStore grants half of the TTL, so a new hold looks as if it had missed a renewal.
-type lateStore struct{ remoteStore }
+// silentLabel marks a client whose holds the console sees as if they had missed a renewal.
+const silentLabel = "silent-checkout"
 
-func (s lateStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
-	r.TTL /= 2
-	return s.remoteStore.Try(ctx, r)
+func (s carelessStore) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
+	holds, err := s.Faulty.Inspect(ctx, name)
+	for i, h := range holds {
+		if h.Client.Label == silentLabel {
+			holds[i].Left /= 2
+		}
+	}
+	return holds, err
 }
 
 func TestScreenshotsOfASilentHolderAndAnOutage(t *testing.T) {
 	s := newSite(t)
-	checkout := s.open(lateStore{remoteStore{drivertest.NewFaulty(s.store.Store()), "app-1", 4120}}, "checkout")
+	checkout := s.client(silentLabel, "app-1", 4120)
 	s.keep(checkout.Mutex("item:1", &holdfast.MutexOptions{TTL: time.Hour}).Lock(t.Context()))
 	go s.client("refunds", "app-2", 77).Mutex("item:1", nil).Lock(t.Context())
 	b := newTab(t)
