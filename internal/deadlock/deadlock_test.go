@@ -222,8 +222,11 @@ func TestOnlyLongNestedWaitsSendRequests(t *testing.T) {
 		e.nest(c.mutex("a"), 0, c.mutex("free"))
 		e.nest(c.mutex("b"), 0, c.Mutex("held", &holdfast.MutexOptions{Wait: 2900 * time.Millisecond}).Do)
 		time.Sleep(time.Minute)
-		if calls := c.net.Calls(drivertest.Get, drivertest.Put, drivertest.Inspect); len(calls) != 0 {
+		if calls := c.net.Calls(drivertest.Get, drivertest.Put); len(calls) != 0 {
 			t.Errorf("requests = %v, want none", calls)
+		}
+		if calls := c.net.Calls(drivertest.Inspect); len(calls) > 2 {
+			t.Errorf("requests = %v, want only those that name the holder in the error", calls)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestShortWaitCompletesFirstAttempt(t *testing.T) {
 		e.noErr(a.Mutex("k", shortWait).Do(context.Background(), noop)) // inline
 		l := e.lock(b, "k", nil)
 		e.lockFails(a, shortWait, 2*roundTrip, holdfast.ErrHeld, context.DeadlineExceeded) // the second names the holder
-		synctest.Wait() // until the queue has stopped, a new call shares its last reply
+		synctest.Wait()                                                                    // until the queue has stopped, a new call shares its last reply
 		e.unlock(l)
 		e.noErr(a.Mutex("k", shortWait).Do(e.Context(), noop))
 	})

@@ -91,7 +91,7 @@ func TestOpen(t *testing.T) {
 func TestOpenRejectsInvalidInput(t *testing.T) {
 	for _, url := range []string{
 		"memory:/", "memory:/x", "memory://", "memory://host", "memory://host/x",
-		"memory:x?ttl=3s", "memory:?ttl=3s", "memory:x#y", "memory:x#", "memory:x%zz", "memory:\x7f", "memo:x", "x",
+		"memory:x?lease=3s", "memory:?lease=3s", "memory:x#y", "memory:x#", "memory:x%zz", "memory:\x7f", "memo:x", "x",
 	} {
 		if _, err := memstore.Open(t.Context(), url, nil); !errors.Is(err, holdfast.ErrInvalid) {
 			t.Errorf("Open(%q): %v, want %v", url, err, holdfast.ErrInvalid)

@@ -43,7 +43,7 @@ func TestRecipeForAStreamFreesItsLock(t *testing.T) {
 			s.leaveBeforeAnswer(form)
 			s.stallAnswer(form)
 		}
-		s.wantNoWarning("has reached its max", "maximum hold time reached") // of the stalled answers
+		s.wantNoWarning()
 	})
 }
 
