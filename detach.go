@@ -35,7 +35,7 @@ func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 	if l.inseparable {
 		return "", wrap("detach", l.Name(), lockerr.Invalid("a lease of a Multi, an Election or a Once cannot be detached; use a mutex"))
 	}
-	hold, err := l.handle.Detach(ctx, handlePatience(l.handle.Config().TTL))
+	hold, err := l.handle.Detach(ctx, l.client.handlePatience())
 	if err != nil {
 		return "", wrapContext(ctx, "detach", l.Name(), err)
 	}
@@ -64,9 +64,9 @@ type AdoptOptions struct {
 // works, so of several callers only one succeeds. The others get [ErrLost], as does a caller
 // whose lock has expired or was released.
 //
-// If the store fails, Adopt retries for the handle's TTL, but for at least 30 seconds and at most
-// two minutes. If it then fails, or if ctx ends during the request, the lock is either still
-// detached or released. Another call tells which.
+// If the store fails, Adopt retries for 30 seconds, or for a longer Options.TTL. If it then fails,
+// or if ctx ends during the request, the lock is either still detached or released. Another call
+// tells which.
 func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, error) {
 	if o == nil {
 		o = new(AdoptOptions)
@@ -75,7 +75,7 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin})
 	var handle *engine.Handle
 	if err == nil {
-		handle, err = c.engine.Adopt(ctx, d.hold, d.token, cfg, handlePatience(d.hold.TTL))
+		handle, err = c.engine.Adopt(ctx, d.hold, d.token, cfg, c.handlePatience())
 	}
 	if err != nil {
 		return nil, wrapContext(ctx, "adopt", d.hold.Name, err)
@@ -96,9 +96,8 @@ func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, 
 func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until time.Time, err error) {
 	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: ttl})
 	if err == nil {
-		patience := handlePatience(d.hold.TTL)
 		d.hold.TTL = cfg.TTL
-		until, err = c.engine.RenewDetached(ctx, d.hold, cfg, patience)
+		until, err = c.engine.RenewDetached(ctx, d.hold, cfg, c.handlePatience())
 	}
 	return until, wrapContext(ctx, "renew", d.hold.Name, err)
 }
@@ -110,16 +109,14 @@ func (c *Client) Renew(ctx context.Context, h Handle, ttl time.Duration) (until 
 func (c *Client) Release(ctx context.Context, h Handle) error {
 	d, _, err := c.openHandle(ctx, h, MutexOptions{})
 	if err == nil {
-		err = c.engine.ReleaseDetached(ctx, d.hold, handlePatience(d.hold.TTL))
+		err = c.engine.ReleaseDetached(ctx, d.hold, c.handlePatience())
 	}
 	return wrapContext(ctx, "release", d.hold.Name, err)
 }
 
-// handlePatience returns how long a request for a detached lock is retried. A TTL of up to two
-// minutes is chosen to outlast a failover. A longer one covers the work, and must not hang the caller.
-func handlePatience(ttl time.Duration) time.Duration {
-	return min(max(ttl, defaultTTL), 2*time.Minute)
-}
+// handlePatience returns how long a request for a detached lock is retried. The client's TTL is
+// chosen to outlast a failover. The handle's own covers the work, and would hang the caller.
+func (c *Client) handlePatience() time.Duration { return max(c.TTL(), defaultTTL) }
 
 // openHandle validates a call with a handle. The TTL defaults to the handle's.
 func (c *Client) openHandle(ctx context.Context, h Handle, o MutexOptions) (d detached, cfg engine.HoldConfig, err error) {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 )
 
-func TestCallsWithAHandleOutlastTheOutageOfItsTTL(t *testing.T) {
+func TestCallsWithAHandleOutlastTheOutageOfTheClientsTTL(t *testing.T) {
 	for name, call := range map[string]func(*env, *client, *holdfast.Lease, func()) error{
 		"detach": func(e *env, _ *client, l *holdfast.Lease, outage func()) error {
 			outage()
@@ -31,8 +31,8 @@ func TestCallsWithAHandleOutlastTheOutageOfItsTTL(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(e *env) {
-				a := e.open(nil)
-				l := e.lock(a, "k", &holdfast.MutexOptions{TTL: 80 * time.Second})
+				a := e.open(&holdfast.Options{TTL: 80 * time.Second})
+				l := e.lock(a, "k", nil)
 				e.noErr(call(e, a, l, func() {
 					a.net.Partition(nil)
 					time.AfterFunc(37*time.Second, a.net.Heal)
@@ -50,8 +50,8 @@ func TestLongTTLDoesNotHangACallWithAHandle(t *testing.T) {
 		defer a.net.Heal()
 		start := time.Now()
 		e.wantErr(a.Release(e.Context(), h), holdfast.ErrUnavailable)
-		if got := time.Since(start).Truncate(time.Minute); got != 2*time.Minute {
-			t.Errorf("gave up after %v, want two minutes", got)
+		if got := time.Since(start).Truncate(10 * time.Second); got != 30*time.Second {
+			t.Errorf("gave up after %v, want 30 s", got)
 		}
 	})
 }
