@@ -162,11 +162,9 @@ func (g *requestGroup) wantReplies(want replyCounts) error {
 	return nil
 }
 
-// wantNoWarning looks for the warnings of all three clients, except those with one of the expected texts.
-func (s *recipeService) wantNoWarning(expected ...string) {
-	for _, found := range regexp.MustCompile(`.*( WARN |WARNING:holdfast|Warning: ).*`).FindAllString(s.run("cat *.log"), -1) {
-		if !slices.ContainsFunc(expected, func(text string) bool { return strings.Contains(found, text) }) {
-			s.Errorf("a replica has warned: %s", found)
-		}
+// wantNoWarning looks for the warnings of all three clients.
+func (s *recipeService) wantNoWarning() {
+	if found := regexp.MustCompile(`.*( WARN |WARNING:holdfast|Warning: ).*`).FindString(s.run("cat *.log")); found != "" {
+		s.Errorf("a replica has warned: %s", found)
 	}
 }

@@ -2579,7 +2579,7 @@ var RenewedLease = class {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      this.#warnOfLoss(reason);
+      if (code !== "max_hold") this.#warnOfLoss(reason);
       this.#conclude("lost", code);
     });
   }

@@ -228,7 +228,7 @@ export class RenewedLease implements Lease {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      this.#warnOfLoss(reason);
+      if (code !== "max_hold") this.#warnOfLoss(reason); // A program may mean to reach that in every turn.
       this.#conclude("lost", code);
     });
   }

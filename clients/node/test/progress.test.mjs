@@ -38,14 +38,11 @@ test("a hung leader is reported and deposed, but keeps its lock until its functi
   assert.equal(warnings(), "");
 });
 
-test("a loss is reported before the program looks, and a release is not", async (t) => {
+test("neither a release nor the end of maxHoldMs is reported", async (t) => {
   const warnings = setUp(t);
   await holdfast.withLock("k", (lease) => lease.progress());
   assert.equal(warnings(), "");
-  await assert.rejects(holdfast.withLock("k", async ({ signal }) => {
-    await once(signal, "abort");
-    assert.match(warnings(), /^the lease on "k" has ended: .*max.*$/);
-  }, { maxHoldMs: 500 }), (error) => error.code === "max_hold" && !error.cause);
+  await assert.rejects(holdfast.withLock("k", ({ signal }) => once(signal, "abort"), { maxHoldMs: 500 }), (error) => error.code === "max_hold" && !error.cause);
   assert.equal(warnings(), "");
 });
 

@@ -69,8 +69,14 @@ class Progress(unittest.TestCase):
         self.assertTrue(self.records.empty())
 
     def test_loss_is_logged_before_the_program_looks(self):
-        lease = holdfast.lock("k", max_hold=0.5).acquire()
-        self.assertRegex(self.records.get(timeout=20).getMessage(), "'k' has ended: .*max")
+        lease = holdfast.elect("k", progress_timeout=0.1).acquire()
+        self.assertRegex(self.records.get(timeout=20).getMessage(), "'k' has ended: .*progress")
+        self.assert_ends("no_progress", lease.release)
+        self.assertTrue(self.records.empty())
+
+    def test_end_of_max_hold_is_not_logged(self):
+        lease = holdfast.lock("k", max_hold=0.3).acquire()
+        self.assertTrue(lease.ended.wait(20))
         self.assert_ends("max_hold", lease.release)
         self.assertTrue(self.records.empty())
 

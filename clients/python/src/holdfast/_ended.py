@@ -45,8 +45,9 @@ class Ended(threading.Event):
     def lose(self, hold: Hold, code: str) -> None:
         self.set()
         self.on_loss()
-        self._unlogged.append(str(hold.loss()))
-        later(self.log_losses)
+        if code != "max_hold":  # The program has asked for that end, and may reach it in every turn.
+            self._unlogged.append(str(hold.loss()))
+            later(self.log_losses)
         if hooks:
             event = Event("lost", hold.name, now() - hold.began, hold.token, code)
             later(lambda: emit(event))
