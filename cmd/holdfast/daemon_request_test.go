@@ -48,7 +48,8 @@ func TestRequestedRunFailsWhileItsLockIsHeld(t *testing.T) {
 	e.awaitJob("")
 	r := e.jobs("", "--run", "g/job")
 	r.wantExit(75)
-	r.awaitStderr("the job's lock was held by pid ")
+	r.awaitStderr("is held by pid ")
+	r.awaitStderr("unless its holder renews it, it expires in ")
 	e.write("stop", "now")
 }
 

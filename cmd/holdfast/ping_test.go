@@ -120,14 +120,16 @@ func TestRunPingsAFailureAfterItsLockIsRevoked(t *testing.T) {
 	m.want("URL/start URL/76")
 }
 
-func TestRunPingsAFailureForAnInterruptedTick(t *testing.T) {
+func TestRunPingsAFailureForAnInterruptedJob(t *testing.T) {
 	t.Parallel()
-	e, m := newTestEnv(t), startPingMonitor(t, nil)
-	r := e.holdfast("--every=1h", "--ping", m.url, "a", "-c", `trap "exit 0" TERM; echo up >up; while :; do sleep 0.1; done`).start()
-	e.awaitFile("up")
-	r.signal(syscall.SIGTERM)
-	r.awaitExit()
-	m.want("URL/start URL/fail")
+	for flag, want := range map[string]string{"--every=1h": "URL/fail", "--ttl=30s": "URL/fail", "--finishes-on-stop": "URL"} {
+		e, m := newTestEnv(t), startPingMonitor(t, nil)
+		r := e.holdfast(flag, "--ping", m.url, "a", "-c", `trap "exit 0" TERM; echo up >up; while :; do sleep 0.1; done`).start()
+		e.awaitFile("up")
+		r.signal(syscall.SIGTERM)
+		r.awaitExit()
+		m.want("URL/start " + want)
+	}
 }
 
 func TestSilentMonitorHoldsUpNeitherTheJobNorItsLock(t *testing.T) {

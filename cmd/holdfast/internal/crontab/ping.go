@@ -3,6 +3,7 @@ package crontab
 import (
 	"errors"
 	"os"
+	"strings"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
 )
@@ -11,13 +12,16 @@ var errUnsetInPing = errors.New("a variable in --ping is empty; set it in the en
 
 // parsePing expands the variables in the value of --ping, which keep the URL out of the file.
 func (p *parser) parsePing(text string) (*ping.URL, error) {
-	unset := false
+	var unset, hasDefault bool
 	text = os.Expand(text, func(name string) string {
 		value, _ := p.lookupEnv(name)
 		unset = unset || value == ""
+		hasDefault = hasDefault || strings.ContainsAny(name, ":-")
 		return value
 	})
 	switch {
+	case hasDefault:
+		return nil, errors.New("--ping expands only $NAME and ${NAME}; remove the default, and set the variable")
 	case !unset:
 		return ping.Parse(text)
 	case p.Store == "": // --check often runs without the daemon's secrets.

@@ -40,6 +40,13 @@ func TestUnsetVariableInPingRefusesTheFileButNotItsCheck(t *testing.T) {
 	}
 }
 
+func TestDefaultOfAVariableInPingIsRefused(t *testing.T) {
+	f := Parse("K=a\n# holdfast: --ping http://127.0.0.1/${K:-b}\n@daily true", Config{Group: "g"})
+	if f.Valid() || !strings.Contains(fmt.Sprint(f.Problems), "expands only") {
+		t.Errorf("the check finds %v", f.Problems)
+	}
+}
+
 func TestMistakeWithPingIsReportedWithoutTheURL(t *testing.T) {
 	for _, line := range []string{
 		"# holdfast: --ping monitor/hunter2", "# holdfast: --ping http://127.0.0.1/ hunter2", "# holdfast: --ping= URL",

@@ -48,7 +48,8 @@ func (f *Flags) checkOnce(c *cobra.Command, url string) error {
 	}
 	if !f.RunsOnce() {
 		for _, name := range []string{"attempts", "finishes-on-stop", "skip-exit"} {
-			if c.Flags().Changed(name) {
+			forPing := name == "finishes-on-stop" && c.Flags().Changed("ping")
+			if c.Flags().Changed(name) && !forPing {
 				return exit.Usagef("--%s needs --schedule or --every; add one of them", name)
 			}
 		}

@@ -69,7 +69,8 @@ func (a *attempt) handle(e output.Event) {
 			a.Reason = fmt.Sprint("the job's lock was ", output.Blockers{Holder: e.Holder, Kind: e.Kind, Reserved: e.Reserved})
 		}
 		if a.start.Manual {
-			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.describeHeld(e)})
+			a.Reason = a.describeHeld(e) // Whoever has requested the run does not see the log.
+			a.log(output.Event{Event: "error", Code: e.Code, Holder: e.Holder, Message: "the job did not start: " + a.Reason})
 		}
 	case "skipped":
 		a.Reason = e.Message

@@ -102,7 +102,8 @@ func (r *runner) awaitRecord(write func() error) error {
 // exit with 0 then, wherever their work was.
 func (r *runner) judge(j *job) (_ holdfast.Outcome, details string) {
 	outcome, details := outcomeOf(j)
-	if r.Run == nil || outcome != holdfast.RunSucceeded || j.stopSignal == nil {
+	reported := r.Run != nil || r.ping.url != nil
+	if !reported || outcome != holdfast.RunSucceeded || j.stopSignal == nil {
 		return outcome, details
 	}
 	details += " after " + proc.SignalName(j.stopSignal)
