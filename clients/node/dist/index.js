@@ -2518,7 +2518,6 @@ var RenewedLease = class {
       await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
-        if (!loss) this.#warnOfLoss(error.message);
         loss = this.#lostError(error.message, error.code);
       }
       if (!loss) this.#warnUnconfirmed(error);
@@ -2526,9 +2525,6 @@ var RenewedLease = class {
     this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
-  }
-  #warnOfLoss(reason) {
-    process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
   }
   #warnUnconfirmed(cause) {
     const name = JSON.stringify(this.name);
@@ -2579,7 +2575,7 @@ var RenewedLease = class {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      if (code !== "max_hold") this.#warnOfLoss(reason);
+      if (code !== "max_hold") process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
       this.#conclude("lost", code);
     });
   }

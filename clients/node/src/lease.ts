@@ -155,7 +155,6 @@ export class RenewedLease implements Lease {
       await (spec.kind === "once" ? recordOutcome(agent, id, report, signal) : release(agent, id, report));
     } catch (error) {
       if (error instanceof LostError && hasCode(error, "lost", "revoked", "max_hold")) {
-        if (!loss) this.#warnOfLoss(error.message); // Any other was reported when it ended.
         loss = this.#lostError(error.message, error.code);
       }
       // The work is done, and an error might make the program repeat it.
@@ -164,10 +163,6 @@ export class RenewedLease implements Lease {
     this.#conclude(loss ? "lost" : "released", loss?.code);
     void source.leave();
     return loss;
-  }
-
-  #warnOfLoss(reason: string): void {
-    process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
   }
 
   #warnUnconfirmed(cause: unknown): void {
@@ -228,7 +223,8 @@ export class RenewedLease implements Lease {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      if (code !== "max_hold") this.#warnOfLoss(reason); // A program may mean to reach that in every turn.
+      // A program may mean to reach its maxHoldMs in every turn.
+      if (code !== "max_hold") process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
       this.#conclude("lost", code);
     });
   }

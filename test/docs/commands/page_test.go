@@ -198,7 +198,8 @@ func TestEveryPageHasATest(t *testing.T) {
 	servertest.Check(t, err)
 	for _, name := range append(guides, "tutorial.md", "mistakes.md") {
 		name = strings.TrimPrefix(name, manual)
-		if slices.Contains([]string{"guides/agent.md", "guides/fencing-clients.md", "guides/node.md", "guides/python.md"}, name) { // test/clients runs their examples.
+		byClients := []string{"guides/agent.md", "guides/fencing-clients.md", "guides/node.md", "guides/python.md", "guides/schedulers.md"}
+		if slices.Contains(byClients, name) { // test/clients runs their examples.
 			continue
 		}
 		call := fmt.Sprintf("openPage(t, %q)", name)

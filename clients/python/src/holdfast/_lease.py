@@ -478,8 +478,6 @@ class Lease:
                     if failure.code in ("lost", "revoked", "max_hold"):
                         codes[hold] = failure.code
                         loss = LostError(f"the lease on {hold.name!r} has ended: {failure}", failure.code)
-                        if hold in self._stopped:  # Any other was logged when it ended.
-                            log.warning("%s", str(loss))
                     elif not loss:  # The work is done, and an error might make the program repeat it.
                         log.warning(_UNRECORDED if self._kind == "once" else _UNCONFIRMED, hold.name, failure)
                 self._asked.pop(hold.id, None)
