@@ -2493,8 +2493,8 @@ var RenewedLease = class {
     }
   }
   /** Ends the lease as if the store had lost it, and frees its name. */
-  async lose() {
-    this.#finish("a test has taken it away", "lost");
+  async lose({ warn }) {
+    this.#finish("a test has taken it away", "lost", warn);
     await this.settle(false);
   }
   /** Tells the agent how the work has ended, unless that was done. Returns the loss of the lease, if there was one. */
@@ -2565,7 +2565,8 @@ var RenewedLease = class {
     }
     return this.#controller.signal;
   }
-  #finish(reason, code) {
+  // A program may mean to reach its maxHoldMs in every turn, so that gets no warning.
+  #finish(reason, code, warn = code !== "max_hold") {
     if (this.#end) return;
     this.#end = { reason, code };
     this.#deadline.end();
@@ -2575,7 +2576,7 @@ var RenewedLease = class {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      if (code !== "max_hold") process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
+      if (warn) process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
       this.#conclude("lost", code);
     });
   }
@@ -3347,7 +3348,7 @@ function testStore(options2) {
   let closing;
   const shutDown = async () => {
     standIns.splice(standIns.indexOf(store), 1);
-    const losses = [...store.leases].map((lease) => lease.lose());
+    const losses = [...store.leases].map((lease) => lease.lose({ warn: false }));
     await Promise.all([store.stop(), ...losses]);
   };
   const close = () => closing ??= shutDown();
@@ -3370,7 +3371,7 @@ async function lose(store, given) {
   const name = nameFrom(given);
   const leases2 = [...store.leases].filter((lease) => lease.name === name);
   if (leases2.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
-  await Promise.all(leases2.map((lease) => lease.lose()));
+  await Promise.all(leases2.map((lease) => lease.lose({ warn: true })));
 }
 
 // src/index.ts

@@ -128,8 +128,8 @@ export class RenewedLease implements Lease {
   }
 
   /** Ends the lease as if the store had lost it, and frees its name. */
-  async lose(): Promise<void> {
-    this.#finish("a test has taken it away", "lost");
+  async lose({ warn }: { warn: boolean }): Promise<void> {
+    this.#finish("a test has taken it away", "lost", warn);
     await this.settle(false);
   }
 
@@ -212,7 +212,8 @@ export class RenewedLease implements Lease {
     return this.#controller.signal;
   }
 
-  #finish(reason: string, code: string): void {
+  // A program may mean to reach its maxHoldMs in every turn, so that gets no warning.
+  #finish(reason: string, code: string, warn = code !== "max_hold"): void {
     if (this.#end) return;
     this.#end = { reason, code };
     this.#deadline.end();
@@ -223,8 +224,7 @@ export class RenewedLease implements Lease {
     this.#context.runInAsyncScope(() => {
       this.#controller?.abort(this.#endError());
       if (code === "released" || this.#handle) return;
-      // A program may mean to reach its maxHoldMs in every turn.
-      if (code !== "max_hold") process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
+      if (warn) process.emitWarning(this.#describeEnd(reason), "HoldfastWarning");
       this.#conclude("lost", code);
     });
   }

@@ -23,7 +23,7 @@ export function testStore(options?: TestStoreOptions): TestStore {
   let closing: Promise<void> | undefined;
   const shutDown = async (): Promise<void> => {
     standIns.splice(standIns.indexOf(store), 1);
-    const losses = [...store.leases].map((lease) => lease.lose());
+    const losses = [...store.leases].map((lease) => lease.lose({ warn: false }));
     await Promise.all([store.stop(), ...losses]);
   };
   const close = (): Promise<void> => (closing ??= shutDown());
@@ -48,5 +48,5 @@ async function lose(store: PrivateStore, given: string): Promise<void> {
   const name = nameFrom(given);
   const leases = [...store.leases].filter((lease) => lease.name === name);
   if (leases.length === 0) throw new HoldfastError(`no lease on ${JSON.stringify(name)} is held`, "not_held");
-  await Promise.all(leases.map((lease) => lease.lose()));
+  await Promise.all(leases.map((lease) => lease.lose({ warn: true })));
 }

@@ -46,6 +46,14 @@ test("neither a release nor the end of maxHoldMs is reported", async (t) => {
   assert.equal(warnings(), "");
 });
 
+test("closing a test's store reports no loss", async (t) => {
+  const warnings = warningsOf(t);
+  const store = holdfast.testStore();
+  await store.busy("k");
+  await store.close();
+  assert.equal(warnings(), "");
+});
+
 test("a useless timeout is refused", async (t) => {
   setUp(t);
   for (const progressTimeoutMs of [0, 5, NaN, "5000"]) {
