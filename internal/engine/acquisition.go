@@ -19,6 +19,7 @@ type acquisition struct {
 	requester *requester
 	slot      *pacer.Slot // for the next request; nil unless the store has a pacer
 	failures  int         // the number of consecutive requests that have failed
+	until     time.Time   // when the waiter of the latest request gives up, or zero
 	arrivals  uint64      // the value of queue.arrivals at the latest request
 
 	// behindReaders is set once a mutex without a ticket has met readers. It then takes one,
@@ -151,6 +152,7 @@ func (a *acquisition) request(w *waiter) pause {
 			return pause{delay: max(a.requester.latency, time.Millisecond)}
 		}
 		a.requester.trackWait()
+		a.until = w.until
 		return pause{busy: busy}
 	case a.caller != nil && a.caller.Err() != nil: // The caller has aborted the request, so the store is not at fault.
 		queues.dequeue(w)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // pause is what an acquisition waits for before its next request. The zero pause ends at once.
@@ -34,7 +35,7 @@ func (a *acquisition) wait(ctx context.Context, p pause) {
 		backoff.Sleep(ctx, p.delay)
 		return
 	}
-	if err := a.engine.store.Wait(ctx, a.requester.last, p.busy); errors.Is(err, driver.ErrClosed) {
+	if err := a.engine.store.Wait(lockerr.WithDue(ctx, a.until), a.requester.last, p.busy); errors.Is(err, driver.ErrClosed) {
 		queues.fail(a.queue, driver.ErrClosed)
 	}
 	queues.recordWake(a.queue)

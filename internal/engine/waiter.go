@@ -16,6 +16,7 @@ type waiter struct {
 	values context.Context // the caller's context without its cancellation
 	since  time.Time
 	due    time.Time     // the deadline of the caller's context, or zero
+	until  time.Time     // the end of the caller's wait, or zero
 	ready  chan struct{} // receives one value when result is set
 	result result
 
@@ -44,6 +45,7 @@ func (e *Engine) newWaiter(ctx context.Context, name string, cfg HoldConfig, lim
 	}
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
 	w.due, _ = ctx.Deadline()
+	w.until = lockerr.FirstDue(w.due, limits.Deadline)
 	w.brief = e.brief.isBrief(ctx, name, limits, w.since)
 	return w
 }

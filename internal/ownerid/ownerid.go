@@ -38,11 +38,16 @@ func newUUID(version byte) string {
 
 // Short returns the 8-character display form of an owner ID.
 func Short(owner string) string {
-	client, _, ok := strings.Cut(owner, ":")
-	if ok && isUUID(client) {
-		return client[:8]
+	if HasClientID(owner) {
+		return owner[:8]
 	}
 	return Fingerprint(owner)[:8]
+}
+
+// HasClientID reports whether an owner ID is one of Holdfast or Redisson.
+func HasClientID(owner string) bool {
+	client, _, ok := strings.Cut(owner, ":")
+	return ok && isUUID(client)
 }
 
 // isUUID distinguishes the client IDs of Holdfast and Redisson from the arbitrary

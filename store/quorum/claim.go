@@ -3,7 +3,6 @@ package quorum
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -26,10 +25,11 @@ const (
 
 // waitState is the value of driver.Busy.Seen. It passes from each refusal to the owner's next request.
 type waitState struct {
-	votes []*driver.Busy // by node; nil if the node did not report the lock as busy
-	took  time.Duration  // duration of the latest attempt
-	since time.Time      // when the owner was first refused
-	rank  int64          // the lock's latest token at that time
+	votes  []*driver.Busy // by node; nil if the node did not report the lock as busy
+	voters []int          // the nodes that replied in time, and may vote
+	took   time.Duration  // duration of the latest attempt
+	since  time.Time      // when the owner was first refused
+	rank   int64          // the lock's latest token at that time
 }
 
 // waitStateOf returns the state in b, or the zero value if there is none.
@@ -41,12 +41,12 @@ func waitStateOf(b *driver.Busy) (w waitState) {
 }
 
 // refused returns the state after an attempt that the protocol has ended with b.
-func (w waitState) refused(b *driver.Busy, took time.Duration) waitState {
+func (w waitState) refused(b *driver.Busy, votes []error, took time.Duration) waitState {
 	if w.since.IsZero() {
 		w.since, w.rank = time.Now(), b.Token
 	}
 	w.votes, _ = b.Seen.([]*driver.Busy)
-	w.took = took
+	w.voters, w.took = voters(votes), took
 	return w
 }
 
@@ -68,23 +68,6 @@ func (s *Store) acquireUnreserved(ctx context.Context, r driver.Request) (driver
 	return g, err
 }
 
-var _ driver.WaitTracker = (*Store)(nil)
-
-// BeginWait implements driver.WaitTracker. The end of the wait withdraws the owner's claim.
-func (s *Store) BeginWait(name, owner string) (end func()) {
-	var sent atomic.Pointer[driver.Claim]
-	s.claims.Store(owner, &sent)
-	return func() {
-		s.claims.Delete(owner)
-		if c := sent.Load(); c != nil && s.beginCall() == nil {
-			go func() {
-				defer s.endCall()
-				s.withdraw(name, owner, *c)
-			}()
-		}
-	}
-}
-
 // claimFor returns the claim for the next attempt of r, and records it for BeginWait. It is zero
 // during a short wait.
 func (s *Store) claimFor(r driver.Request) driver.Claim {
@@ -93,8 +76,8 @@ func (s *Store) claimFor(r driver.Request) driver.Claim {
 		return driver.Claim{}
 	}
 	c := driver.Claim{Rank: w.rank, Window: min(minClaimWindow+claimRounds*w.took, maxClaimWindow)}
-	if sent, ok := s.claims.Load(r.Owner); ok {
-		sent.(*atomic.Pointer[driver.Claim]).Store(&c)
+	if waiter := s.waiterOf(r.Owner); waiter != nil {
+		waiter.claim = c
 	}
 	return c
 }

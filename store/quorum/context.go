@@ -71,7 +71,7 @@ func (s *Store) sleep(ctx context.Context, d time.Duration) bool {
 	case <-timer.C:
 		return true
 	case <-ctx.Done():
-	case <-s.closed:
+	case <-s.closing.Done():
 	}
 	return false
 }

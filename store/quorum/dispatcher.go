@@ -19,6 +19,7 @@ type dispatcher struct {
 	s      *Store
 	name   string
 	claim  driver.Claim
+	inLine int      // the other waiters in the line that the owner came from
 	owners []string // keys in the holdTable; guarded by holdTable.mu
 
 	mu       sync.Mutex // guards the following

@@ -163,7 +163,7 @@ func (m *nodeMonitor) queryStatus(ctx context.Context, query statusQuery, enough
 			return statuses
 		case <-ctx.Done():
 			return statuses
-		case <-s.closed:
+		case <-s.closing.Done():
 			return statuses
 		}
 		if late == nil && enough(statuses) {
@@ -187,7 +187,7 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 		defer func() { <-m.admissionLock }()
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
-	case <-m.s.closed:
+	case <-m.s.closing.Done():
 		return 0, driver.ErrClosed
 	}
 	actions, recheck := m.admission.Plan(statuses)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/quorumline"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -22,6 +23,7 @@ type voter interface {
 type node struct {
 	voter
 	values driver.ValueStore // the voter, or nil if it keeps no values
+	board  quorumline.Board  // nil if the voter keeps no lines
 	s      *Store
 	name   string
 
@@ -118,7 +120,7 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 			return values, errs
 		case <-ctx.Done():
 			return values, errs
-		case <-s.closed:
+		case <-s.closing.Done():
 			return values, errs
 		}
 		if protocol.Confirmed(errs) && late == nil {

@@ -46,14 +46,16 @@ type Store struct {
 
 	ctx    context.Context // parent of all requests; canceled by Close
 	cancel context.CancelFunc
-	closed chan struct{} // closed when Close begins
+
+	closing    context.Context // ends when Close begins
+	beginClose context.CancelFunc
 
 	mu         sync.Mutex     // orders Add on the wait groups before Wait in Close
 	requests   sync.WaitGroup // method calls and requests to nodes
 	background sync.WaitGroup // the node monitor and release retries
 
-	holds  holdTable
-	claims sync.Map // the latest claim of each waiting owner; see BeginWait
+	holds   holdTable
+	waiters sync.Map // the *waiter of each waiting owner
 }
 
 var (
@@ -81,7 +83,7 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		options: opts, notify: func(driver.Event) {}, closed: make(chan struct{}),
+		options: opts, notify: func(driver.Event) {},
 		holds: holdTable{byOwner: map[string]*dispatcher{}, sweepAt: minSweep},
 	}
 	s.tokens.clock = time.Now
@@ -91,10 +93,15 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 			return nil, invalid("%s cannot be a quorum node: the %s store does not support voting", opts.Names[i], x.Profile().Name)
 		}
 		values, _ := x.(driver.ValueStore)
-		s.nodes = append(s.nodes, &node{voter: v, values: values, s: s, name: opts.Names[i]})
+		n := &node{voter: v, values: values, s: s, name: opts.Names[i]}
+		if keeper, ok := x.(lineKeeper); ok {
+			n.board = keeper.LineBoard()
+		}
+		s.nodes = append(s.nodes, n)
 	}
 	s.profile = s.combineProfiles()
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.monitor.init(s)
 	return s, nil
 }
@@ -186,7 +193,7 @@ func (s *Store) Close(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
-	close(s.closed)
+	s.beginClose()
 	s.mu.Unlock()
 	done := make(chan struct{})
 	go func() {
@@ -229,14 +236,7 @@ func (s *Store) closeNodes(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (s *Store) isClosed() bool {
-	select {
-	case <-s.closed:
-		return true
-	default:
-		return false
-	}
-}
+func (s *Store) isClosed() bool { return s.closing.Err() != nil }
 
 // beginCall registers a call that Close waits for until endCall. Goroutines that the
 // call starts must register separately.

@@ -30,6 +30,7 @@ type redisQuorum struct {
 	servers []*redistest.Server
 	options redisstore.Options
 	maxTTL  time.Duration
+	user    string // whose password is "pw"; "" for the default user
 }
 
 // newRedisQuorum starts n servers, all of which vote.
@@ -89,7 +90,11 @@ func (q *redisQuorum) store(cfg clientConfig) *quorum.Store {
 		if cfg.links != nil {
 			addr = cfg.links[i].Addr()
 		}
-		rdb := redis.NewClient(&redis.Options{Addr: addr, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true, ReadTimeout: time.Hour})
+		o := &redis.Options{Addr: addr, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true, DisableIdentity: true, ReadTimeout: time.Hour}
+		if q.user != "" {
+			o.Username, o.Password = q.user, "pw"
+		}
+		rdb := redis.NewClient(o)
 		q.Cleanup(func() { _ = rdb.Close() })
 		s, err := redisstore.NewStore(rdb, &q.options)
 		q.must(err)

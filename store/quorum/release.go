@@ -22,22 +22,46 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	if err := ctx.Err(); err != nil {
 		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
-	d, results := s.dispatcherFor(h), make(chan protocol.Result, 1)
+	d, results, began := s.dispatcherFor(h), make(chan protocol.Result, 1), time.Now()
 	d.send(d.start(ctx, s.deadline(ctx), func(a *protocol.Attempt) []protocol.Request {
 		return a.Release(h.Rest, func(v protocol.Result) { results <- v })
 	}))
-	select {
-	case v := <-results:
-		if v.Err != nil { // some nodes may have released the hold, and the others will in the background
+	late := time.NewTimer(queryGrace)
+	defer late.Stop()
+	for {
+		var v protocol.Result
+		select {
+		case v = <-results:
+		case <-late.C:
+			late.Reset(queryGrace)
+			v.Err = protocol.ErrPending
+		case <-ctx.Done():
+			return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
+		case <-s.closing.Done():
+			return driver.Released{}, driver.ErrClosed
+		}
+		switch {
+		case v.Err == nil:
+		case d.releasedEnough(began):
+			v.Released = driver.Released{Freed: true, Waiters: -1}
+		case v.Err == protocol.ErrPending:
+			continue
+		default: // some nodes may have released the hold, and the others will in the background
 			return v.Released, lockerr.Matching(s.driverError(v.Err), driver.ErrUnknown)
 		}
 		s.holds.remove(d)
+		if d.inLine > 0 { // The nodes count only those that watch the lock.
+			v.Released.Waiters = max(v.Released.Waiters, d.inLine)
+		}
 		return v.Released, nil
-	case <-ctx.Done():
-		return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
-	case <-s.closed:
-		return driver.Released{}, driver.ErrClosed
 	}
+}
+
+// releasedEnough reports whether a release that began at the given time need not wait for silent nodes.
+func (d *dispatcher) releasedEnough(began time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return began.Before(d.attempt.Deadline()) && d.attempt.ReleasedEnough()
 }
 
 // maybeRetryRelease queues a background release if a release failed, or if a delayed

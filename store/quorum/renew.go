@@ -110,7 +110,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		case <-ctx.Done():
 			failPending(pending, done, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err()))
 			return
-		case <-s.closed:
+		case <-s.closing.Done():
 			failPending(pending, done, driver.ErrClosed)
 			return
 		}

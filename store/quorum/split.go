@@ -60,9 +60,12 @@ type splitVote struct {
 }
 
 // responsive returns the nodes that replied during or after the attempt.
-func (v *splitVote) responsive() (nodes []int) {
-	for i, vote := range v.Votes {
-		if vote == nil || protocol.IsOutdated(vote) || isBusy(vote) || slices.Contains(v.slow, i) {
+func (v *splitVote) responsive() []int { return append(voters(v.Votes), v.slow...) }
+
+// voters returns the nodes that have voted for or against a proposal.
+func voters(votes []error) (nodes []int) {
+	for i, vote := range votes {
+		if vote == nil || protocol.IsOutdated(vote) || isBusy(vote) {
 			nodes = append(nodes, i)
 		}
 	}
@@ -130,7 +133,7 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 			pending = 0
 		case <-ctx.Done():
 			return false
-		case <-v.s.closed:
+		case <-v.s.closing.Done():
 			return false
 		}
 	}

@@ -86,17 +86,20 @@ func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (d
 	select {
 	case v := <-results:
 		if b, ok := errors.AsType[*driver.Busy](v.Err); ok {
-			b.Seen = waitStateOf(r.After).refused(b, time.Since(began))
+			b.Seen = waitStateOf(r.After).refused(b, d.votes(), time.Since(began))
 		}
 		if v.Err != nil {
 			return driver.Grant{}, s.driverError(v.Err)
 		}
 		g := d.grant(r, v.Validity)
+		if w := s.waiterOf(r.Owner); w != nil {
+			w.granted, d.inLine = true, w.place.Others()
+		}
 		s.holds.add(d, r.Owner, g.Hold.Owner)
 		return g, nil
 	case <-ctx.Done():
 		return driver.Grant{}, fmt.Errorf("%w: %w", s.driverError(d.abandon()), ctx.Err())
-	case <-s.closed:
+	case <-s.closing.Done():
 		d.abandon()
 		return driver.Grant{}, driver.ErrClosed
 	}
@@ -127,6 +130,13 @@ func (d *dispatcher) abandon() error {
 	d.mu.Unlock()
 	d.send(reqs)
 	return votes
+}
+
+// votes returns the current outcome on each node.
+func (d *dispatcher) votes() []error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.attempt.Votes()
 }
 
 func (d *dispatcher) grant(r driver.Request, v driver.Validity) driver.Grant {

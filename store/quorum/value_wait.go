@@ -32,7 +32,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 	}
 	select {
 	case <-waiting.Done():
-	case <-s.closed:
+	case <-s.closing.Done():
 	}
 	if s.isClosed() {
 		return driver.ErrClosed

@@ -87,15 +87,18 @@ func TestMixedContentionOfKinds(t *testing.T) {
 	}
 }
 
-// On SQL servers, a crowd of clients stands in a line, which both versions must share.
+// On SQL servers and Redlock, a crowd of clients stands in a line, which must not shut out either version.
 func TestMixedCrowd(t *testing.T) {
 	for _, kind := range storeKinds {
-		if kind.name != "postgres" && kind.name != "mysql" {
+		if kind.name != "postgres" && kind.name != "mysql" && kind.name != quorumKind.name {
 			continue
 		}
 		for _, old := range []int{1, 16, 31} {
 			f := slices.Concat(slices.Repeat(fleet{current}, 32-old), slices.Repeat(fleet{latest}, old))
 			for _, workload := range []string{"mutex", "fair"} {
+				if workload == "fair" && !kind.has(queues) {
+					continue
+				}
 				t.Run(fmt.Sprintf("%s/%s/%d-old", kind.name, workload, old), func(t *testing.T) {
 					f.contend(t, kind.url(t), workload, "30s")
 				})

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -103,6 +104,16 @@ func (a *Attempt) maybeFinishRelease() {
 	default:
 		a.finish(Result{Released: driver.Released{Waiters: waiters, Cause: cause}})
 	}
+}
+
+// ReleasedEnough reports whether a release that still lacks replies may count as complete. That is so
+// for a hold that only a bare majority voted for, and whose other voters are silent. It blocks nobody
+// now, and no node has said that it ended early.
+func (a *Attempt) ReleasedEnough() bool {
+	voted := func(s nodeState) bool { return s.freed || s.holds }
+	vacant := func(s nodeState) bool { return !s.holds && s.pendingProposals == 0 && s.inFlightUntil.IsZero() }
+	return a.phase == releasing && a.minHold == 0 && Most(a.nodes, voted) && Most(a.nodes, vacant) &&
+		slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.freed })
 }
 
 // noLaterGrant reports whether the node has voted for no other owner before the release.

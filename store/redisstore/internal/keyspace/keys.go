@@ -47,6 +47,9 @@ func (k Keys) Trace(name string) string { return k.Stem(name) + "trace" }
 // Claim returns the key of a lock's claim on a quorum node. propose.lua derives it from Counter.
 func (k Keys) Claim(name string) string { return k.Stem(name) + "claim" }
 
+// Line returns the key of a lock's line on a quorum node. Its channels start with the same text.
+func (k Keys) Line(name string) string { return k.private(name, "line") }
+
 // RWChannel returns the channel on which Redisson publishes the releases of a read-write lock.
 func (k Keys) RWChannel(name string) string {
 	return string(k.appendTagged(append(make([]byte, 0, bufferSize), "redisson_rwlock:"...), "", name))

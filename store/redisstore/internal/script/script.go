@@ -83,7 +83,7 @@ const LongTTL = 30 * time.Second
 
 // A Set holds the lock operations for one Config.
 type Set struct {
-	Batch, Propose, Renew, Revoke, Inspect, Transfer Script
+	Batch, Propose, Line, Renew, Revoke, Inspect, Transfer Script
 
 	GetLatch, UpdateLatch Script
 
@@ -148,6 +148,7 @@ func (c Config) newSet() Set {
 	return Set{
 		Batch:    batch,
 		Propose:  c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
+		Line:     c.load("layout", "line"),
 		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "lib/shadow", "layout", "renew").replicated(),
 		Revoke:   c.load("lib/publish", "lib/probe", "lib/shadow", "lib/removal", "layout", "revoke").withSecondKey(Read),
 		Inspect:  c.load("lib/time", "lib/probe", "lib/shadow", "layout", "inspect").withSecondKey(Read),

@@ -1,0 +1,55 @@
+//go:build soak
+
+package quorum_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+)
+
+func TestRedisLineKeepsItsOrderThroughALongHold(t *testing.T) {
+	q := newRedisQuorum(t, 3, time.Hour, redistest.Spec{})
+	l := q.lockOnAll(q.client(clientConfig{}), "n", nil)
+	turns := q.queueUp(12)
+	time.Sleep(4500 * time.Millisecond) // The length of the hold is under test.
+	server, _ := q.line()
+	want := server.Do("ZCARD", lineKey).(int64)
+	q.unlock(l)
+	var order []int
+	for range 12 {
+		order = append(order, testutil.Receive(t, "a turn", turns))
+	}
+	// A client that finds a node slow uses another line, and the second may pass a slow head.
+	ascents := 0
+	for i := range order[1:] {
+		if order[i] < order[i+1] {
+			ascents++
+		}
+	}
+	if want == 12 && ascents < 9 || slices.Index(order, 0) > 3 {
+		t.Errorf("order = %v, want about that of arrival", order)
+	}
+}
+
+func TestRedisLineOutlivesItsNode(t *testing.T) {
+	for name, takeDown := range redisOutages {
+		t.Run(name, func(t *testing.T) {
+			q := newRedisQuorum(t, 5, time.Hour, redistest.Spec{})
+			l := q.lockOnAll(q.client(clientConfig{}), "n", nil)
+			turns := q.queueUp(20)
+			server, _ := q.line()
+			takeDown(server)
+			q.unlock(l)
+			for i := range 20 {
+				began := time.Now()
+				if testutil.Receive(t, "a turn", turns); time.Since(began) > time.Second {
+					t.Errorf("turn %d came after %v", i+1, time.Since(began))
+				}
+			}
+		})
+	}
+}
