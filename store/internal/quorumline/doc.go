@@ -28,7 +28,7 @@
 // less than 300 ms. They pause for a random time after a release. So does the head, but
 // the longer the line, the shorter its pause. That leaves a racer the share of a waiter in the line.
 //
-// A waiter also races if no node keeps its place, or if the lock has passed its head by for a second.
+// A waiter also races if no node keeps its place, or if others get the lock before a head that is a second old.
 // So it does beside a library that publishes no releases, which one poller would be slow to find.
 //
 // A call that is about to give up would gain nothing from a distant place. In its last second, or

@@ -63,8 +63,8 @@ type Place struct {
 	lookedAt time.Time
 	holder   string    // the latest that the owner knows of
 	still    bool      // the latest news showed the same head and the same holder
-	bypassed time.Time // when the holder first changed under this head; zero before
-	distrust bool      // it has changed again after maxBypass
+	headSeen time.Time // when the owner first saw this head
+	distrust bool      // the lock has passed that head by after maxBypass
 	peerSeen time.Time // when a library that publishes no releases last had the lock
 }
 
@@ -199,7 +199,7 @@ func (p *Place) look(caller context.Context, r Refusal) {
 		p.recordHolder(v.Holder)
 	}
 	if v.Head != p.view.Head || v.Position == 1 {
-		p.still, p.bypassed, p.distrust = false, time.Time{}, false
+		p.still, p.headSeen, p.distrust = false, p.lookedAt, false
 	}
 	p.view = v
 }
@@ -210,11 +210,7 @@ func (p *Place) recordHolder(holder string) {
 		p.peerSeen = time.Now()
 	}
 	p.still, p.holder = holder == p.holder, holder
-	switch {
-	case p.still, p.view.Position == 1:
-	case p.bypassed.IsZero():
-		p.bypassed = time.Now()
-	case time.Since(p.bypassed) >= maxBypass:
+	if bypassed := !p.still && p.view.Position != 1; bypassed && time.Since(p.headSeen) >= maxBypass {
 		p.distrust = true
 	}
 }
