@@ -21,6 +21,7 @@ type State struct {
 	uncontended int       // consecutive signs that no other client wants the lock
 	notBefore   time.Time // the earliest time for the next request
 	turnStart   time.Time // of the holds that have followed each other without a wait; see LimitTurn
+	turnEnd     time.Time // when LimitTurn last ended a turn; zero after the next reply
 }
 
 const (
@@ -112,10 +113,13 @@ func (f *State) LimitTurn(start, now time.Time, waiters int) {
 		f.turnStart = start
 	}
 	if waiters >= minCrowd && now.Sub(f.turnStart) >= maxRound/time.Duration(waiters) {
-		f.turnStart = time.Time{}
+		f.turnStart, f.turnEnd = time.Time{}, now
 		f.notBefore = clock.Later(f.notBefore, now.Add(crowdDelay))
 	}
 }
+
+// HadTurn reports whether LimitTurn has just ended the client's turn.
+func (f *State) HadTurn(now time.Time) bool { return now.Sub(f.turnEnd) < maxRound }
 
 // RecordFree records that the lock may have become free.
 func (f *State) RecordFree(now time.Time) {
@@ -133,7 +137,8 @@ func (f *State) RecordGrant() {
 	if f == nil {
 		return
 	}
-	if f.detached = false; f.yielding {
+	f.detached, f.turnEnd = false, time.Time{}
+	if f.yielding {
 		f.uncontended++
 	}
 	if f.uncontended >= uncontendedLimit {
@@ -144,7 +149,7 @@ func (f *State) RecordGrant() {
 // RecordBusy records that a request has found the lock held.
 func (f *State) RecordBusy() {
 	if f != nil {
-		f.uncontended, f.turnStart = 0, time.Time{}
+		f.uncontended, f.turnStart, f.turnEnd = 0, time.Time{}, time.Time{}
 	}
 }
 

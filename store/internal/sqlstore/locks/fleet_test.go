@@ -78,6 +78,9 @@ func (c *link) Connections(ctx context.Context) (n sqlstore.Connections, err err
 	return n, err
 }
 
+// Inspect is called for the error of a wait that times out.
+func (c *link) Inspect(context.Context, string) ([]sqlstore.Row, error) { return nil, nil }
+
 func (c *link) OwnsPool() bool { return true }
 func (c *link) PoolSize() int  { return 0 }
 
