@@ -31,7 +31,7 @@ func (s *Store) addToIndex(ctx context.Context, index, member string, ttl time.D
 	}
 	if n, err := s.transport.Route(ctx, index, transport.NeedClock); err == nil {
 		args := []any{member, script.Millis(ttl + indexMargin), n.Clock.Now()}
-		_, _ = s.transport.Run(ctx, transport.Call{Script: script.Index, Keys: []string{index}, Args: args})
+		_, _ = s.transport.RunShared(ctx, transport.Call{Script: script.Index, Keys: []string{index}, Args: args})
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
 	if err != nil {
 		return driver.Value{}, err
 	}
-	reply, err := s.transport.Run(ctx, s.withShadow(n, name, s.getCall(name)))
+	reply, err := s.transport.RunShared(ctx, s.withShadow(n, name, s.getCall(name)))
 	if err != nil {
 		return driver.Value{}, err
 	}
@@ -38,7 +38,7 @@ func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	if err != nil {
 		return driver.Value{}, err
 	}
-	reply, err := s.transport.Run(ctx, s.withShadow(n, p.Name, transport.Call{
+	reply, err := s.transport.RunShared(ctx, s.withShadow(n, p.Name, transport.Call{
 		Script: script.PutValue,
 		Keys:   []string{key},
 		Args:   []any{fmt.Sprintf("%019d", p.IfAtMost), fmt.Sprintf("%019d %d %s", p.Version, ttl, p.Data), ttl, string(s.publishMode())},

@@ -54,6 +54,8 @@ class Ended(threading.Event):
 
     def log_losses(self) -> None:
         """Log each loss once. A release calls this too, in case the program exits next."""
-        with contextlib.suppress(IndexError):
+        if not self._unlogged:
+            return
+        with contextlib.suppress(IndexError):  # Another thread may take the last one.
             while True:
                 log.warning("%s", self._unlogged.pop(0))

@@ -43,6 +43,22 @@ func (t *Transport) run(ctx context.Context, c Call) (*script.Reply, error) {
 	return &reply, err
 }
 
+// RunShared is like Run, but shares a round trip with concurrent calls if the node is busy.
+func (t *Transport) RunShared(ctx context.Context, c Call) (reply *script.Reply, err error) {
+	err = t.repeatWriteOnNewMaster(ctx, func() error {
+		n, err := t.locate(ctx, c.Keys[0])
+		if err != nil {
+			return err
+		}
+		sent := c // A canceled attempt may still be using its copy.
+		t.countSends(&sent)
+		r, err := t.newReply(ctx, n, &sent, t.detach(ctx, func() Result { return t.sendBatched(ctx, n, &sent, nil) }))
+		reply = &r
+		return err
+	})
+	return reply, err
+}
+
 // RunBatched runs c on n, in one request with concurrent calls if n is busy. It returns
 // by the deadline of ctx. Once c is sent, it may ignore cancellation; see Interrupt.
 //
