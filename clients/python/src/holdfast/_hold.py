@@ -21,7 +21,7 @@ class Hold:
     ) -> None:
         self.id, self.name, self.token, self.grant = key, name, int(grant["token"]), grant
         self.began = now()
-        self.on_loss: Callable[[Hold, str], object] = lambda hold, code: None
+        self.on_loss: Callable[[Hold, str], object] = _ignore
         self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
         self._progress_timeout = progress_timeout or math.inf
         self._pid = os.getpid()
@@ -67,6 +67,7 @@ class Hold:
             self._end = f"the lease on {self.name!r} has ended: {reason}", code
         if lost:
             self.on_loss(self, code)
+        self.on_loss = _ignore  # Otherwise each lease would be a cycle for the garbage collector.
         return True
 
     def progress(self) -> None:
@@ -86,3 +87,7 @@ class Hold:
         self._final = self._final or bool(grant.get("final"))
         pause = PERIOD if self._final else min(grant["valid"] / 3, PERIOD)
         self.renew_at = max(sent + pause, now() + min(RETRY_DELAY, grant["valid"] / 3), now() + 0.005)
+
+
+def _ignore(hold: Hold, code: str) -> None:
+    pass
