@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 	"github.com/holdfast-go/holdfast/test/testutil"
 )
@@ -178,4 +179,35 @@ func (c *roundTripCounter) ProcessPipelineHook(next redis.ProcessPipelineHook) r
 		c.count(cmds...)
 		return next(ctx, cmds)
 	}
+}
+
+func TestRecordsShareRoundTrips(t *testing.T) {
+	t.Parallel()
+	e := newFaultEnv(t, batchingConfig)
+	e.warmUp()
+	e.link.HoldReplies(e.acquireSHA)
+	var calls sync.WaitGroup
+	for i := range testhook.MinInFlight {
+		name := fmt.Sprint("first:", i)
+		calls.Go(func() { _, _ = e.client.Mutex(name, nil).TryLock(t.Context()) })
+		e.link.WaitRequest(t, e.prefix+name)
+	}
+	const writes = 40
+	for i := range int64(writes) {
+		calls.Go(func() {
+			p := driver.Put{Name: fmt.Sprint("job:", i), Version: i + 1, TTL: time.Hour}
+			if v, err := e.store.Put(t.Context(), p); err != nil || v.Version != p.Version {
+				t.Errorf("Put = %+v, %v; want version %d", v, err, p.Version)
+			}
+		})
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	canceled := async(func() error { _, err := e.store.Get(ctx, "canceled"); return err })
+	testutil.Eventually(e, "all calls are queued for a batch", func() bool { return testhook.QueuedCalls(e.store) == writes+1 })
+	cancel()
+	if err := testutil.Receive(t, "the canceled call's result", canceled); err == nil {
+		t.Error("the canceled Get has succeeded")
+	}
+	e.link.Heal()
+	calls.Wait()
 }
