@@ -46,6 +46,11 @@ func (w waitState) refused(b *driver.Busy, votes []error, took time.Duration) wa
 		w.since, w.rank = time.Now(), b.Token
 	}
 	w.votes, _ = b.Seen.([]*driver.Busy)
+	for i, vote := range w.votes {
+		if vote != nil { // Wait changes it, and the attempt may still read it.
+			w.votes[i] = new(*vote)
+		}
+	}
 	w.voters, w.took = voters(votes), took
 	return w
 }

@@ -130,7 +130,7 @@ func TestRedisLineDropsFailedWaiters(t *testing.T) {
 	go func() {
 		done <- c.Mutex("n", nil).Do(t.Context(), func(context.Context, *holdfast.Lease) error { return nil })
 	}()
-	testutil.Eventually(t, "the client stands in line", func() bool { _, waiters := q.line(); return waiters == 10 })
+	testutil.Eventually(t, "only the dead head is before the client", func() bool { _, waiters := q.line(); return waiters == 8 })
 	q.unlock(l)
 	q.must(testutil.Receive(t, "the turn", done))
 	testutil.Eventually(t, "its line is gone", func() bool {

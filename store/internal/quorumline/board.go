@@ -10,7 +10,8 @@ import (
 // A repeated request changes nothing. A Look that arrives after its Leave adds a place that the
 // other waiters treat as that of a failed one.
 type Board interface {
-	// Look puts e in its place, and returns the state of the line.
+	// Look puts e in its place, and returns the state of the line. It may remove entries
+	// behind the head that do not listen.
 	Look(ctx context.Context, e Entry) (View, error)
 
 	// Listen calls call if e may have become the head or the second since the Look that returned

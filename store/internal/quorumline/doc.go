@@ -24,15 +24,17 @@
 //
 // # Those outside the line
 //
-// TryLock, other libraries and older versions race for the lock, and so does a call that waits for
-// less than 300 ms. They pause for a random time after a release. So does the head, but
-// the longer the line, the shorter its pause. That leaves a racer the share of a waiter in the line.
+// TryLock, other libraries and older versions race for the lock. They pause for a random time after a
+// release. So does the head, but the longer the line, the shorter its pause. That leaves a racer the
+// share of a waiter in the line.
 //
-// A waiter also races if no node keeps its place, or if others get the lock before a head that is a second old.
-// So it does beside a library that publishes no releases, which one poller would be slow to find.
+// A waiter races too:
 //
-// A call that is about to give up would gain nothing from a distant place. In its last second, or
-// the second half of a shorter wait, it moves ahead of those who have waited up to 2 s longer.
+//   - in the last second of its wait, because its turn may come too late. A shorter wait takes no place.
+//     Moving such calls ahead would let a stream of them keep patient ones out.
+//   - if no node keeps its place.
+//   - if others get the lock before a head that is a second old.
+//   - beside a library that publishes no releases, which one poller would be slow to find.
 //
 // # What it needs and decides
 //

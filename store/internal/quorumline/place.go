@@ -30,9 +30,8 @@ const (
 	// peerMemory is how long all waiters race after a hold whose end only polls can find.
 	peerMemory = 2 * time.Second
 
-	// A waiter moves ahead by boost when it has at most hurry left.
+	// hurry is the end of a wait in which a call races.
 	hurry = time.Second
-	boost = 2 * time.Second
 )
 
 // A Refusal describes an owner's latest proposal, which found the lock held.
@@ -56,8 +55,7 @@ type Place struct {
 	board  Board   // nil while the owner is in no line
 	failed []Board // those that a look has failed on
 
-	hurryAt  time.Time // when to move ahead; zero for never
-	hurrying bool
+	hurryAt time.Time // zero if the caller waits forever
 
 	view     View
 	lookedAt time.Time
@@ -79,7 +77,8 @@ func (p *Place) Others() int { return max(p.view.Length-1, 0) }
 // Leave gives up the place.
 func (p *Place) Leave(granted bool) {
 	if p.board != nil {
-		p.leave(p.board, p.entry, granted && p.view.Position != 1)
+		passed := granted && p.view.Position != 1 && !p.hurries() // A racer's luck says nothing about the others.
+		p.leave(p.board, p.entry, passed)
 		p.board = nil
 	}
 }
@@ -87,12 +86,16 @@ func (p *Place) Leave(granted bool) {
 // Wait returns when the owner should propose again, or when ctx ends. due is when its caller gives
 // up, or zero.
 func (p *Place) Wait(ctx context.Context, r Refusal, due time.Time) {
-	p.enter(ctx, r, due)
+	p.hurryAt = time.Time{}
+	if !due.IsZero() {
+		p.hurryAt = due.Add(-hurry)
+	}
+	p.enter(ctx, r)
 	switch {
+	case p.board != nil && p.view.Position == 1:
+		r.Watch(ctx, nil, p.headDelay())
 	case p.races():
 		r.Race(ctx)
-	case p.view.Position == 1:
-		r.Watch(ctx, nil, p.headDelay())
 	default:
 		p.stand(ctx, r)
 	}
@@ -100,26 +103,26 @@ func (p *Place) Wait(ctx context.Context, r Refusal, due time.Time) {
 
 // races reports whether the owner should ignore the line.
 func (p *Place) races() bool {
-	return p.board == nil || p.distrust || time.Since(p.peerSeen) < peerMemory
+	return p.board == nil || p.distrust || p.hurries() || time.Since(p.peerSeen) < peerMemory
 }
 
+func (p *Place) hurries() bool { return !p.hurryAt.IsZero() && !time.Now().Before(p.hurryAt) }
+
 // enter makes the owner join the best line, unless it has just looked at that.
-func (p *Place) enter(ctx context.Context, r Refusal, due time.Time) {
+func (p *Place) enter(ctx context.Context, r Refusal) {
 	p.recordHolder(r.Holder)
 	var best Board
 	i := slices.IndexFunc(r.Boards, func(b Board) bool { return !slices.Contains(p.failed, b) })
-	wait := due.Sub(p.entry.Since)
-	if i >= 0 && (due.IsZero() || wait >= patience) {
+	if tooLate := p.board == nil && p.hurries(); i >= 0 && !tooLate {
 		best = r.Boards[i]
-	}
-	if p.hurryAt = due; !due.IsZero() {
-		p.hurryAt = due.Add(-min(wait/2, hurry))
 	}
 	if best != p.board {
 		p.Leave(false)
 		p.board, p.view, p.lookedAt = best, View{}, time.Time{}
 	}
-	if p.board != nil && time.Since(p.lookedAt) >= patience {
+	// A racer hears no call, and must learn in time that it is the head.
+	mayLead := p.hurries() && p.view.Position != 1
+	if outdated := mayLead || time.Since(p.lookedAt) >= patience; outdated && p.board != nil {
 		p.look(ctx, r)
 	}
 }
@@ -160,7 +163,7 @@ func (p *Place) pause(ctx context.Context, r Refusal, news *View, suspect bool) 
 	ctx, call := context.WithCancel(ctx)
 	defer call()
 	defer p.board.Listen(p.entry, p.view, call)()
-	if !p.hurrying && !p.hurryAt.IsZero() {
+	if !p.hurryAt.IsZero() {
 		var cancel func()
 		ctx, cancel = context.WithDeadline(ctx, p.hurryAt)
 		defer cancel()
@@ -183,11 +186,7 @@ func (p *Place) look(caller context.Context, r Refusal) {
 	p.lookedAt = time.Now()
 	ctx, cancel := context.WithTimeout(caller, patience+2*r.Took)
 	defer cancel()
-	e := p.entry
-	if p.hurrying = !p.hurryAt.IsZero() && !p.lookedAt.Before(p.hurryAt); p.hurrying {
-		e.Since = e.Since.Add(-boost)
-	}
-	v, err := p.board.Look(ctx, e)
+	v, err := p.board.Look(ctx, p.entry)
 	if err != nil {
 		if caller.Err() == nil {
 			p.failed = append(p.failed, p.board)

@@ -129,33 +129,39 @@ func TestHeadThatIsPassedByDoesNotStarveTheLine(t *testing.T) {
 	})
 }
 
-func TestShortWaitsGetTheLockOfACrowd(t *testing.T) {
-	for _, c := range []struct {
-		clients int
-		wait    time.Duration
-		want    int
-	}{{4, 250 * time.Millisecond, 20}, {40, 600 * time.Millisecond, 25}} {
-		t.Run(fmt.Sprint(c.clients, ",", c.wait), func(t *testing.T) {
-			inWorld(t, func(w *world) {
-				w.crowd(c.clients, 40*time.Millisecond)
-				time.Sleep(time.Second)
-				hurried, won := w.client("hurried"), 0
-				for range 30 {
-					if hurried.lock(c.wait) {
-						won++
-						hurried.unlock()
-					}
-					time.Sleep(33 * time.Millisecond)
-				}
-				if won < c.want {
-					w.Errorf("%d of 30 calls got the lock, want at least %d", won, c.want)
-				}
-			})
-		})
-	}
+func TestShortWaitGetsItsShareOfACrowd(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.crowd(8, 100*time.Millisecond)
+		time.Sleep(time.Second)
+		short, won := w.client("short"), 0
+		for range 100 {
+			if short.lock(500 * time.Millisecond) {
+				won++
+				short.unlock()
+				time.Sleep(25 * time.Millisecond) // as in loop
+			}
+		}
+		// It takes part in five races, and wins one in nine.
+		if won < 20 || won > 75 {
+			w.Errorf("%d of 100 calls got the lock, want about 45", won)
+		}
+	})
 }
 
-func TestBriefCallsDoNotPushTheHeadBack(t *testing.T) {
+func TestCallGetsAFreeLockJustBeforeItsDeadline(t *testing.T) {
+	inWorld(t, func(w *world) {
+		holder, waiters := w.queueUp(3, turn)
+		for _, c := range waiters {
+			c.stop()
+		}
+		time.AfterFunc(2900*time.Millisecond, holder.unlock)
+		if !w.client("late").lock(3 * time.Second) {
+			w.Error("the call has timed out")
+		}
+	})
+}
+
+func TestShortWaitTakesNoPlace(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.queueUp(1, turn)
 		w.running.Go(func() { w.client("brief").lock(200 * time.Millisecond) })

@@ -23,10 +23,24 @@ else
   redis.call('ZREM', line, owner)
 end
 
+local function channel(member)
+  return line .. ':' .. string.match(member, '^[^:]*')
+end
+
+-- Killed waiters must not keep a live one from covering for the head, which does not subscribe. One
+-- that has only just joined returns when its subscription is confirmed.
+for _ = 1, 100 do
+  local second = redis.call('ZRANGE', line, '1', '1')[1]
+  if not second or second == owner or redis.pcall('PUBSUB', 'NUMSUB', channel(second))[2] ~= 0 then
+    break
+  end
+  redis.call('ZREM', line, second)
+end
+
 local members = redis.call('ZRANGE', line, '0', since and '99' or '1')
 for i = 1, math.min(#members, 2) do
   if members[i] ~= before[i] and members[i] ~= owner then
-    redis.call('PUBLISH', line .. ':' .. string.match(members[i], '^[^:]*'), '')
+    redis.call('PUBLISH', channel(members[i]), '')
   end
 end
 if not since then
