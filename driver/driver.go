@@ -318,7 +318,6 @@ type Request struct {
 	Block    int       // number of tokens that the engine could use, up to MaxBlock; 0 means 1
 	Fair     bool      // the request must not pass a ticket, even without Queue
 	Handoff  bool      // a notified grant to the owner's ticket may be returned without a request
-	Yield    bool      // the client has just had its turn in a crowd, and will wait; the store may refuse a free lock
 	After    *Busy     // the owner's latest Busy, or nil; the store can use it to detect lost data
 
 	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can

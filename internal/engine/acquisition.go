@@ -120,7 +120,7 @@ func (a *acquisition) request(w *waiter) pause {
 	handoff := w.number <= a.arrivals
 	a.arrivals = queues.recordSend(q)
 	a.requester.slot, a.slot = a.slot, nil
-	a.requester.due, a.requester.yield = w.due, queues.hadTurn(q)
+	a.requester.due = w.due
 	h, err := a.requester.send(w.values, a.caller, handoff)
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {

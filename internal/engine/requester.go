@@ -28,7 +28,6 @@ type requester struct {
 	fair     bool         // requests pass no ticket
 	queued   bool         // the store may have a ticket for the owner
 	ticket   bool         // the latest reply confirmed that ticket
-	yield    bool         // see driver.Request.Yield
 	retrying bool         // requests keep the deadline of the previous one
 
 	block      int           // the number of tokens to request
@@ -199,7 +198,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
-		Queue: r.queue, Fair: r.fair, Handoff: handoff, Yield: r.yield, AtLeast: r.cfg.MinHold,
+		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
 		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity, After: r.after,
 	}
 	return sent

@@ -40,12 +40,6 @@ func (s *queueSet) yieldDelay(q *queue) time.Duration {
 	return q.fairness.Delay(time.Now())
 }
 
-func (s *queueSet) hadTurn(q *queue) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return q.fairness != nil && q.fairness.HadTurn(time.Now())
-}
-
 func (s *queueSet) recordWake(q *queue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -36,8 +36,7 @@
 // once its consecutive holds have taken its share of half a second ([State.LimitTurn]). That trades
 // a tenth of the rate for shorter waits. In the SQL store's simulated fleet, with 80 clients and
 // turns of about 5 ms, the longest wait was 3.1 s with this pause and 5.1 s without it, at 96 and
-// 107 grants a second. The request after that pause lets the store send the client to the back of its
-// line ([State.HadTurn]).
+// 107 grants a second.
 //
 // # What it needs and decides
 //

@@ -21,7 +21,6 @@ type State struct {
 	uncontended int       // consecutive signs that no other client wants the lock
 	notBefore   time.Time // the earliest time for the next request
 	turnStart   time.Time // of the holds that have followed each other without a wait; see LimitTurn
-	turnEnd     time.Time // when LimitTurn last ended a turn; zero after the next reply
 }
 
 const (
@@ -113,13 +112,10 @@ func (f *State) LimitTurn(start, now time.Time, waiters int) {
 		f.turnStart = start
 	}
 	if waiters >= minCrowd && now.Sub(f.turnStart) >= maxRound/time.Duration(waiters) {
-		f.turnStart, f.turnEnd = time.Time{}, now
+		f.turnStart = time.Time{}
 		f.notBefore = clock.Later(f.notBefore, now.Add(crowdDelay))
 	}
 }
-
-// HadTurn reports whether LimitTurn has just ended the client's turn.
-func (f *State) HadTurn(now time.Time) bool { return now.Sub(f.turnEnd) < maxRound }
 
 // RecordFree records that the lock may have become free.
 func (f *State) RecordFree(now time.Time) {
@@ -137,8 +133,7 @@ func (f *State) RecordGrant() {
 	if f == nil {
 		return
 	}
-	f.detached, f.turnEnd = false, time.Time{}
-	if f.yielding {
+	if f.detached = false; f.yielding {
 		f.uncontended++
 	}
 	if f.uncontended >= uncontendedLimit {
@@ -149,7 +144,7 @@ func (f *State) RecordGrant() {
 // RecordBusy records that a request has found the lock held.
 func (f *State) RecordBusy() {
 	if f != nil {
-		f.uncontended, f.turnStart, f.turnEnd = 0, time.Time{}, time.Time{}
+		f.uncontended, f.turnStart = 0, time.Time{}
 	}
 }
 

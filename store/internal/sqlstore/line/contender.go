@@ -33,8 +33,6 @@ type Contender struct {
 	checked  time.Time     // the latest read, or the start of the latest refused request
 	latency  time.Duration // of the latest refusal
 	refusals int
-	token    int64     // of the hold that caused the latest refusal
-	repeats  int       // the earlier refusals by that hold
 	noted    time.Time // when it last asked for its note to be written
 	unlisted bool      // that has had no effect, so it would never get to the front
 }
@@ -45,11 +43,11 @@ func (cs *Contenders) New(r driver.Request) *Contender {
 }
 
 // For returns the state of the owner's wait, which is nil before an ordinary first request.
-// The first request for a contended lock in each second must read its place, as must one that yields.
+// The first request for a contended lock in each second must read its place.
 func (cs *Contenders) For(r driver.Request, now time.Time) (c *Contender, mustRead bool) {
 	if r.After == nil {
 		last, contended := cs.take(r.Name)
-		if usual := !contended || last.Unix() == r.NotAfter.Unix(); usual && !r.Yield {
+		if !contended || last.Unix() == r.NotAfter.Unix() {
 			return nil, false
 		}
 	} else if seen, _ := r.After.Seen.(Observation); seen.Contender != nil {
@@ -58,15 +56,11 @@ func (cs *Contenders) For(r driver.Request, now time.Time) (c *Contender, mustRe
 	return cs.New(r), true
 }
 
-func (c *Contender) RecordRefusal(sent time.Time, token int64) {
+func (c *Contender) RecordRefusal(sent time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.checked, c.latency = sent, time.Since(sent)
 	c.refusals++
-	c.repeats++
-	if token != c.token {
-		c.token, c.repeats = token, 0
-	}
 }
 
 // Record adds a read of the place. It has the note written if a crowd lacks it, or has shortened it.
@@ -126,13 +120,6 @@ func (c *Contender) StandsInLine() bool {
 		return c.client.crowdAt(c.Name) > 0 && !c.client.Disconnects()
 	}
 	return !c.viewLocked(time.Now()).races()
-}
-
-// AsksAgain reports whether the owner should repeat its request at once, in place of a poll.
-func (c *Contender) AsksAgain() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.repeats < maxRepeats && c.viewLocked(c.checked).asksAtOnce()
 }
 
 // Passed returns the latest place of an owner that has got the lock, if those ahead seem to have

@@ -26,10 +26,7 @@
 //   - Up to eight clients race, which means that all watch the lock and try when it is free. Notes
 //     would cost them two more commits for each grant.
 //   - Behind eight notes, a waiter is in a crowd. It stands in line, and writes its note at once.
-//     Only the first two of a crowd race, so that a late or failed one leaves no gap. If turns are
-//     short, they repeat their requests in place of polls, up to four times during one hold.
-//   - A client that has just had its turn in a crowd goes to the back, even if the lock is free. Such
-//     clients would otherwise take a third of the grants, and make the others wait half as long again.
+//     Only the first two of a crowd race, so that a late or failed one leaves no gap.
 //   - A newcomer, whose client has not just had a turn, races six times before it stands in line. An
 //     occasional call with a short Wait would otherwise never reach the front.
 //   - A waiter passes those ahead if they leave the lock unused or to others for longer than a

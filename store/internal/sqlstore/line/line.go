@@ -48,10 +48,6 @@ const (
 	quickLength = 16
 	quickTurn   = 50 * time.Millisecond
 
-	// maxRepeats is how often the front of a line of short turns asks again during one hold.
-	// With it, 80 clients on PostgreSQL make 76 grants a second in place of 69.
-	maxRepeats = 4
-
 	// firstPace limits the first estimate of a turn, which may come from one long hold or a stall.
 	firstPace = 2 * time.Millisecond
 )
@@ -97,8 +93,6 @@ func (v View) Next() (Step, time.Duration) {
 		return ReadPlace, v.pause()
 	case v.Row.State == "", v.Row.Live() && v.Row.State == sqlstore.Shared: // Behind readers, it needs a ticket.
 		return SendAcquire, 0
-	case v.Row.Live() && v.unchanged == 0 && v.asksAtOnce():
-		return SendAcquire, 0
 	case v.Row.Live() && (v.races() || v.unchanged >= longHold):
 		return WatchRow, 0
 	case v.Row.Live():
@@ -111,14 +105,14 @@ func (v View) Next() (Step, time.Duration) {
 	return ReadPlace, min(v.pause(), v.graceLeft())
 }
 
-// BeforeRequest is like Next for a request. That heeds only a much earlier waiter, unless its client has
-// just had its turn in a crowd. It also returns how much longer a free lock is left to others.
-func (v View) BeforeRequest(r driver.Request) (_ Step, pause, graceLeft time.Duration) {
-	resent := v.Row.Owner == r.Owner
-	v.crowd = v.crowd && r.Yield
-	if givesWay := v.junior || v.crowd; !givesWay || resent {
+// BeforeRequest is like Next for a request that heeds only a much earlier waiter. It also returns how
+// much longer a free lock is left to that waiter.
+func (v View) BeforeRequest(owner string) (_ Step, pause, graceLeft time.Duration) {
+	resent := v.Row.Owner == owner
+	if !v.junior || resent {
 		return SendAcquire, 0, 0
 	}
+	v.crowd = false
 	step, pause := v.Next()
 	return step, pause, v.graceLeft()
 }
@@ -129,13 +123,8 @@ func (v View) races() bool { return !v.crowd || v.Distance < racers || v.stuck()
 // all clients that have been first lately, and polls notice the end of a short turn as soon. With this
 // rule, 80 clients on PostgreSQL make 98 grants a second in place of 96.
 func (v View) Quick() bool {
-	return v.Distance >= quickLength && v.brisk()
+	return v.Distance >= quickLength && v.meanTurn > 0 && v.meanTurn < quickTurn
 }
-
-// asksAtOnce reports whether the waiter should send requests in place of polls, which saves a round trip.
-func (v View) asksAtOnce() bool { return v.crowd && v.Distance < racers && v.brisk() }
-
-func (v View) brisk() bool { return v.meanTurn > 0 && v.meanTurn < quickTurn }
 
 // stuck reports whether those ahead have left the lock to others for longer than their grace.
 // With 10 failed waiters and two loops of TryLock, it gives 55 grants a second in place of 11.

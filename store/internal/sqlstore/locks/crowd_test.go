@@ -48,14 +48,3 @@ func TestLineOfSlowTurnsDoesNotBecomeARace(t *testing.T) {
 		}
 	})
 }
-
-func TestCrowdTakesQuickTurnsInOrder(t *testing.T) {
-	withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
-		f.gather(40)
-		time.Sleep(2 * time.Second)
-		grants, _ := f.measure(2 * time.Second)
-		if waited := time.Duration(f.longestWait.Load()); grants < 105 || waited > 760*time.Millisecond {
-			t.Errorf("%.0f grants a second, and a wait took %v", grants, waited)
-		}
-	})
-}

@@ -16,8 +16,8 @@ import (
 // statement. So a request's read of the notes that fails or is slow is the last for a while.
 const slowNotes = 500 * time.Millisecond
 
-// tryUnfair is Try for a mutex without Fair. It heeds only a much earlier waiter, unless it yields. The
-// rest of the line decides when a wait ends, and so does not delay TryLock.
+// tryUnfair is Try for a mutex without Fair. It heeds only a much earlier waiter. The rest of the
+// line decides when a wait ends, and so does not delay TryLock.
 func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time) (driver.Grant, error) {
 	c, mustRead := s.contenders.For(r, sent)
 	if mustRead {
@@ -31,8 +31,8 @@ func (s *Store) tryUnfair(ctx context.Context, r driver.Request, sent time.Time)
 		if c == nil {
 			c = s.contenders.New(r)
 		}
+		c.RecordRefusal(sent)
 		seen, _ := busy.Seen.(line.Observation)
-		c.RecordRefusal(sent, seen.Token)
 		seen.Contender = c
 		busy.Seen = seen
 	} else if err == nil && c != nil {
@@ -51,7 +51,7 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, c *line.Contender
 		if place == nil {
 			return nil
 		}
-		step, pause, graceLeft := c.Record(place, time.Now()).BeforeRequest(r)
+		step, pause, graceLeft := c.Record(place, time.Now()).BeforeRequest(r.Owner)
 		if step == line.SendAcquire {
 			return nil
 		}
@@ -59,8 +59,7 @@ func (s *Store) giveWay(ctx context.Context, r driver.Request, c *line.Contender
 			return c.Busy(place.Row)
 		}
 		hasTime := time.Until(r.NotAfter) > graceLeft+pause+3*time.Since(sent)
-		waits := r.After != nil || r.Yield
-		if waits || !hasTime || s.tasks.Sleep(ctx, pause) != nil {
+		if r.After != nil || !hasTime || s.tasks.Sleep(ctx, pause) != nil {
 			return &driver.Busy{Owner: place.First, Kind: driver.Mutex, Left: graceLeft, Reserved: true, Seen: line.Observation{Contender: c}}
 		}
 	}

@@ -85,10 +85,6 @@ func (p *QueuePoller) Watch(r driver.Request, b *driver.Busy, wake func()) (stop
 		if givesWay || inLine {
 			return p.watchNote(c, wake)
 		}
-		if c != nil && seen.State == sqlstore.Held && c.AsksAgain() {
-			wake()
-			return func() {}
-		}
 	}
 	return p.poller.watch(r.Name, b, wake)
 }
