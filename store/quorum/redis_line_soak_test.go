@@ -3,10 +3,15 @@
 package quorum_test
 
 import (
+	"context"
+	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/test/testutil"
 	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
@@ -50,6 +55,44 @@ func TestRedisLineOutlivesItsNode(t *testing.T) {
 					t.Errorf("turn %d came after %v", i+1, time.Since(began))
 				}
 			}
+		})
+	}
+}
+
+func TestRedisCandidatesInLineLeadOneAtATime(t *testing.T) {
+	const candidates = 16
+	for name, takeDown := range redisOutages {
+		t.Run(name, func(t *testing.T) {
+			q := newRedisQuorum(t, 5, time.Hour, redistest.Spec{})
+			first, err := q.client(clientConfig{}).Election("n", nil).Campaign(t.Context(), "first")
+			q.must(err)
+			var campaigns sync.WaitGroup
+			var leaders, terms, lastToken atomic.Int64
+			for i := range candidates {
+				e, value := q.client(clientConfig{}).Election("n", nil), fmt.Sprint(i)
+				lead := func(ctx context.Context, l *holdfast.Lease) error {
+					defer leaders.Add(-1)
+					if n, last := leaders.Add(1), lastToken.Swap(l.Token()); n > 1 || last >= l.Token() {
+						return fmt.Errorf("%d leaders, and token %d after %d", n, l.Token(), last)
+					}
+					if leader, err := e.Leader(ctx); err != nil || leader.Value != value {
+						return fmt.Errorf("the published leader is %+v, with the error %v", leader, err)
+					}
+					terms.Add(1)
+					return nil
+				}
+				campaigns.Go(func() {
+					if err := e.Do(t.Context(), value, lead); err != nil {
+						t.Errorf("candidate %s: %v", value, err)
+					}
+				})
+			}
+			testutil.Eventually(t, "all stand in line", func() bool { _, waiters := q.line(); return waiters >= candidates })
+			server, _ := q.line()
+			q.unlock(first)
+			testutil.Eventually(t, "some have led", func() bool { return terms.Load() >= 2 })
+			takeDown(server)
+			campaigns.Wait()
 		})
 	}
 }
