@@ -1,5 +1,5 @@
 # A release replaces this stage with the files of its archives.
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 ARG TARGETARCH
 WORKDIR /src
 COPY go.mod go.sum ./

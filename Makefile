@@ -33,7 +33,7 @@ lint: ## run gofumpt, vet, staticcheck, shellcheck, ruff, mypy, tsc and ESLint (
 	@scripts/lint.sh
 
 vuln: ## look up the dependencies in the Go vulnerability database
-	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
 
 newest: ## run vet and the gate on the last commit, with the newest version of each Go dependency (*)
 	@scripts/newest.sh

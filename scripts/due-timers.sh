@@ -10,7 +10,7 @@ source scripts/gotest.sh
 
 original=$(go env GOROOT)/src/runtime/time.go
 sed 's/when <= bubble.now {$/& reportDue(t)/; s/t.trace("maybeRunChan+")/reportDue(t)/' "$original" >"$TMPDIR/time.go"
-[ "$(grep -c reportDue "$TMPDIR/time.go")" = 2 ] || die "the timers of this version of Go differ from those of Go 1.26"
+[ "$(grep -c reportDue "$TMPDIR/time.go")" = 2 ] || die "the timers of this version of Go differ from those of Go 1.27"
 cat >>"$TMPDIR/time.go" <<'EOF'
 func reportDue(t *timer) {
 	if !t.isFake {

@@ -20,7 +20,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 
-NFPM=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
+NFPM=github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 CYCLONEDX=github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
 supported=(linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64)
 

@@ -5,7 +5,7 @@
 # "go run ./cmd/holdfast" has compiled.
 set -eu
 cd "$(dirname "$0")/.."
-command -v go >/dev/null || { echo "go not found: install Go 1.26 or newer" >&2; exit 1; }
+command -v go >/dev/null || { echo "go not found: install Go 1.27 or newer" >&2; exit 1; }
 
 unset HOLDFAST_STORE HOLDFAST_NAME HOLDFAST_TOKEN HOLDFAST_HELD
 export AWS_EC2_METADATA_DISABLED=true RAPID_SEED="${RAPID_SEED:-1}"

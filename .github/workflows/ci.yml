@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - run: go run ./cmd/holdfast run demo -- echo hello
       - run: make test
 
@@ -40,7 +40,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true # Older patch releases have advisories of their own.
       - run: make vuln
 
@@ -64,7 +64,7 @@ jobs:
         target: [soak, release-check]
         shard: [1, 2, 3]
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7
@@ -74,7 +74,7 @@ jobs:
       - run: git config --system --add safe.directory '*'
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

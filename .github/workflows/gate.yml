@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7
@@ -24,7 +24,7 @@ jobs:
       - run: git config --system --add safe.directory '*'
       - uses: actions/setup-node@v7 # Debian 12's Node is too old.
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/cache@v6
         with:
           path: |

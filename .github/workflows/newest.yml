@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged
     env:
       GOTOOLCHAIN: auto # A dependency may need a later Go.
@@ -27,5 +27,5 @@ jobs:
       - run: git config --system --add safe.directory '*'
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: make newest

@@ -19,12 +19,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: ${{ github.ref_type != 'tag' }} # A release takes nothing from other runs.
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: make release
         env:
           VERSION: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
@@ -54,10 +54,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v8
         with:
           name: release

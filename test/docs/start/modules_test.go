@@ -22,7 +22,7 @@ func TestProgramDownloadsNoOtherStoresClient(t *testing.T) {
 	servertest.Check(t, err)
 	dir := t.TempDir()
 	servertest.WriteFile(t, dir, "main.go", string(source))
-	servertest.WriteFile(t, dir, "go.mod", "module app", "go 1.26.0", "require "+module+" v0.0.0", "replace "+module+` => "`+filepath.ToSlash(checkout)+`"`)
+	servertest.WriteFile(t, dir, "go.mod", "module app", "go 1.27.0", "require "+module+" v0.0.0", "replace "+module+` => "`+filepath.ToSlash(checkout)+`"`)
 
 	// Without the network, -e prints the modules that the cache lacks instead of adding them.
 	tidy := exec.CommandContext(t.Context(), "go", "-C", dir, "mod", "tidy", "-e")
