@@ -1,15 +1,17 @@
 version: 2
 updates:
-  # Each Go requirement applies to every user, so only an advisory raises one: the limit of 0
-  # turns off the other updates. Four development modules require the root, so all go together.
+  # Four development modules require the root, so all go together.
   - package-ecosystem: gomod
     directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser, /test/orm]
     schedule:
-      interval: weekly
-    open-pull-requests-limit: 0
+      interval: monthly
+    # CONTRIBUTING.md gives the reasons.
+    ignore:
+      - dependency-name: go.etcd.io/etcd/*
+        update-types: [version-update:semver-minor]
+      - dependency-name: modernc.org/libc
     groups:
       go:
-        applies-to: security-updates
         patterns: ["*"]
   - package-ecosystem: npm
     directory: /clients/node

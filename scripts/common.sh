@@ -43,8 +43,9 @@ use_servers() {
 installed() {
   case $1 in
     gcc) echo '#include <stdlib.h>' | gcc -E -x c - ;; # cgo needs the headers too
-    python3) python3 -c 'import ensurepip' ;;          # needed to create a venv
-    node) node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' ;;
+    python3) python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 15))' ;; # a venv needs ensurepip
+    node) node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' ;;
+    javac) javac --release 25 -version ;;
     postgres) command -v postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' ;;
     mariadbd) PATH=$PATH:/usr/sbin command -v mariadbd || installed mysqld ;;
     radosgw) command -v radosgw && command -v ceph-mon && command -v ceph-osd ;;

@@ -75,6 +75,8 @@ trap disable_new_services EXIT
 echo "installing ${packages[*]}"
 "${apt[@]}" update || give_up "apt-get update failed"
 "${apt[@]}" --no-install-recommends --no-remove install "${packages[@]}" >/dev/null || give_up "apt-get install failed"
-if among node "$@" && ! installed node; then
-  die "Node $(node --version) is too old for the client; put Node 20 or newer on the PATH"
-fi
+for tool in "$@"; do
+  if among "$tool" python3 node javac && ! installed "$tool"; then
+    die "this system's $tool is too old; put the version that CONTRIBUTING.md names on the PATH"
+  fi
+done

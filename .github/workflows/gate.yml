@@ -22,9 +22,12 @@ jobs:
           persist-credentials: false
       # Another user owns the checkout, and some tests run git with a home directory of their own.
       - run: git config --system --add safe.directory '*'
-      - uses: actions/setup-node@v7 # Debian 12's Node is too old.
+      - uses: actions/setup-node@v7 # Debian 12's Node and Python are too old.
         with:
           node-version: 26
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
       - uses: actions/cache@v6
         with:
           path: |

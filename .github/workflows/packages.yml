@@ -25,6 +25,9 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
       - run: make release
         env:
           VERSION: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
