@@ -111,7 +111,7 @@ def write_wheel(pure: Path, system: str, version: str, command: Path, out: Path,
     info["WHEEL"] = replace_field(info["WHEEL"], "Root-Is-Purelib", ["false"])
     files |= {f"{distribution}-{version}.dist-info/{name}": data for name, data in info.items()}
     record = f"{distribution}-{version}.dist-info/RECORD"
-    files[record] = "".join([*map(record_line, files, files.values()), f"{record},,\n"]).encode()
+    files[record] = "".join([*map(record_line, files, files.values(), strict=True), f"{record},,\n"]).encode()
 
     earliest = 315532800  # A zip file has no time before 1980.
     with zipfile.ZipFile(out / f"{distribution}-{version}-py3-none-{platforms}.whl", "w") as wheel:

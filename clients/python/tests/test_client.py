@@ -6,7 +6,6 @@ import contextvars
 import os
 import signal
 import subprocess
-import sys
 import threading
 import time
 import unittest
@@ -185,8 +184,7 @@ class AsyncBlocks(unittest.IsolatedAsyncioTestCase):
                 await asyncio.to_thread(revoke, "canceled")
                 await asyncio.sleep(60)
                 raise KeyboardInterrupt("the block was not canceled")
-        if sys.version_info >= (3, 11):
-            self.assertEqual(asyncio.current_task().cancelling(), 0)
+        self.assertEqual(asyncio.current_task().cancelling(), 0)
 
     async def test_coroutine_that_returns_a_generator_is_refused(self):
         async def rows():

@@ -34,8 +34,6 @@ def interrupt_at(point: int) -> list[str]:
     def profile(frame: FrameType, event: str, _: object) -> None:
         if event not in ("call", "c_return") or not frame.f_globals["__name__"].startswith("holdfast"):
             return
-        if event == "call" and frame.f_lasti >= 0 and sys.version_info < (3, 11):
-            return  # Unlike a signal, this would skip the handlers of a coroutine that resumes.
         if next(events) == point:
             stack = itertools.islice(traceback.walk_stack(frame), 5)
             where.extend([event, *(f"{each.f_code.co_name}:{line}" for each, line in stack)])

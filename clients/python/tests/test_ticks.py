@@ -2,7 +2,7 @@
 
 import random
 import unittest
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo
 
 import holdfast
@@ -13,7 +13,7 @@ HOUR = timedelta(hours=1)
 
 
 def utc(text: str) -> datetime:
-    return datetime.fromisoformat(text).replace(tzinfo=timezone.utc)
+    return datetime.fromisoformat(text).replace(tzinfo=UTC)
 
 
 def following(ticks: Ticks, start: str, n: int) -> list[str]:

@@ -52,7 +52,7 @@ class Scheduler(unittest.TestCase):
         jobs.scheduler.add_listener(events.put, EVENT_JOB_EXECUTED | EVENT_JOB_ERROR)
         (job,) = jobs.scheduler.get_jobs()
         for _ in range(2):
-            job.modify(next_run_time=datetime.datetime.now(datetime.timezone.utc), misfire_grace_time=None)
+            job.modify(next_run_time=datetime.datetime.now(datetime.UTC), misfire_grace_time=None)
             self.assertIsNone(events.get(timeout=60).exception)
         jobs.send_report.assert_called_once()
 

@@ -65,7 +65,7 @@ def encode(fields: object) -> bytes:
 def _decode(text: bytes) -> object:
     try:
         return json.loads(text.decode()) if text else None
-    except (json.JSONDecodeError, UnicodeDecodeError):
+    except json.JSONDecodeError, UnicodeDecodeError:
         return None
 
 
@@ -102,7 +102,7 @@ class Agent:
             host = parts.hostname or ""
             self._host = host if host.isascii() else host.encode("idna").decode()
             self._port, self._tls = parts.port or _PORTS[parts.scheme], _PORTS[parts.scheme] == 443
-        except (KeyError, ValueError):
+        except KeyError, ValueError:
             self._host = ""
         if not self._host or " " in self._host or not self._host.isprintable():
             raise Error("HOLDFAST_AGENT is not an address like http://127.0.0.1:7421", "invalid")

@@ -25,12 +25,12 @@ if TYPE_CHECKING:
 
 _FENCE_GRACE = 5  # for how many seconds a running fence delays the cancellation of a lost block
 
-_innermost: contextvars.ContextVar["Block | None"] = contextvars.ContextVar("holdfast", default=None)
-_holders: dict[tuple[Store, str], set["Block"]] = {}
+_innermost: contextvars.ContextVar[Block | None] = contextvars.ContextVar("holdfast", default=None)
+_holders: dict[tuple[Store, str], set[Block]] = {}
 _mutex = Mutex()  # guards _holders
-_NO_BLOCKS: frozenset["Block"] = frozenset()
+_NO_BLOCKS: frozenset[Block] = frozenset()
 
-lingering: set["Block"] = set()
+lingering: set[Block] = set()
 """The blocks that have ended, and whose leases are not yet released."""
 
 
@@ -52,7 +52,7 @@ class Block:
 
     calls: ExecutorCalls | None = None  # see record
 
-    def __init__(self, lease: "Lease", statement: Statement | None) -> None:
+    def __init__(self, lease: Lease, statement: Statement | None) -> None:
         self.lease, self.statement, self.running = lease, statement, False
         self.outer: Block | None = None
         self.loop = running_loop()
@@ -99,7 +99,7 @@ class Block:
     def runs(self, work: Work) -> bool:
         return self.calls is not None and work in self.calls
 
-    def _cancel(self, task: "asyncio.Task[Any] | None", patient: bool = True) -> None:
+    def _cancel(self, task: asyncio.Task[Any] | None, patient: bool = True) -> None:
         if task and patient and task in fencing_tasks:  # The fence can tell whether the token is stale too.
             self._spared = task
             task.get_loop().call_later(_FENCE_GRACE, self._cancel, task, False)
@@ -108,7 +108,7 @@ class Block:
 
     async def exit(self, error: BaseException | None, loop: Loop) -> None:
         """End the block, which has raised error, and release its lease."""
-        if self._canceled and _uncancel(self._canceled) == 0 and isinstance(error, asyncio.CancelledError):
+        if self._canceled and self._canceled.uncancel() == 0 and isinstance(error, asyncio.CancelledError):
             error = None  # Nobody else has canceled the task.
         if self.calls and self.calls.canceled() and self.lease._open:
             loss = self.lease._loss()
@@ -188,10 +188,6 @@ class InnerBlock(Block):
 
     def discard(self, loop: Loop) -> None:
         self._stop_running()
-
-
-def _uncancel(task: "asyncio.Task[Any]") -> int:
-    return task.uncancel() if hasattr(task, "uncancel") else 0  # Python 3.10 does not count cancellations.
 
 
 def _raise_loss(loss: LostError | None, error: BaseException | None) -> None:

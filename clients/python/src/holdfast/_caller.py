@@ -6,6 +6,7 @@ import collections
 import contextlib
 import functools
 import os
+import sys
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -17,7 +18,7 @@ from ._fork import at_fork, notice_fork
 from ._green import Job
 from ._report import later, warn_once
 from ._stream import LoopStream, Owner, Stream, begin, fits
-from ._threads import Mutex, exiting, in_background, locking, sleep
+from ._threads import Mutex, in_background, locking, sleep
 
 _BATCH_TIMEOUT = 15.0
 _POLL_TIMEOUT = 8.0  # The agent answers after 2 s.
@@ -34,7 +35,7 @@ _ROUTES = {
     "release": ("DELETE", ""),
 }
 
-_unsent: dict[Call, "Caller"] = {}  # the releases that no agent is known to have received
+_unsent: dict[Call, Caller] = {}  # the releases that no agent is known to have received
 at_fork(_unsent.clear)
 
 
@@ -108,7 +109,7 @@ class Caller:
     def _give_up(self, call: Call) -> None:
         """Clean up after an interrupt, which a release outlasts."""
         self._lingering.discard(call)
-        if call.releases and not exiting():
+        if call.releases and not sys.is_finalizing():
             self._enqueue([call])
 
     def leave(self, call: Call) -> None:
@@ -140,7 +141,7 @@ class Caller:
             self._calls[call.id] = call
         if call.releases:
             _unsent[call] = self
-        if exiting():
+        if sys.is_finalizing():
             return lambda: self._send_alone(call)
         within_limit = not call.acquires or self._begin_asking(call)
         if within_limit and call.patient and fits(call) and self._send_line(call, loop):

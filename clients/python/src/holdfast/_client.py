@@ -1,11 +1,9 @@
 """The kinds of locks in one store."""
 
-from __future__ import annotations
-
 import dataclasses
 import urllib.parse
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self, Unpack
 
 from ._agent import LONG_TIMEOUT
 from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
@@ -15,9 +13,6 @@ from ._holder import Holder, holder_from
 from ._lock import Lock, Name, Names
 from ._session import complete
 from ._store import Store, default_store, stand_ins, store_at
-
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
 
 
 @dataclasses.dataclass(frozen=True)
@@ -83,8 +78,8 @@ class Client:
         thread, greenlet or task, if that holds all of its names exclusively. Only the outermost block
         releases the lease. If it is lost, an inner block raises LostError.
 
-        * Other threads and child tasks never share it. That includes asyncio.gather, to_thread and, before
-          Python 3.12, wait_for. Tasks are those of asyncio, Trio and Twisted.
+        * Other threads and child tasks never share it. That includes asyncio.gather and to_thread. Tasks are
+          those of asyncio, Trio and Twisted.
         * Explicit calls of acquire never share it, and an inner block cannot release or detach it.
         * An inner block has no events, and its options have no effect. A loss cancels it only if the
           outermost block uses ``async with``. If that block has several names, use ``lease.tokens``.

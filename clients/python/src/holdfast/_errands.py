@@ -1,9 +1,11 @@
 """Releases that no caller waits for. The program's exit does."""
 
+import sys
+
 from ._clock import now
 from ._fork import at_fork
 from ._green import Job
-from ._threads import Latch, exiting, in_background
+from ._threads import Latch, in_background
 
 _EXIT_LIMIT = 5.0
 
@@ -22,7 +24,7 @@ def run_errand(job: Job) -> None:
             _running.discard(done)
             done.open()
 
-    if exiting():
+    if sys.is_finalizing():
         return run()
     _running.add(done)
     try:

@@ -3,7 +3,6 @@
 Files and finished responses can look unread too, so only a generator that has not started counts.
 """
 
-import dis
 import inspect
 import sys
 from types import AsyncGeneratorType, FrameType, GeneratorType
@@ -49,19 +48,9 @@ def _is_unstarted(body: object) -> bool:
     if isinstance(body, GeneratorType):
         frame, unstarted = body.gi_frame, inspect.getgeneratorstate(body) == inspect.GEN_CREATED
     elif isinstance(body, AsyncGeneratorType):
-        frame, unstarted = body.ag_frame, _is_unstarted_async(body)
+        frame, unstarted = body.ag_frame, inspect.getasyncgenstate(body) == inspect.AGEN_CREATED
     else:
         return False
     if frame and (variable := _WRAPPERS.get((frame.f_globals.get("__name__", ""), frame.f_code.co_name))):
         return _is_unstarted(frame.f_locals.get(variable))
     return unstarted
-
-
-def _is_unstarted_async(generator: "AsyncGeneratorType[object, object]") -> bool:
-    if sys.version_info >= (3, 12):
-        return inspect.getasyncgenstate(generator) == inspect.AGEN_CREATED
-    frame = generator.ag_frame
-    if frame is None:
-        return False
-    # Python 3.10 has run no instruction at that point, and 3.11 the one that makes the generator.
-    return frame.f_lasti < 0 or dis.opname[frame.f_code.co_code[frame.f_lasti]] == "RETURN_GENERATOR"

@@ -30,7 +30,7 @@ class ExecutorCalls:
     def __contains__(self, work: Work | None) -> bool:
         return work in self._waits
 
-    def add(self, work: Work, wait: "asyncio.Future[Any]") -> None:
+    def add(self, work: Work, wait: asyncio.Future[Any]) -> None:
         self._waits[work] = wait
         work.add_done_callback(self._forget)
         if work in self._ignored:

@@ -22,9 +22,9 @@ _BLOCKED_REMEDY = (
     "and limit idle transactions with idle_in_transaction_session_timeout"
 )
 
-_examined: "weakref.WeakKeyDictionary[Any, set[str]]" = weakref.WeakKeyDictionary()  # tables, by connection
+_examined: weakref.WeakKeyDictionary[Any, set[str]] = weakref.WeakKeyDictionary()  # tables, by connection
 
-fencing_tasks: "set[asyncio.Task[Any] | None]" = set()
+fencing_tasks: set[asyncio.Task[Any] | None] = set()
 """The tasks that await a fence, which reports a lost lease better than a cancellation would."""
 
 

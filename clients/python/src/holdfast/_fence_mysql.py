@@ -42,7 +42,7 @@ class _Session(NamedTuple):
     origins: dict[tuple[str, str, int], str]  # by table, name and token, for the transaction's fences
 
 
-_sessions: "collections.OrderedDict[str, _Session]" = collections.OrderedDict()  # oldest first
+_sessions: collections.OrderedDict[str, _Session] = collections.OrderedDict()  # oldest first
 
 
 class Probe:

@@ -115,7 +115,7 @@ def child_greenlet() -> Any:
     try:
         greenlet = current_greenlet()
         return None if greenlet.parent is None else greenlet
-    except (AttributeError, RuntimeError):  # Another thread is importing the module, or the program exits.
+    except AttributeError, RuntimeError:  # Another thread is importing the module, or the program exits.
         return None
 
 

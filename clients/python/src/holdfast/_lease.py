@@ -5,7 +5,7 @@ import datetime
 import sys
 import threading
 from types import CodeType, FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
 
 from ._agent import PATIENCE, Reply
 from ._block import Block, enclosing
@@ -24,9 +24,6 @@ from ._report import Event, emit, hooks, log, warn_once
 from ._session import Loop, Session, complete
 from ._statement import Statement, claim, result_begins_with, watched_exit
 from ._store import Store
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 _RELEASE_TIMEOUT = PATIENCE + 2
 _DROPPED = (
@@ -286,7 +283,7 @@ class Lease:
         if not self._in_block and not self._block:
             statement.watch(abandon)  # until the block has begun
 
-    def __enter__(self) -> "Self":
+    def __enter__(self) -> Self:
         """Begin a block that releases the lease at its end, like a block of its lock."""
         try:
             self._enter(sys._getframe(1), None)
@@ -308,7 +305,7 @@ class Lease:
             shorten(failure)
             raise failure
 
-    async def __aenter__(self) -> "Self":
+    async def __aenter__(self) -> Self:
         try:
             self._enter(sys._getframe(1), asyncio.get_running_loop())
         except BaseException as error:

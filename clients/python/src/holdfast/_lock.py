@@ -1,7 +1,5 @@
 """The blocks, decorators and calls that acquire a lease."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 import inspect
@@ -10,7 +8,7 @@ import re
 import sys
 from collections.abc import Callable, Collection, Mapping
 from types import FrameType
-from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, cast
+from typing import Any, NoReturn, Unpack, cast
 
 from ._acquire import acquire
 from ._arguments import (
@@ -33,12 +31,6 @@ from ._own import LONG_WAIT, own_holds, remember
 from ._session import Loop, complete
 from ._statement import Statement, claim, watched_exit
 from ._store import Store
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 
 Name = str | Callable[..., str]
 """A name, or for a decorator, a function that gets the arguments of each call and returns its name."""
@@ -193,7 +185,7 @@ class Lock:
             shorten(failure)
             raise failure
 
-    def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
+    def __call__[**P, T](self, function: Callable[P, T]) -> Callable[P, T]:
         if not callable(function):  # as after @holdfast.lock without a name
             raise TypeError(NAME_NEEDED if self._namer else "a lock can decorate only a function")
         inner = inspect.unwrap(function)
@@ -204,18 +196,18 @@ class Lock:
         def lock(args: Any, kwargs: Any) -> Lock:
             return Lock(self._store, self._sorted_for(args, kwargs), self._spec, {}, self._reentrant)
 
-        async def locked_coroutine(*args: _P.args, **kwargs: _P.kwargs) -> Any:
+        async def locked_coroutine(*args: P.args, **kwargs: P.kwargs) -> Any:
             async with lock(args, kwargs) as lease:
                 result = await cast(Any, function(*args, **kwargs))
                 return _finished(function, lease, result, inspect.iscoroutine(result))
 
-        def locked(*args: _P.args, **kwargs: _P.kwargs) -> _T:
+        def locked(*args: P.args, **kwargs: P.kwargs) -> T:
             with lock(args, kwargs) as lease:
                 result = function(*args, **kwargs)
                 return _finished(function, lease, result, inspect.isawaitable(result))
 
         wrapper = locked_coroutine if inspect.iscoroutinefunction(function) else locked
-        return cast(Callable[_P, _T], functools.wraps(function)(wrapper))
+        return cast(Callable[P, T], functools.wraps(function)(wrapper))
 
     def _sorted_for(self, args: Any, kwargs: Any) -> str | list[str]:
         names = self._sorted(self._namer(*args, **kwargs)) if self._namer else self._names
@@ -315,7 +307,7 @@ class Lock:
         block.finish_exit(error)
 
 
-def _finished(function: object, lease: Lease, result: _T, awaitable: bool) -> _T:
+def _finished[T](function: object, lease: Lease, result: T, awaitable: bool) -> T:
     if awaitable or inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise TypeError(_RUNS_LATER)
     if not lease._handle:  # A stream may adopt a detached lock.

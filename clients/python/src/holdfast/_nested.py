@@ -36,7 +36,7 @@ class Permits(NamedTuple):
     limit: int
 
 
-def shareable_lease(store: Store, names: list[str]) -> "Lease | None":
+def shareable_lease(store: Store, names: list[str]) -> Lease | None:
     """Return the lease with which a block of this very thread, greenlet or task excludes all others.
 
     The context does not tell, because child tasks inherit it and run beside each other.
@@ -56,7 +56,7 @@ def _is_suspended(block: Block) -> bool:
     return block.generator is not None and not is_running(block.generator)
 
 
-def refuse_to_end_shared(lease: "Lease") -> None:
+def refuse_to_end_shared(lease: Lease) -> None:
     """Raise an error in an inner block, because the outer one still relies on the lease."""
     if any(isinstance(block, InnerBlock) and block.lease is lease for block in enclosing()):
         raise Error("an enclosing block shares this lease, so an inner block cannot end it", "invalid")
@@ -92,7 +92,7 @@ def within(store: Store) -> list[str]:
     return list(itertools.islice(ids, MAX_WITHIN))
 
 
-def prepare_wait(lease: "Lease", name: str, names: list[str], tries_once: bool, loop: Loop) -> None:
+def prepare_wait(lease: Lease, name: str, names: list[str], tries_once: bool, loop: Loop) -> None:
     """Raise an error if the wait for name, one of the lease's names, would keep its holders from ending.
 
     Without a loop, the wait stops the other tasks of this thread.
@@ -110,7 +110,7 @@ def prepare_wait(lease: "Lease", name: str, names: list[str], tries_once: bool, 
         _stop_holding_for_this_thread(holders.copy())
 
 
-def _stall(lease: "Lease", name: str, own: list[Block], others: Iterable[Block]) -> str | None:
+def _stall(lease: Lease, name: str, own: list[Block], others: Iterable[Block]) -> str | None:
     """Return why a plain wait would stop another task that holds the name, or None if it would not."""
     here = [block for block in others if block.origin.is_this_thread()]
     stopped = [block for block in here if block.is_running() and block.lease.remaining()]
@@ -135,7 +135,7 @@ def _stop_holding_for_this_thread(holders: Iterable[Block]) -> None:
             block.record().ignore(work)
 
 
-def _remedy(lease: "Lease", names: list[str], holder: Block) -> str:
+def _remedy(lease: Lease, names: list[str], holder: Block) -> str:
     if _is_suspended(holder):
         return _GENERATOR_REMEDY
     if holder.origin.is_this_task():
@@ -145,7 +145,7 @@ def _remedy(lease: "Lease", names: list[str], holder: Block) -> str:
     return _TASK_REMEDY if in_foreign_task() else _TASK_REMEDY + _BACKGROUND_REMEDY
 
 
-def _conflict(lease: "Lease", name: str, outer: list["Lease"]) -> str | None:
+def _conflict(lease: Lease, name: str, outer: list[Lease]) -> str | None:
     """Return why the lease cannot get a name while the outer leases hold it, or None if it can."""
     if not outer:
         return None

@@ -24,7 +24,7 @@ _EXACT_LIMIT = 2**53  # Lua's numbers are floats.
 class FencedCommand:
     """One command for one client. Each call sends the whole script, which is never unknown to a server."""
 
-    def __init__(self, lease: "Lease", client: Any, command: str, key: str | bytes, *args: Argument) -> None:
+    def __init__(self, lease: Lease, client: Any, command: str, key: str | bytes, *args: Argument) -> None:
         if lease._kind == "permit":
             raise Error("a fence would reject valid holders of a semaphore; use a lock", "invalid")
         if len(lease.tokens) > 1:

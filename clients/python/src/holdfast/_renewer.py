@@ -4,6 +4,7 @@ import _queue
 import contextlib
 import functools
 import math
+import sys
 
 from ._agent import RETRY_DELAY, Agent, Reply
 from ._clock import now
@@ -11,7 +12,7 @@ from ._hold import PERIOD, Hold
 from ._http import Connection
 from ._report import later, warn_once
 from ._statement import end_interrupted
-from ._threads import Alarm, Latch, Mutex, exiting, locking, start_thread
+from ._threads import Alarm, Latch, Mutex, locking, start_thread
 
 _MAX_SENDERS = 4
 _MAX_REQUESTS = 5000
@@ -41,7 +42,7 @@ class Renewer:
 
     def prepare(self) -> None:
         """Start the threads and connect, so that they are idle if the program forks after its first lock."""
-        if not exiting():
+        if not sys.is_finalizing():
             with locking(self._mutex):
                 self._start()
             self._connected.wait(2 * PERIOD)
@@ -55,7 +56,7 @@ class Renewer:
         with locking(self._mutex):
             self._holds[hold.id] = hold
             self._added += 1
-            if not self._watching and exiting():
+            if not self._watching and sys.is_finalizing():
                 warn_once("Python is exiting and starts no thread, so new leases are not renewed")
                 return
             self._start()

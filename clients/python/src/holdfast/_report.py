@@ -41,7 +41,7 @@ class Event:
 Hook = Callable[[Event], object]
 
 hooks: dict[object, Hook] = {}
-_later: list["_queue.SimpleQueue[Job]"] = []
+_later: list[_queue.SimpleQueue[Job]] = []
 at_fork(_later.clear)
 
 

@@ -6,7 +6,7 @@ import os
 import sys
 import weakref
 from collections.abc import Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from ._agent import Agent, NoReply, encode
 from ._call import Call
@@ -15,8 +15,6 @@ from ._fork import notice_fork
 from ._green import Hub, Job, current_hub
 from ._renewer import Renewer
 from ._threads import Latch
-
-_T = TypeVar("_T")
 
 Loop = asyncio.AbstractEventLoop | None
 """The event loop that awaits a coroutine of this package. With None, it blocks instead; see complete."""
@@ -29,12 +27,12 @@ def running_loop() -> Loop:
         return None
 
 
-def complete(coroutine: Coroutine[Any, Any, _T]) -> _T:
+def complete[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine that was given no loop, and so is never suspended."""
     try:
         coroutine.send(None)
     except StopIteration as stop:
-        result: _T = stop.value
+        result: T = stop.value
         return result
     raise AssertionError("the coroutine was suspended")
 

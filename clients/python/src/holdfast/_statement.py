@@ -14,13 +14,11 @@ import inspect
 import sys
 from collections.abc import Callable
 from types import CodeType, MethodType
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from ._errands import await_errands
 from ._fork import at_fork, notice_fork
 from ._green import Job
-
-_F = TypeVar("_F", bound=Callable[..., Any])
 
 
 def _opcodes(names: str) -> frozenset[int]:
@@ -28,11 +26,11 @@ def _opcodes(names: str) -> frozenset[int]:
 
 
 _COUNTS_REFERENCES = sys.implementation.name == "cpython"
-_WITH = _opcodes("SETUP_WITH BEFORE_WITH BEFORE_ASYNC_WITH LOAD_SPECIAL" if _COUNTS_REFERENCES else "")
+_WITH = _opcodes("LOAD_SPECIAL" if _COUNTS_REFERENCES else "")
 _PREFIXES = _opcodes("EXTENDED_ARG")
 _PASSING_ON = _PREFIXES | _opcodes("CACHE COPY END_SEND JUMP_BACKWARD_NO_INTERRUPT RESUME YIELD_VALUE")
 
-_watched: dict["Statement", Job] = {}
+_watched: dict[Statement, Job] = {}
 at_fork(_watched.clear)
 
 
@@ -87,12 +85,12 @@ def _finish_releases() -> None:
     await_errands()
 
 
-def watched_exit(method: _F) -> _F:
+def watched_exit[F: Callable[..., Any]](method: F) -> F:
     """Decorate __exit__ or __aexit__, which then gets the argument statement from a with statement.
 
     Before __enter__, the owner's _expect gets the same object and the statement's frame; see claim.
     """
-    return cast(_F, _Exit(method))
+    return cast(F, _Exit(method))
 
 
 class _Exit:

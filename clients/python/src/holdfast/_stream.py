@@ -44,7 +44,7 @@ def fits(call: Call) -> bool:
 
 def begin(
     connection: Connection, owner: Owner, loop: asyncio.AbstractEventLoop | None, first: Call
-) -> "Stream":
+) -> Stream:
     """Return a stream that has taken its first call."""
     if loop:
         with contextlib.suppress(NotImplementedError):  # The default loop of Windows cannot watch a socket.
@@ -89,7 +89,7 @@ class Stream(abc.ABC):
                 numbers.append(number)
                 calls.append(call)
                 replies.append(self._owner.agent.reply(line["status"], line.get("body")))
-        except (ValueError, KeyError, TypeError, NoReply):
+        except ValueError, KeyError, TypeError, NoReply:
             raise Broken("something else has answered") from None
         self._owner.on_replies(calls, replies)
         for number in numbers:

@@ -31,7 +31,7 @@ class Origin:
         return self.is_this_thread() and self._tasks == _current_tasks(running_loop())
 
 
-def _current_tasks(loop: Loop) -> "list[weakref.ref[Any]]":
+def _current_tasks(loop: Loop) -> list[weakref.ref[Any]]:
     """Return the tasks, event loop or greenlet that run this code. One kind can host another.
 
     The references are weak, because the collection of an abandoned greenlet ends its blocks.
@@ -48,7 +48,7 @@ def _current_tasks(loop: Loop) -> "list[weakref.ref[Any]]":
 def _trio_task() -> Any:
     try:
         return sys.modules["trio"].lowlevel.current_task()
-    except (AttributeError, RuntimeError):  # The module is being imported, or does not run this code.
+    except AttributeError, RuntimeError:  # The module is being imported, or does not run this code.
         return None
 
 
@@ -73,7 +73,7 @@ def in_foreign_task() -> bool:
 
 
 def has_inherited_context() -> bool:
-    """Report whether this is the context that a thread gets from its creator since Python 3.14."""
+    """Report whether this is the context that a thread gets from its creator."""
     if (context := getattr(threading.current_thread(), "_context", None)) is None:
         return False
     _probe.set(mark := object())

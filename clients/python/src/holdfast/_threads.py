@@ -13,42 +13,29 @@ import contextlib
 import sys
 import threading
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from ._fork import at_fork
 from ._green import Job, Waiter, current_hub, unpatched_start
 
-_T = TypeVar("_T")
-
 _MAX_IDLE = 8
-_REFUSES_THREADS_EARLY = (3, 12) <= sys.version_info < (3, 12, 3)  # as soon as the main thread has ended
 
-_idle: list["_queue.SimpleQueue[Job]"] = []  # the inboxes of the idle threads
+_idle: list[_queue.SimpleQueue[Job]] = []  # the inboxes of the idle threads
 at_fork(_idle.clear)
 
 
-def exiting() -> bool:
-    """Report whether the interpreter is so close to its end that a call cannot count on other threads."""
-    return sys.is_finalizing() or _REFUSES_THREADS_EARLY and getattr(threading, "_SHUTTING_DOWN", False)
+class Mutex(_thread.RLock):  # type: ignore[misc]
+    """Python runs signal handlers after a native __enter__, where an exception skips __exit__."""
 
+    __slots__ = ()
 
-if sys.version_info < (3, 14):
-    Mutex = _thread.RLock
-else:
-
-    class Mutex(_thread.RLock):  # type: ignore[misc]
-        """Python 3.14 runs signal handlers after a native __enter__, where an exception skips __exit__."""
-
-        __slots__ = ()
-
-        def __enter__(self) -> None:
-            depth = self._recursion_count()
-            try:
-                self.acquire()
-            except BaseException:
-                if self._recursion_count() > depth:
-                    self.release()
-                raise
+    def __enter__(self) -> None:
+        depth = self._recursion_count()
+        try:
+            self.acquire()
+        except BaseException:
+            if self._recursion_count() > depth:
+                self.release()
+            raise
 
 
 def locking(mutex: _thread.RLock) -> contextlib.AbstractContextManager[object]:
@@ -58,8 +45,6 @@ def locking(mutex: _thread.RLock) -> contextlib.AbstractContextManager[object]:
 
 def start_thread(job: Job, name: str) -> None:
     """Run job on a new thread, or raise RuntimeError."""
-    if sys.is_finalizing():  # Python 3.11 would wait for it forever.
-        raise RuntimeError("the interpreter is exiting")
     if start := unpatched_start():
         start(job, ())
     else:
@@ -76,7 +61,7 @@ def in_background(job: Job) -> None:
         start_thread(lambda: _serve(inbox), "holdfast")
 
 
-def _serve(inbox: "_queue.SimpleQueue[Job]") -> None:
+def _serve(inbox: _queue.SimpleQueue[Job]) -> None:
     while True:
         inbox.get()()
         if len(_idle) >= _MAX_IDLE:
@@ -129,19 +114,10 @@ class Alarm:
 
     def wait(self, timeout: float | None) -> None:
         """Return after some seconds, or once the alarm has rung since the last wait."""
-        # Before Python 3.13, get blocks forever if its timeout passes while it takes the queue's free lock.
-        # A get that finds nothing leaves that lock taken.
-        if not self._reset():
-            with contextlib.suppress(_queue.Empty):
-                self._rings.get(timeout=timeout)
-
-    def _reset(self) -> bool:
-        rang = False
         with contextlib.suppress(_queue.Empty):
+            self._rings.get(timeout=timeout)
             while True:
                 self._rings.get_nowait()
-                rang = True
-        return rang
 
 
 def _thread_waiter() -> Waiter:
@@ -153,15 +129,15 @@ def sleep(seconds: float) -> None:
     Latch().wait(seconds)
 
 
-class Task(Generic[_T]):
+class Task[T]:
     """A function whose result other threads wait for."""
 
-    def __init__(self, function: Callable[[], _T]) -> None:
+    def __init__(self, function: Callable[[], T]) -> None:
         self._function, self.done = function, Latch()
         self._error: Exception | None = None
 
     def start(self) -> None:
-        if exiting():
+        if sys.is_finalizing():
             self.run()
         else:
             in_background(self.run)
@@ -173,7 +149,7 @@ class Task(Generic[_T]):
             self._error = error
         self.done.open()
 
-    def result(self) -> _T:
+    def result(self) -> T:
         while not self.done.wait_a_while():
             pass
         if self._error:

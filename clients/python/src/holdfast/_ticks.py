@@ -4,11 +4,11 @@ import dataclasses
 import functools
 import math
 from collections.abc import Callable, Iterator
-from datetime import date, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
 
 from ._errors import Error
 
-EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 DAY = timedelta(days=1)
 
 
@@ -40,7 +40,7 @@ class _ByDay(Ticks):
         raise NotImplementedError
 
     def around(self, now: datetime) -> tuple[datetime, datetime]:
-        today = now.astimezone(timezone.utc).date()
+        today = now.astimezone(UTC).date()
         latest = next(tick for day in self._days(today, -DAY) for tick in self.on(day)[::-1] if tick <= now)
         return latest, next(tick for day in self._days(today, DAY) for tick in self.on(day) if tick > now)
 
@@ -86,7 +86,7 @@ def _instants(
         found.append(first)
         if second > first and len(hours) == 24:
             found.append(second)
-    return [datetime.fromtimestamp(seconds, timezone.utc) for seconds in found]
+    return [datetime.fromtimestamp(seconds, UTC) for seconds in found]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -99,9 +99,9 @@ class Solar(_ByDay):
 
     def on(self, day: date) -> list[datetime]:
         # A search's result varies a little with its start, so each machine starts at midnight.
-        start, ticks = datetime.combine(day, time(), timezone.utc), []
+        start, ticks = datetime.combine(day, time(), UTC), []
         while (event := start + self.until_next(start)).date() == day:
-            ticks.append(datetime.fromtimestamp(math.ceil(event.timestamp()), timezone.utc))
+            ticks.append(datetime.fromtimestamp(math.ceil(event.timestamp()), UTC))
             start = max(start, event) + timedelta(hours=1)
         return ticks
 
@@ -112,6 +112,6 @@ def rounded_interval(every: timedelta, zone: tzinfo | None) -> Ticks:
         return Calendar(zone, every_days=every.days)
     for unit in timedelta(hours=1), timedelta(minutes=1), timedelta(seconds=1):
         if every >= unit:
-            midnight = datetime(2020, 1, 1, tzinfo=zone).astimezone(timezone.utc)
+            midnight = datetime(2020, 1, 1, tzinfo=zone).astimezone(UTC)
             return Interval(every // unit * unit, midnight)
     return Interval(every)

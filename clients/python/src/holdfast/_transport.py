@@ -2,11 +2,8 @@
 
 import _socket
 from collections.abc import Callable
-from typing import TypeVar
 
 from ._green import current_hub
-
-_T = TypeVar("_T")
 
 CHUNK = 1 << 16
 
@@ -86,7 +83,7 @@ class TLSTransport(Transport):
             raise Closed
         return data
 
-    def _complete(self, step: Callable[[], _T]) -> _T:
+    def _complete[T](self, step: Callable[[], T]) -> T:
         while True:
             try:
                 result = step()

@@ -20,7 +20,7 @@ import logging
 import signal
 import threading
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from celery import beat  # type: ignore[import-untyped]
@@ -116,7 +116,7 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
 
     def _now(self) -> datetime:
         now: datetime = self.app.now()
-        return now.astimezone(timezone.utc)
+        return now.astimezone(UTC)
 
     def _serve(self, entry: Any, broker: _Broker) -> datetime:
         """Send the entry's latest tick if that is due, and return when to look at it again."""

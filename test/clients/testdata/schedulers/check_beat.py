@@ -7,7 +7,7 @@ import signal
 import sys
 import tempfile
 import unittest
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 from unittest import mock
 
@@ -31,7 +31,7 @@ class Beats(unittest.TestCase):
         self.enterContext(holdfast.testing.store())
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
         self.files = map(str, itertools.count())
-        self.now = datetime(2025, 10, 25, 12, 0, 1, tzinfo=timezone.utc)
+        self.now = datetime(2025, 10, 25, 12, 0, 1, tzinfo=UTC)
         self.sent: list[str] = []
 
     def start(self, when: object, main: str | None = "shop", file: str = "", **conf: object) -> Any:
