@@ -1,9 +1,12 @@
 """An exception from a signal handler, at each point of a block at which Python can run one."""
 
+import _thread
 import asyncio
 import contextlib
+import functools
 import gc
 import itertools
+import signal
 import subprocess
 import sys
 import tempfile
@@ -31,9 +34,11 @@ def interrupt_at(point: int) -> list[str]:
     """Raise Alarm when a function starts or a call returns for the point-th time. The result says where."""
     events, where = itertools.count(), []
 
-    def profile(frame: FrameType, event: str, _: object) -> None:
+    def profile(frame: FrameType, event: str, function: Any) -> None:
         if event not in ("call", "c_return") or not frame.f_globals["__name__"].startswith("holdfast"):
             return
+        if event == "c_return" and function.__name__ == "__enter__":
+            return  # A with statement runs no signal handler there; see NativeEnter.
         if next(events) == point:
             stack = itertools.islice(traceback.walk_stack(frame), 5)
             where.extend([event, *(f"{each.f_code.co_name}:{line}" for each, line in stack)])
@@ -142,6 +147,22 @@ class EachPoint(Case):
                 pass
 
         self.check(block, in_handler=False)
+
+
+class NativeEnter(unittest.TestCase):
+    def test_signal_during_it_does_not_skip_the_exit(self) -> None:
+        """The client's mutexes rely on this."""
+
+        class Manager:
+            __enter__ = staticmethod(functools.partial(_thread.interrupt_main, signal.SIGINT))
+            __exit__ = mock.Mock(return_value=False)
+
+        self.addCleanup(
+            signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, mock.Mock(side_effect=Alarm))
+        )
+        with self.assertRaises(Alarm), Manager():
+            gc.isenabled()  # Any call runs the handler.
+        Manager.__exit__.assert_called_once()
 
 
 class SkippedExit(Case):

@@ -22,20 +22,7 @@ _MAX_IDLE = 8
 _idle: list[_queue.SimpleQueue[Job]] = []  # the inboxes of the idle threads
 at_fork(_idle.clear)
 
-
-class Mutex(_thread.RLock):  # type: ignore[misc]
-    """Python runs signal handlers after a native __enter__, where an exception skips __exit__."""
-
-    __slots__ = ()
-
-    def __enter__(self) -> None:
-        depth = self._recursion_count()
-        try:
-            self.acquire()
-        except BaseException:
-            if self._recursion_count() > depth:
-                self.release()
-            raise
+Mutex = _thread.RLock
 
 
 def locking(mutex: _thread.RLock) -> contextlib.AbstractContextManager[object]:
