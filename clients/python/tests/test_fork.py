@@ -6,7 +6,7 @@ import textwrap
 import unittest
 
 PRELUDE = """
-import ctypes, os, signal, sys, threading, time, traceback
+import ctypes, os, queue, signal, sys, threading, time, traceback
 import holdfast
 
 # Such a fork fails while another thread asks for the interpreter's lock, so keep them from asking.
@@ -85,4 +85,19 @@ class UnannouncedForks(unittest.TestCase):
             in_child(getattr(locks, "close", int))
             in_child(lambda: lock.__exit__(None, SystemExit(), None))
             os._exit(0)
+        """)
+
+    def test_threads_of_a_child_can_wait_on_the_stacks_of_the_parents_idle_threads(self):
+        self.run_with_each_agent("""
+            with locks.lock("fork:start"):
+                pass
+
+            def work():
+                inboxes = [queue.SimpleQueue() for _ in range(1000)]  # Each address has its place in a table.
+                for inbox in inboxes:
+                    (thread := threading.Thread(target=inbox.get)).start()
+                    inbox.put(None)
+                    thread.join()
+
+            in_child(work)
         """)

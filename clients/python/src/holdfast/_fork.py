@@ -4,6 +4,7 @@ Servers such as uWSGI fork in C, without Python's hooks, so each entry point als
 """
 
 import _thread
+import contextlib
 import os
 from collections.abc import Callable
 
@@ -36,5 +37,24 @@ def _after_announced_fork() -> None:
     notice_fork()
 
 
+def _forget_waiters_at_each_fork() -> None:
+    """Let the C library do a part of Python's own reset, without which a child that is forked in C crashes.
+
+    CPython links all waiting threads into one table, through entries on their stacks. A child inherits the
+    entries of the client's idle threads, and its new threads reuse those stacks. notice_fork would be too
+    late, because the program's own threads may come first.
+    """
+    with contextlib.suppress(ImportError, AttributeError, OSError):  # Some builds of Python have no ctypes.
+        import ctypes
+
+        process = ctypes.PyDLL(None)
+        forget = process["_PyParkingLot_AfterFork"]
+        if hasattr(process, "__register_atfork"):  # glibc links pthread_atfork statically.
+            process["__register_atfork"](None, None, forget, None)
+        else:
+            process.pthread_atfork(None, None, forget)
+
+
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_announced_fork)
+    _forget_waiters_at_each_fork()
