@@ -206,7 +206,7 @@ class AsyncBlocks(unittest.IsolatedAsyncioTestCase):
         async with holdfast.lock("left"):
             self.assertEqual(elsewhere(holdfast.lock("left", wait=0)), "deadlock")
             waiter = contextvars.Context().run(asyncio.create_task, holdfast.lock("left").__aenter__())
-            with self.assertRaises(asyncio.TimeoutError):
+            with self.assertRaises(TimeoutError):
                 await asyncio.wait_for(waiter, 0.2)
         self.assertIsInstance(elsewhere(holdfast.lock("left", wait=15)), int)
 

@@ -79,7 +79,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
         leave.assert_called_once()
 
     async def test_timeout_is_raised_at_once_and_the_next_call_waits(self) -> None:
-        with self.assertRaises(asyncio.TimeoutError):
+        with self.assertRaises(TimeoutError):
             async with holdfast.lock("k") as lease:
                 await self.abandon_work()
         self.assertTrue(lease.ended.is_set())
@@ -94,7 +94,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
         @holdfast.lock("a", reentrant=True)
         @holdfast.lock("d")
         async def call() -> None:
-            with contextlib.suppress(asyncio.TimeoutError):
+            with contextlib.suppress(TimeoutError):
                 await time_out(asyncio.get_running_loop().run_in_executor(None, self.work), self.work.started)
 
         async with holdfast.lock("a"), await holdfast.lock("b").acquire_async():
@@ -118,7 +118,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
 
     async def test_outcome_of_a_run_is_recorded_afterwards(self) -> None:
         job = holdfast.once("k", 3600, attempts=2)
-        with self.assertRaises(asyncio.TimeoutError):
+        with self.assertRaises(TimeoutError):
             async with job:
                 await self.abandon_work()
         self.assertTrue(self.held())
@@ -149,7 +149,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
 
     async def test_look_up_of_a_host_keeps_no_lock(self) -> None:
         with mock.patch("socket.getaddrinfo", lambda *_: self.work()):
-            with self.assertRaises(asyncio.TimeoutError):
+            with self.assertRaises(TimeoutError):
                 async with holdfast.lock("k"):
                     lookup = asyncio.get_running_loop().getaddrinfo("localhost", 1)
                     await time_out(lookup, self.work.started)
@@ -163,7 +163,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
             with holdfast.lock("k"):
                 done.set()
 
-        with self.assertRaises(asyncio.TimeoutError):
+        with self.assertRaises(TimeoutError):
             async with holdfast.lock("k"):
                 await time_out(asyncio.to_thread(work), self.work.started)
         self.work.may_return.set()
@@ -175,7 +175,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
             within.set_result(holdfast._nested.within(lease._store))
 
         within: concurrent.futures.Future[list[str]] = concurrent.futures.Future()
-        with self.assertRaises(asyncio.TimeoutError):
+        with self.assertRaises(TimeoutError):
             async with holdfast.lock("k") as lease:
                 await time_out(asyncio.to_thread(work), self.work.started)
         self.work.may_return.set()

@@ -68,7 +68,7 @@ class Outcomes(unittest.TestCase):
 
         releases = self.answer_releases(answer)
         with self.locks.tick("job", YEARLY):
-            self.stack.enter_context(mock.patch("holdfast._caller.exiting", return_value=True))
+            self.stack.enter_context(mock.patch("holdfast._caller.sys", is_finalizing=lambda: True))
             self.stack.enter_context(mock.patch("holdfast._caller.now", clock))
         self.assertEqual((len(releases), self.warnings("not confirmed")), (3, 0))
 

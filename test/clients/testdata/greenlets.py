@@ -2,6 +2,7 @@
 
 import contextlib
 import contextvars
+import io
 import os
 import sys
 
@@ -15,7 +16,8 @@ else:
     monkey = green
 
 if when == "first":
-    eval(patch)
+    with contextlib.redirect_stderr(io.StringIO()):  # eventlet reports an RLock even in an empty program.
+        eval(patch)
 
 import holdfast  # noqa: E402
 

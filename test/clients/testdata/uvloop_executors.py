@@ -8,10 +8,9 @@ import uvloop
 
 import holdfast
 
-asyncio.set_event_loop_policy(uvloop.EventLoopPolicy())
-
 
 class CanceledWaits(test_executors.CanceledWaits):
+    loop_factory = staticmethod(uvloop.new_event_loop)
     test_look_up_of_a_host_keeps_no_lock = None  # uvloop needs no executor for that.
 
     async def test_loop_is_uvloop(self):
