@@ -6,7 +6,7 @@ import textwrap
 import unittest
 
 PRELUDE = """
-import ctypes, os, queue, signal, sys, threading, time, traceback
+import ctypes, json, os, queue, signal, sys, threading, time, traceback
 import holdfast
 
 # Such a fork fails while another thread asks for the interpreter's lock, so keep them from asking.
@@ -92,12 +92,19 @@ class UnannouncedForks(unittest.TestCase):
             with locks.lock("fork:start"):
                 pass
 
+            def fill_stack():
+                json.loads("[" * 500 + "]" * 500)
+                barrier.wait()
+
             def work():
-                inboxes = [queue.SimpleQueue() for _ in range(1000)]  # Each address has its place in a table.
-                for inbox in inboxes:
+                threads = [threading.Thread(target=fill_stack) for _ in range(barrier.parties)]
+                [thread.start() for thread in threads]
+                [thread.join() for thread in threads]
+                for inbox in [queue.SimpleQueue() for _ in range(1000)]:  # They cover the table of waiters.
                     (thread := threading.Thread(target=inbox.get)).start()
                     inbox.put(None)
                     thread.join()
 
+            barrier = threading.Barrier(4)
             in_child(work)
         """)
