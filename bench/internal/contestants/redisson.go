@@ -32,7 +32,7 @@ var RedissonCommand = sync.OnceValues(func() ([]string, error) {
 	dir := filepath.Join(cache, "holdfast-bench", fmt.Sprintf("%.8x", sha256.Sum256([]byte(redissonPOM+redissonWorker))))
 	if _, err := os.Stat(filepath.Join(dir, "built")); err != nil {
 		if err := buildRedisson(dir); err != nil {
-			return nil, fmt.Errorf("build the Java worker: %w; install JDK 17 and Maven, or pass -without Redisson", err)
+			return nil, fmt.Errorf("build the Java worker: %w; install JDK 25 and Maven, or pass -without Redisson", err)
 		}
 	}
 	return []string{"java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", dir + "/target/classes:" + dir + "/target/dependency/*", "Worker"}, nil
