@@ -142,7 +142,7 @@ var require_node_fs = __commonJS({
   "builtin:node:fs"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:fs") ?? require("node:fs");
+    module2.exports = process.getBuiltinModule("node:fs");
   }
 });
 
@@ -151,7 +151,7 @@ var require_node_os = __commonJS({
   "builtin:node:os"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:os") ?? require("node:os");
+    module2.exports = process.getBuiltinModule("node:os");
   }
 });
 
@@ -160,7 +160,7 @@ var require_node_timers = __commonJS({
   "builtin:node:timers"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:timers") ?? require("node:timers");
+    module2.exports = process.getBuiltinModule("node:timers");
   }
 });
 
@@ -169,7 +169,7 @@ var require_node_crypto = __commonJS({
   "builtin:node:crypto"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:crypto") ?? require("node:crypto");
+    module2.exports = process.getBuiltinModule("node:crypto");
   }
 });
 
@@ -178,7 +178,7 @@ var require_node_path = __commonJS({
   "builtin:node:path"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:path") ?? require("node:path");
+    module2.exports = process.getBuiltinModule("node:path");
   }
 });
 
@@ -187,7 +187,7 @@ var require_node_net = __commonJS({
   "builtin:node:net"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:net") ?? require("node:net");
+    module2.exports = process.getBuiltinModule("node:net");
   }
 });
 
@@ -196,7 +196,7 @@ var require_node_tls = __commonJS({
   "builtin:node:tls"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:tls") ?? require("node:tls");
+    module2.exports = process.getBuiltinModule("node:tls");
   }
 });
 
@@ -205,7 +205,7 @@ var require_node_child_process = __commonJS({
   "builtin:node:child_process"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:child_process") ?? require("node:child_process");
+    module2.exports = process.getBuiltinModule("node:child_process");
   }
 });
 
@@ -214,7 +214,7 @@ var require_node_module = __commonJS({
   "builtin:node:module"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:module") ?? require("node:module");
+    module2.exports = process.getBuiltinModule("node:module");
   }
 });
 
@@ -223,7 +223,7 @@ var require_node_worker_threads = __commonJS({
   "builtin:node:worker_threads"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:worker_threads") ?? require("node:worker_threads");
+    module2.exports = process.getBuiltinModule("node:worker_threads");
   }
 });
 
@@ -232,7 +232,7 @@ var require_node_async_hooks = __commonJS({
   "builtin:node:async_hooks"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:async_hooks") ?? require("node:async_hooks");
+    module2.exports = process.getBuiltinModule("node:async_hooks");
   }
 });
 
@@ -241,7 +241,7 @@ var require_node_util = __commonJS({
   "builtin:node:util"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:util") ?? require("node:util");
+    module2.exports = process.getBuiltinModule("node:util");
   }
 });
 
@@ -250,7 +250,7 @@ var require_node_stream = __commonJS({
   "builtin:node:stream"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:stream") ?? require("node:stream");
+    module2.exports = process.getBuiltinModule("node:stream");
   }
 });
 
@@ -259,7 +259,7 @@ var require_node_events = __commonJS({
   "builtin:node:events"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:events") ?? require("node:events");
+    module2.exports = process.getBuiltinModule("node:events");
   }
 });
 
@@ -268,7 +268,7 @@ var require_promises = __commonJS({
   "builtin:node:timers/promises"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule?.("node:timers/promises") ?? require("node:timers/promises");
+    module2.exports = process.getBuiltinModule("node:timers/promises");
   }
 });
 
@@ -512,9 +512,7 @@ function abortable(promise, signal) {
   return signal ? raceAbort(promise, signal) : promise;
 }
 async function raceAbort(promise, signal) {
-  let wake = () => {
-  };
-  const aborted = new Promise((resolve) => wake = resolve);
+  const { promise: aborted, resolve: wake } = Promise.withResolvers();
   if (signal.aborted) wake();
   const stopWatching = onAbort(signal, wake);
   try {
@@ -689,8 +687,8 @@ var Batcher = class {
   async perform(operation, limits) {
     const json = JSON.stringify(operation);
     const { timeout: timeout2, once, patient } = limits;
-    let entry;
-    const result = new Promise((resolve, reject) => entry = { timeout: timeout2, once, patient, operation, json, resolve, reject, reported: false });
+    const { promise: result, resolve, reject } = Promise.withResolvers();
+    const entry = { timeout: timeout2, once, patient, operation, json, resolve, reject, reported: false };
     if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);

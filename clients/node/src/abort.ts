@@ -38,8 +38,7 @@ export function abortable<T>(promise: Promise<T>, signal?: AbortSignal): Promise
 }
 
 async function raceAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  let wake = (): void => {};
-  const aborted = new Promise<void>((resolve) => (wake = resolve));
+  const { promise: aborted, resolve: wake } = Promise.withResolvers<void>();
   if (signal.aborted) wake();
   const stopWatching = onAbort(signal, wake);
   try {

@@ -61,8 +61,8 @@ export class Batcher {
   async perform(operation: Operation, limits: Limits): Promise<Reply<Grant>> {
     const json = JSON.stringify(operation);
     const { timeout, once, patient } = limits;
-    let entry!: Entry;
-    const result = new Promise<Reply<Grant>>((resolve, reject) => (entry = { timeout, once, patient, operation, json, resolve, reject, reported: false }));
+    const { promise: result, resolve, reject } = Promise.withResolvers<Reply<Grant>>();
+    const entry: Entry = { timeout, once, patient, operation, json, resolve, reject, reported: false };
     if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);

@@ -72,6 +72,15 @@ test("a lock object can be run and acquired again and again", async (store) => {
   await assert.rejects(next.release(), holdfast.LostError);
 });
 
+test("await using releases a lease at the end of its block", async () => {
+  {
+    await using lease = await holdfast.acquire("k");
+    lease.check();
+    await assert.rejects(holdfast.acquire("k", noWait), holdfast.HeldError);
+  }
+  await holdfast.withLock("k", token, noWait);
+});
+
 test("several names are taken in the order of their bytes, all or none", async (store, t) => {
   const names = ["\u{1f600}", "b", "\uff61", "a", "b"];
   assert.deepEqual(await holdfast.withLock(names, (lease) => [...lease.tokens.keys()]), ["a", "b", "\uff61", "\u{1f600}"]);

@@ -157,12 +157,10 @@ test("a program finds the packaged command and exits with a lease, also as a bun
 });
 
 test("a program that may not start threads renews on its event loop", async () => {
-  const permission = process.allowedNodeEnvironmentFlags.has("--permission") ? "--permission" : "--experimental-permission";
-  const network = process.allowedNodeEnvironmentFlags.has("--allow-net") ? ["--allow-net"] : [];
   const program = `require(${JSON.stringify(root)}).withLock("k", async (lease) => {
     const deadline = () => process.uptime() + lease.remaining();
     for (const first = deadline(); deadline() < first + 0.5; lease.check()) await new Promise((resolve) => setTimeout(resolve, 50));
   }, { ttlMs: 4000 });`;
-  const { stderr } = await node([permission, ...network, "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
+  const { stderr } = await node(["--permission", "--allow-net", "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
   assert.match(stderr, /do not block the event loop/);
 });
