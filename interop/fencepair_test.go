@@ -110,7 +110,7 @@ func newFencePair(t *testing.T, module string, dialect fence.Dialect, addr strin
 		// The name must reach Go's row even through a character set that lacks its letters.
 		jdbc = p.jdbcURL("mysql", "&characterEncoding=ISO-8859-1")
 		if server.MariaDB() {
-			jdbc = p.jdbcURL("mariadb", "")
+			jdbc = p.jdbcURL("mariadb", "&sslMode=disable") // The driver requires TLS by default.
 		}
 	}
 	var err error
