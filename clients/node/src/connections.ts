@@ -98,8 +98,9 @@ export class Connections {
   }
 
   noReply(cause: string): UnavailableError {
-    const mocked = /\b(nock|msw)\b/i.test(cause);
-    const remedy = mocked ? `a test library blocks it, so let that allow ${this.#url.hostname}` : this.#address.remedy;
+    let { remedy } = this.#address;
+    if (/\b(nock|msw)\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;
+    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node's permission model blocks it, so start Node with --allow-net";
     return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");
   }
 

@@ -164,3 +164,9 @@ test("a program that may not start threads renews on its event loop", async () =
   const { stderr } = await node(["--permission", "--allow-net", "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
   assert.match(stderr, /do not block the event loop/);
 });
+
+test("a program that may not use the network is told which permission it lacks", async () => {
+  const program = `require(${JSON.stringify(root)}).withLock("k", () => {}).catch((error) => console.log(error.code, error.message));`;
+  const { stdout } = await node(["--permission", "--allow-fs-read=*", "--allow-child-process", "--eval", program]);
+  assert.match(stdout, /^no_agent .*; Node's permission model blocks it, so start Node with --allow-net$/m);
+});
