@@ -49,7 +49,7 @@ func TestJestKeepsNoThreadOfAClosedStore(t *testing.T) {
 func TestNodeLocksWorkWhenNockForbidsConnections(t *testing.T) {
 	t.Parallel()
 	// These versions replace node:http, intercept its requests, and intercept sockets.
-	for _, version := range []string{"13.5.6", "14.0.10", "15.0.2"} {
+	for _, version := range []string{"13.5.6", "14.0.10", "15.0.7"} {
 		t.Run(version, func(t *testing.T) {
 			s := newNodeProject(t, "nock@"+version)
 			servertest.WriteFile(t, s.dir, "app.mjs", `import nock from "nock";`, `nock.disableNetConnect();`,
