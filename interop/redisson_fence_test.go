@@ -129,6 +129,12 @@ func TestGoNoticesJavasWritesAfterItsSnapshotOnMySQL(t *testing.T) {
 		p.must(err)
 		return values
 	}
+	// In a session at REPEATABLE READ, Go would refuse a late fence without looking at its snapshot.
+	session, err := p.db.Conn(t.Context())
+	p.must(err)
+	defer session.Close()
+	_, err = session.ExecContext(t.Context(), "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
+	p.must(err)
 	// Go checks the token 5 in a snapshot that lies between before and after.
 	for i, c := range []struct {
 		before, after string
@@ -147,7 +153,7 @@ func TestGoNoticesJavasWritesAfterItsSnapshotOnMySQL(t *testing.T) {
 	} {
 		mixed, onlyGo := p.named(fmt.Sprint("mixed", i)), p.named(fmt.Sprint("go", i))
 		commit(mixed, c.before)
-		tx, err := p.db.Begin()
+		tx, err := session.BeginTx(t.Context(), &sql.TxOptions{Isolation: sql.LevelRepeatableRead})
 		p.must(err)
 		_, err = tx.Exec("SELECT n FROM data")
 		p.must(err)
