@@ -44,10 +44,10 @@ func (p project) checkLocks(command, program string) {
 	}
 }
 
-// installTools returns a PATH with the installers and what they need. npm 12 needs a recent Node.
+// installTools returns a PATH with the installers and what they need.
 var installTools = servertest.Once(func(t testing.TB) string {
 	dir, node := servertest.Dir(t), "node-linux-"+strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
-	run(t, dir, nil, "npm", "install", "--prefix", dir, "--ignore-scripts", node+"@26.10.0", "npm@12.2.3", "pnpm@10.34.9")
+	run(t, dir, nil, "npm", "install", "--prefix", dir, "--ignore-scripts", node+"@26.15.1", "npm@12.2.3", "pnpm@12.31.0")
 	for _, name := range []string{"sh", "git", "grep", "sed", "dirname", "readlink", "uname", "cp", "mkdir", "rm", "chmod"} {
 		path, err := exec.LookPath(name)
 		servertest.Check(t, err)

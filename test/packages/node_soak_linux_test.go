@@ -86,7 +86,7 @@ func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
 	registry, _, _ := strings.Cut(readFile(t, npmrc), "\n")
 
 	vendor := "cp -R " + private + " vendor\n"
-	npm, pnpm := "npm install", "npx --yes pnpm@10.34.9 add --store-dir "+t.TempDir()
+	npm, pnpm := "npm install", "npx --yes pnpm@12.31.0 add --store-dir "+t.TempDir()
 	t.Run("npm", func(t *testing.T) { checkNext(t, npm, vendor+npmInstall(t, npm), "turbopack", "webpack") })
 	t.Run("pnpm", func(t *testing.T) { checkNext(t, pnpm, vendor+npmInstall(t, pnpm), "turbopack") })
 	t.Run("pnpm by name", func(t *testing.T) { checkNext(t, pnpm, pnpm+" --"+registry+" holdfast", "turbopack") })

@@ -50,7 +50,7 @@ var pythonTools = servertest.Once(func(tb testing.TB) string {
 
 var verdaccio = servertest.Once(func(tb testing.TB) string {
 	dir := servertest.Dir(tb)
-	run(tb, dir, nil, "npm", "install", "--prefix", dir, "--ignore-scripts", "verdaccio@6.8.0")
+	run(tb, dir, nil, "npm", "install", "--prefix", dir, "--ignore-scripts", "verdaccio@6.10.4")
 	return dir + "/node_modules/.bin/verdaccio"
 })
 
