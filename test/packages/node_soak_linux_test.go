@@ -89,7 +89,9 @@ func TestStandaloneBuildOfNextHasTheCommand(t *testing.T) {
 	npm, pnpm := "npm install", "npx --yes pnpm@12.31.0 add --store-dir "+t.TempDir()
 	t.Run("npm", func(t *testing.T) { checkNext(t, npm, vendor+npmInstall(t, npm), "turbopack", "webpack") })
 	t.Run("pnpm", func(t *testing.T) { checkNext(t, pnpm, vendor+npmInstall(t, pnpm), "turbopack") })
-	t.Run("pnpm by name", func(t *testing.T) { checkNext(t, pnpm, pnpm+" --"+registry+" holdfast", "turbopack") })
+	// pnpm 12 looks up the whole lock file in the given registry, and this one has only the client.
+	pnpm10 := "npx --yes pnpm@10.34.9 add --store-dir " + t.TempDir()
+	t.Run("pnpm by name", func(t *testing.T) { checkNext(t, pnpm10, pnpm10+" --"+registry+" holdfast", "turbopack") })
 }
 
 // checkNext builds a program, whose client the script installClient adds.
