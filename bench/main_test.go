@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/bench/internal/workloads"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 func TestColdBuildRunsOnlyOnRequest(t *testing.T) {

@@ -16,7 +16,7 @@ export GOFLAGS
 # No test may ask a cloud machine for its credentials.
 export AWS_EC2_METADATA_DISABLED=true
 
-# The names of the stores in test/testutil/stores.
+# The names of the stores in test/harness/stores.
 STORES=(sqlite redis redlock postgres mysql zookeeper etcd kubernetes s3 mongodb)
 
 # The stores' servers that Debian has, as scripts/install.sh names them.

@@ -47,7 +47,7 @@ run_area() {
     dependencies) try_install etcd etcdctl && gotest "${flags[@]}" ./test/modules && test_etcd_client ;;
     proxies)
       try_install haproxy pip3 && try_use_servers "$envoy" &&
-        PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./test/testutil/redistest ./store/redisstore/integration
+        PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./internal/testutil/redistest ./store/redisstore/integration
       ;;
     packages) try_install make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
     systemd) try_use_servers systemd-252 && PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run '^TestUnitsRunUnderSystemd$' ./test/docs/commands ;;
@@ -82,9 +82,9 @@ test_versions() {
     echo "-- $server"
     program=$(scripts/install-server.sh "$server") && case $server in
       redis-* | valkey-*) HOLDFAST_REDIS_SERVER=$program test_redis_version "$server" ;;
-      postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./test/testutil/pgtest ./fence/... ;;
+      postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./store/postgresstore/pgtest ./fence/... ;;
       mysql-*) HOLDFAST_MYSQL_SERVER=$program test_mysql_version ;;
-      etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./test/testutil/etcdtest ;;
+      etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./store/etcdstore/etcdtest ;;
     esac || status=1
   done
   return $status
@@ -94,12 +94,12 @@ test_redis_version() {
   gotest "${flags[@]}" -p 2 -run '^(TestVersion|TestConformanceOnRedis$)' ./store/redisstore/integration ./store/quorum ./test/compat &&
     try_install haproxy && gotest "${flags[@]}" -run "$failover_tests" ./test/clients &&
     { [[ $1 != valkey-* ]] || gotest "${flags[@]}" -run '^Test(ErrorMap|DoctorSaysHowToFailOverSafely)$' ./store/redisstore/{internal/rediserr,integration}; } &&
-    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" ./store/redisstore/losses; }
+    { [[ $1 != valkey-* ]] || gotest "${flags[@]}" ./test/redis/losses; }
 }
 
 # Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.
 test_mysql_version() {
-  test_version mysql "$mysql_version_tests" ./test/testutil/mysqltest ./fence/... && try_install redis-server postgres python3 node npm &&
+  test_version mysql "$mysql_version_tests" ./store/mysqlstore/mysqltest ./fence/... && try_install redis-server postgres python3 node npm &&
     gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence ./test/clients &&
     test_orms "${flags[@]}" -skip /postgres
 }

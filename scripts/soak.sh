@@ -72,7 +72,7 @@ run_area() {
     fleet) try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 && gotest "${flags[@]}" ./test/fleet ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
-        gotest "${flags[@]}" ./test/settings ./test/testutil/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
+        gotest "${flags[@]}" ./test/settings ./test/harness/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
       ;;
     fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && test_orms "${flags[@]}" ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest -skip='^TestUnitsRunUnderSystemd$' ./test/docs/... ;; # That is in release-check.sh.
@@ -96,17 +96,17 @@ test_store() {
       ;;
     # The proxies and the other versions are in release-check.sh.
     redis)
-      "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./test/testutil/{server,redis}test ./store/redisstore/... &&
+      "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./internal/testutil/{server,redis}test ./store/redisstore/... &&
         (cd test/orm && gotest_race "${flags[@]}" ./miniredis)
       ;;
     redlock) "${own[@]}" -parallel=4 "$(unless_full ^TestSimulation)" ./store/quorum/... ;;
-    postgres) try_install psql pgbouncer pgpool && "${own[@]}" ./test/testutil/pgtest ./store/{internal/sqlstore,postgresstore}/... ;;
-    mysql) try_install galera-4 && "${own[@]}" ./test/testutil/mysqltest ./store/mysqlstore/... ;;
-    zookeeper) "${own[@]}" ./test/testutil/zktest ./store/zkstore/... ;;
-    etcd) try_install etcdctl && "${own[@]}" ./test/testutil/etcdtest ./store/etcdstore/... ;;
-    kubernetes) "${own[@]}" ./test/testutil/k8stest ./store/k8sstore/... && test_crowd "$1" ;;
-    s3) try_install radosgw && "${own[@]}" ./test/testutil/s3test ./store/{internal/httpcall,s3store}/... ;;
-    mongodb) "${own[@]}" ./test/testutil/mongotest ./store/mongostore/... && test_crowd "$1" ;;
+    postgres) try_install psql pgbouncer pgpool && "${own[@]}" ./store/postgresstore/pgtest ./store/{internal/sqlstore,postgresstore}/... ;;
+    mysql) try_install galera-4 && "${own[@]}" ./store/mysqlstore/mysqltest ./store/mysqlstore/... ;;
+    zookeeper) "${own[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
+    etcd) try_install etcdctl && "${own[@]}" ./store/etcdstore/etcdtest ./store/etcdstore/... ;;
+    kubernetes) "${own[@]}" ./internal/testutil/k8stest ./store/k8sstore/... && test_crowd "$1" ;;
+    s3) try_install radosgw && "${own[@]}" ./store/s3store/s3test ./store/{internal/httpcall,s3store}/... ;;
+    mongodb) "${own[@]}" ./store/mongostore/mongotest ./store/mongostore/... && test_crowd "$1" ;;
     *) "${own[@]}" "./store/$1store/..." ;;
   esac
 }

@@ -22,7 +22,7 @@ run() {
 
 # The slowest packages come first.
 run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises . ./cmd/... ./console/... ./driver/... \
-  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./test/testutil/...
+  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./internal/testutil/...
 
 if command -v redis-server >/dev/null; then
   run -run '^TestConformance$' "$@" ./store/redisstore/integration

@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 var (

@@ -12,10 +12,10 @@ import (
 
 	_ "github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // limitedStores have URLs that allow ten connections.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 const logFailures = `echo "$HOLDFAST_JOB $HOLDFAST_OUTCOME $HOLDFAST_ATTEMPT $HOLDFAST_OUTPUT" >>alerts`

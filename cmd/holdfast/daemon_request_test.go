@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // jobs starts "holdfast jobs". Without a URL, it has the directory's store.

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // ignoringRun prepares a manual run with SIGHUP and SIGINT ignored, as after "nohup ... &" in a script.

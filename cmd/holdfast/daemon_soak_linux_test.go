@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 func (e *testEnv) replica(url string, flags ...string) *process {

@@ -5,7 +5,7 @@ package main
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // The gate runs this script on SQLite only, because it waits for several seconds.

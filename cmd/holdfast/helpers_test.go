@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // testEnv is a temporary directory with the store and the files of one test.

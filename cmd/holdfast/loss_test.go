@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // revocable prepares a run whose lock cannot expire during the test. After a

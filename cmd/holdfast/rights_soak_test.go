@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/test/testutil/s3test"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/s3store/s3test"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // An account has exactly the rights that init --print gave. It is the environment of its processes.

@@ -5,8 +5,8 @@ package main
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 func TestFlashSaleOnServers(t *testing.T) {

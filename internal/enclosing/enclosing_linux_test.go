@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // The test's process plays the run too, so it is in the run's session.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/faulty"
-	"github.com/holdfast-go/holdfast/test/testutil/traffic"
+	"github.com/holdfast-go/holdfast/internal/testutil/faulty"
+	"github.com/holdfast-go/holdfast/internal/testutil/traffic"
 )
 
 // attemptsTake returns a function that sets the latency of attempts, however many are in flight.

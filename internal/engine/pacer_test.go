@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/engine"
-	"github.com/holdfast-go/holdfast/test/testutil/faulty"
+	"github.com/holdfast-go/holdfast/internal/testutil/faulty"
 )
 
 // slots is a driver.Pacer that always asks for the same limit.

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/faulty"
+	"github.com/holdfast-go/holdfast/internal/testutil/faulty"
 	"pgregory.net/rapid"
 )
 

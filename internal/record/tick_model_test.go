@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/schedule"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // Five machines start a process for each tick of a year. The schedules meet skipped and repeated

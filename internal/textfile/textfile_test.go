@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/textfile"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestReadLine(t *testing.T) {

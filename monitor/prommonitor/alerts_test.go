@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/monitor/prommonitor"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func read(t *testing.T, name string) string {

@@ -6,7 +6,7 @@
 // A test is selected if its file needs the tag, or if it uses something that varies, directly or
 // through other declarations of its package's tests. Declarations are matched by name alone, so
 // a doubtful test is selected. With -fixtures, only the tests that take a store from
-// test/testutil/stores are selected.
+// test/harness/stores are selected.
 package main
 
 import (

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/store/etcdstore/etcdtest"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
 )
 
 func TestManyPermitHolders(t *testing.T) {

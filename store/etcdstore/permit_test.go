@@ -14,8 +14,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // permits returns a queued request of a new client for n permits of the semaphore "a".

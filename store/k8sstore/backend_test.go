@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 )
 
 type reply struct {

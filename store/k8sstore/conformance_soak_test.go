@@ -5,9 +5,9 @@ package k8sstore
 import (
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 )
 
 func TestConformance(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // guarded starts a server that checks each request, and reads its certificate for each

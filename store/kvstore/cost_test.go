@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 func TestRequestsPerCycle(t *testing.T) {

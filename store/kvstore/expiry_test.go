@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 func TestNewProcessTakesDeadHoldersLockButNeverEarly(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 const foreignTTL = 15 * time.Second

@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 // The conformance suite checks the driver's methods. This test checks what is built on them.

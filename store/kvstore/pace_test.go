@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
-	"github.com/holdfast-go/holdfast/test/testutil/traffic"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/traffic"
 )
 
 func TestSteadyCallsOutlastASlowDisk(t *testing.T) {

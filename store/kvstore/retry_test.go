@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 // gatewayTimeout is the error of an HTTP 504 with Retry-After.

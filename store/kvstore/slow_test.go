@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 func TestLeasesSurviveSlowReplies(t *testing.T) {

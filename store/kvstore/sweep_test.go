@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 // causeSweep lets two days pass. It then starts processes that each use one new name, until one

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 	"github.com/holdfast-go/holdfast/store/kvstore"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
 )
 
 // After the restore, the record has the holder with an end that is 10 s away.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
-	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
+	"github.com/holdfast-go/holdfast/store/mongostore/mongotest"
 )
 
 func conform(t *testing.T, s *mongotest.Server) {

@@ -9,12 +9,12 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/dnstest" // keeps lookups in the process
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/conn"
 	"github.com/holdfast-go/holdfast/store/mongostore/internal/mongourl"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	_ "github.com/holdfast-go/holdfast/test/testutil/dnstest" // keeps lookups in the process
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 func TestMain(m *testing.M) {

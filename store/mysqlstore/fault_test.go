@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
 // interrupt calls f, and cancels it once wait has returned.

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
 // TestAnyDSN runs each statement, alone and in a batch, on an application's pool with

@@ -15,9 +15,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 // Each of 200 calls runs a transaction of a second. The last ones wait for a connection for longer

@@ -6,8 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestClosedClientKeepsNoConnectionOnASilentNetwork(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 // openRights lists the rights of the roles that anybody can use on the user's tables and sequences.

@@ -5,9 +5,9 @@ package postgresstore
 import (
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 func TestErrorsNameAFullPool(t *testing.T) {

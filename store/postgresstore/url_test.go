@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func TestParseURL(t *testing.T) {

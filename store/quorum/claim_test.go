@@ -12,11 +12,11 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // clientAt returns a client with the given round-trip time, which cannot reach the first few nodes.

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // outages are the ways in which a node can be unavailable.

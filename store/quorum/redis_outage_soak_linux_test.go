@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // This is TestRedisMinorityDown with the kernel dropping all packets to and from two servers.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/kvstore"
 	"github.com/holdfast-go/holdfast/store/kvstore/kvtest"
-	"github.com/holdfast-go/holdfast/test/testutil/s3test"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/s3store/s3test"
 )
 
 var seaweedFS = servertest.Once(func(tb testing.TB) *s3test.Server { return s3test.Start(tb, s3test.Options{SeaweedFS: true}) })

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
+	"github.com/holdfast-go/holdfast/internal/testutil/worker"
 )
 
 // reboot makes every hold in dir appear to be from another boot.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // A timeout behind many writers must not blame the last one.

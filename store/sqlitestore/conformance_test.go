@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestConformance(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // However long the queue is, a release wakes one waiter and alerts the next.

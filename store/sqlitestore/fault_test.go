@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // execSQL modifies a database through a separate connection, waiting for other writers

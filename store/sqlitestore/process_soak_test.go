@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
+	"github.com/holdfast-go/holdfast/internal/testutil/worker"
 )
 
 func TestFiftyOpenAtOnce(t *testing.T) { openAtOnce(t, 50) }

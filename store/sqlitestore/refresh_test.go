@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // refreshNow runs a refresh of s as if its tickets were due.

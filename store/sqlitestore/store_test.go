@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func newRequest(name string, ttl time.Duration) driver.Request {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 const day = 24 * time.Hour

@@ -6,8 +6,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func TestB003WaiterWithDeletedTicketQueuesAgain(t *testing.T) {

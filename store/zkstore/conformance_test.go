@@ -3,7 +3,7 @@ package zkstore
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 func TestConformance(t *testing.T) { conform(t, zktest.Shared(t).URL) }

@@ -11,9 +11,9 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func requestAs(kind driver.Kind, name string) driver.Request {

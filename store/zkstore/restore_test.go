@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 // forget leaves the nodes of r without an entry, as a release and a restore do.

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/console"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A shop is the deployment of the guide to jobs: replicas of holdfast cron and a console, on Redis.

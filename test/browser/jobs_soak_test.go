@@ -17,9 +17,9 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/schedule"
-	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 type stoppedClock time.Time

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // A site is a console on a memory store, mounted below a prefix.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
 const seededHeader = `| Store | Faults | Grants | Leaders observed, wrongly | Runs, early | Latch calls, wrong | Handles claimed, wrongly | Overlaps | Inversions | Stale writes, reads | Lost updates | Unfenced: stale writes, reads, lost | Free but unused |

@@ -9,8 +9,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
+	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
 )
 
 // faultedStores returns the selected stores that have any of the faults.

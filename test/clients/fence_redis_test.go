@@ -5,7 +5,7 @@ package clients
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func TestNodeFencesRedis(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // These are correct without a lock, if the transaction has no snapshot yet.

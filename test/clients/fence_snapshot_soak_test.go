@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
 func TestFenceIsRefusedOnlyIfThereMayBeASnapshot(t *testing.T) {

@@ -14,10 +14,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/fence"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 // renameStock lasts through all steps.

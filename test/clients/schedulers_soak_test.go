@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // newSchedulerSite returns a site with Celery, NestJS and the manual's examples for them.

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	goactor "github.com/holdfast-go/holdfast/test/clients/actor"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // wrappers has, for each kind of agent, what comes before the command of a program.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // The loop asks for 200 elections and then for 200 mutexes, and blocks before it reads a reply.

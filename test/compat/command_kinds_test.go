@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func testKindFlags(t *testing.T, c cli) {

@@ -13,10 +13,10 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/schedule"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // withGroups returns a command for a store with stoppedGroup and liveGroup.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 const consoleToken = "0123456789abcdef"

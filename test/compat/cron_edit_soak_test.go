@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // TestEditedLineBesideTheLatestRelease runs a replica of that release beside current ones, of which one

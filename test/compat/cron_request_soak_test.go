@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/record"
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // v0.9.0 knows no requests for manual runs, and drops unknown fields when it rewrites a group.

@@ -12,7 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
+	"github.com/holdfast-go/holdfast/store/etcdstore/etcdtest"
 )
 
 // etcdFormat is a server that nothing else uses. Its fixture lists the keys.

@@ -14,9 +14,9 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/test/testutil/s3test"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/store/mongostore/mongotest"
+	"github.com/holdfast-go/holdfast/store/s3store/s3test"
 )
 
 func init() {

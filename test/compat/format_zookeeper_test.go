@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 // zooKeeperFormat is a server that nothing else uses. Its fixture lists the nodes.

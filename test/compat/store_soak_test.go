@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
+	"github.com/holdfast-go/holdfast/store/etcdstore/etcdtest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
-	"github.com/holdfast-go/holdfast/test/testutil/etcdtest"
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
 )
 
 // withFeature returns the kinds that have f.

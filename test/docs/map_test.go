@@ -10,7 +10,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // quotedIn returns the names that a page has in code font, without the "…/" of a shortened path.

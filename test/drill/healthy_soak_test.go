@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/drilltest"
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/internal/testutil/drilltest"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
+	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
 )
 
 // spread is the time after which a drill with the default TTL has renewals due at all times.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 const (

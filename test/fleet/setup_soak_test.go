@@ -16,11 +16,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/mysqlstore"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 	"github.com/holdfast-go/holdfast/store/postgresstore"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 // A setup is a server and a way to reach it.

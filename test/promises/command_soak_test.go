@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // A signal ends the wait immediately. The job does not start and no waiter entry

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
+	"github.com/holdfast-go/holdfast/internal/testutil/worker"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // A job tells a worker to take the lock repeatedly for Duration, and at least once.

@@ -7,7 +7,7 @@
 // A scenario is a test that calls one of the functions in run_test.go, and says whether it is
 // waiting, busy or alone. It may select stores by name to keep the gate short, but what it asserts
 // never depends on a name. Its tolerances come from the store's profile or from
-// test/testutil/stores, which also has the reason for each exemption.
+// test/harness/stores, which also has the reason for each exemption.
 //
 // The recovery scenario, in recovery_test.go, needs new servers for each fault. It logs a table of
 // the slowest client's time to recover, and needs an idle machine:

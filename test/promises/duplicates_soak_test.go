@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // A round trip for each call would take longer than the timeout.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // Another program's owner ID is opaque. Holdfast reports the lock as held, shows the

@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // A client that crashes during an acquire never leaves a hold without a TTL.

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // rw returns the lock "k" with a TTL of n seconds.

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
+	"github.com/holdfast-go/holdfast/internal/testutil/worker"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // delayRequests returns a fault plan that delays every request of method m by d.

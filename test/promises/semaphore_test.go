@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
 )
 
 // semaphore returns the semaphore "k" with a limit of 1 and a TTL of n seconds.

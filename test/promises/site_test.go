@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/scenario"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/harness/scenario"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 const defaultTTL = scenario.DefaultTTL

@@ -29,21 +29,21 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/etcdstore"
 	"github.com/holdfast-go/holdfast/store/k8sstore"
 	"github.com/holdfast-go/holdfast/store/mongostore"
 	"github.com/holdfast-go/holdfast/store/mysqlstore"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 	"github.com/holdfast-go/holdfast/store/postgresstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/s3store"
+	"github.com/holdfast-go/holdfast/store/s3store/s3test"
 	"github.com/holdfast-go/holdfast/store/zkstore"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/s3test"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 // Programs that come from other libraries create a client for each call, and close none.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/worker"
+	"github.com/holdfast-go/holdfast/internal/testutil/worker"
 )
 
 func init() {

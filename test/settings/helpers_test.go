@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
+	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
 )
 
 var must = servertest.Check

@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
-	"github.com/holdfast-go/holdfast/test/testutil/kvmem"
+	"github.com/holdfast-go/holdfast/internal/testutil/kvmem"
 )
 
 // A quirk is a behavior that can be passed to another process.

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/test/testutil/sample"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
-	"github.com/holdfast-go/holdfast/test/testutil/stores"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	"github.com/holdfast-go/holdfast/internal/testutil/sample"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
+	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
 )
 
 // workerEnv makes the test binary run as a worker, until its standard input ends.

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 	"github.com/holdfast-go/holdfast/bench/internal/page"
 	"github.com/holdfast-go/holdfast/bench/internal/workloads"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 func (r Report) add(benchmark, contestant, key string, rounds ...float64) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 	"github.com/holdfast-go/holdfast/bench/internal/delay"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // A Cell is a fleet and the time for which it runs in each round.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/store/k8sstore"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
 )
 
 var kubernetesStore = Store{Name: "kubernetes", Title: "Kubernetes", start: func(tb testing.TB) deployment {

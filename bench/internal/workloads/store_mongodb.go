@@ -10,9 +10,9 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/mongostore"
-	"github.com/holdfast-go/holdfast/test/testutil/mongotest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/mongostore/mongotest"
 )
 
 var mongoStore = Store{Name: "mongodb", Title: "MongoDB", start: func(tb testing.TB) deployment {

@@ -6,7 +6,7 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
-	"github.com/holdfast-go/holdfast/test/testutil/mysqltest"
+	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
 var mysqlStore = Store{Name: "mysql", Title: "MySQL", start: startMySQL}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 var zookeeperStore = Store{Name: "zookeeper", Title: "ZooKeeper", start: startZooKeeper, jit: true}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 )
 
 func TestGroupIsAbandonedUntilAnUnknownReplicaRunsATick(t *testing.T) {

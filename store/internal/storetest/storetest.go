@@ -3,6 +3,6 @@
 // [Unlock] also serve the gate.
 package storetest
 
-import "github.com/holdfast-go/holdfast/test/testutil/servertest"
+import "github.com/holdfast-go/holdfast/internal/testutil/servertest"
 
 var check = servertest.Check

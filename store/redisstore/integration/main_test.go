@@ -5,7 +5,7 @@ import (
 	"log"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // TestMain sets the default of -parallel. The tests mostly wait for servers, so the

@@ -8,9 +8,9 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/test/testutil"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // TestRevokeNotifiesHolder checks that a holder learns of a revocation without a

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // ticketMessages returns the messages that the commands have published.

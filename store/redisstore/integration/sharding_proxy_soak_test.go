@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // holdTwentyLocks is useTwentyLocks with locks that outlive their first TTL.

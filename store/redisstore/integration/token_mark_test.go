@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // Names that were used once leave only the mark, which keeps their tokens growing even if

@@ -19,7 +19,7 @@ import (
 	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/mongostore"
 	_ "github.com/holdfast-go/holdfast/store/s3store"
-	_ "github.com/holdfast-go/holdfast/test/testutil/stores/register"
+	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
 )
 
 func main() {

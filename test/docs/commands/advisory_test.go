@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 func TestOnlyAdjacentStepsFromAnAdvisoryLockExcludeEachOther(t *testing.T) {

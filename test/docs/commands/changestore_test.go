@@ -10,11 +10,11 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 	_ "github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/test/testutil/pgtest"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // runChangeStoreGuide runs the page. It returns the job's command today, in step 1 and in step 2.

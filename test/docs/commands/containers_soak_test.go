@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 )
 
 func TestAPIServerAcceptsTheManifests(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // processID is a pattern for page.varies that matches a process ID after "pid" or before

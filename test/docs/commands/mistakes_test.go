@@ -5,7 +5,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // The soak runs the page's sleep and TTLs as they are. The gate expires the lock itself.

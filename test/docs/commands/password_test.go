@@ -5,7 +5,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 func TestRecipeOutlastsTokensThatExpire(t *testing.T) {

@@ -5,7 +5,7 @@ package commands
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 func TestSystemdAcceptsTheUnits(t *testing.T) {

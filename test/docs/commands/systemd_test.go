@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // units returns the page's unit files by name. A comment in the first line gives each one's path.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
 )
 
 // A sale has a stock of five, for which twenty requests of ten buyers compete.

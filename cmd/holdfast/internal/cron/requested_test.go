@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // rareJob has no tick during a test. The command follows it.

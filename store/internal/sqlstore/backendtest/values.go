@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/locks"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // wantPut writes the given version with data that depends on it, and checks the resulting version.

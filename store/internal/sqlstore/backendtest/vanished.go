@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // VanishedTables checks the holders and waiters of each kind when reset removes their rows. Open

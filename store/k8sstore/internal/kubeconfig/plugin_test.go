@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/test/testutil/k8stest"
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // withPlugin returns a query whose plugin runs a shell script in dir.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	_ "github.com/holdfast-go/holdfast/test/testutil/dnstest" // keeps any lookup in the process
-	"github.com/holdfast-go/holdfast/test/testutil/servertest"
+	_ "github.com/holdfast-go/holdfast/internal/testutil/dnstest" // keeps any lookup in the process
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 func noEnv(string) string { return "" }

@@ -6,8 +6,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // A client may subscribe again before the server has confirmed the end of its last subscription.

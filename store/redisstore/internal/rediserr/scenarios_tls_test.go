@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 // plaintextServer uses TLS with a plaintext server, which waits for the rest of a

@@ -7,9 +7,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
-	"github.com/holdfast-go/holdfast/test/testutil/redistest"
 )
 
 func newClient(t *testing.T, s *redistest.Server) *redis.Client {

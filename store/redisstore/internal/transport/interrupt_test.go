@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // A request that is blocked in HELLO can be interrupted, even if its connection was

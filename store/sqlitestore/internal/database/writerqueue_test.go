@@ -5,7 +5,7 @@ package database
 import (
 	"testing"
 
-	"github.com/holdfast-go/holdfast/test/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 func TestWriterQueue(t *testing.T) {

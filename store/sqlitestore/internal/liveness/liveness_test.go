@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 // Creating a liveness file is safe while other clients remove every unlocked one.

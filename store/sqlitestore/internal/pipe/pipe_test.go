@@ -6,8 +6,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
-	"github.com/holdfast-go/holdfast/test/testutil"
 )
 
 func createPipe(t *testing.T) (statedir.Dir, *Reader) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/holdfast-go/holdfast/test/testutil/zktest"
+	"github.com/holdfast-go/holdfast/internal/testutil/zktest"
 )
 
 func TestEphemeralsListsOnlyItsSessionAmongOtherRequests(t *testing.T) {

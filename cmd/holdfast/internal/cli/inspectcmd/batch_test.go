@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
+	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 )
 
 func runChange(t *testing.T, in jobsCommand, args ...string) (string, error) {

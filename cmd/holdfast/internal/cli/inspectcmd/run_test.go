@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
-	"github.com/holdfast-go/holdfast/test/testutil/fakereplica"
 )
 
 // withReplica calls test with a store that has the job "shop/a" on a replica that serves requests.
