@@ -2,10 +2,9 @@
 FROM golang:1.27 AS build
 ARG TARGETARCH
 WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /release/$TARGETARCH/holdfast ./cmd/holdfast && cp LICENSE /release/$TARGETARCH/
+RUN --mount=type=cache,target=/go/pkg/mod \
+    CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /release/$TARGETARCH/holdfast ./cmd/holdfast && cp LICENSE /release/$TARGETARCH/
 
 # Jobs need a shell and time zones, and TLS needs root certificates.
 FROM alpine:3

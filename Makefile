@@ -1,7 +1,7 @@
 # Holdfast. `make` alone lists the targets.
 
 .DEFAULT_GOAL := help
-.PHONY: help build test test-all soak release-check chaos lint vuln newest fuzz cover bench bench-peers bench-stores release clients clean
+.PHONY: help build test test-all soak release-check chaos lint tidy vuln newest fuzz cover bench bench-peers bench-stores release clients clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
@@ -32,8 +32,11 @@ endif
 lint: ## run gofumpt, vet, staticcheck, shellcheck, ruff, mypy, tsc and ESLint (*)
 	@scripts/lint.sh
 
+tidy: ## tidy every Go module, and give them the same versions
+	@scripts/tidy.sh
+
 vuln: ## look up the dependencies in the Go vulnerability database
-	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 work
 
 newest: ## run vet and the gate on the last commit, with the newest version of each Go dependency (*)
 	@scripts/newest.sh
@@ -45,7 +48,7 @@ cover: ## show the statement coverage of the gate, and write build/cover.html (*
 	@scripts/cover.sh
 
 bench: ## run the benchmarks
-	go test -run '^$$' -bench . -benchmem ./...
+	go test -run '^$$' -bench . -benchmem work
 
 bench-peers: ## compare with other Redis lock libraries (*)
 	-@scripts/install.sh redis-server javac mvn >&2
@@ -60,6 +63,6 @@ release: ## build archives and packages into build/release; SYSTEMS=linux/amd64 
 clients: ## build a wheel and an npm tarball without the command into build/clients
 	@scripts/clients.sh pack
 
-clean: ## remove build/ and this module's test results
+clean: ## remove build/ and Go's test results
 	rm -rf build
 	go clean -testcache

@@ -66,9 +66,9 @@ func TestStoresLinkOnlyTheirClient(t *testing.T) {
 	}
 }
 
-// Go applies this requirement to every program, even one that imports only the Redis store.
+// Go applies this requirement to every program that imports the etcd store.
 func TestEtcdClientKeepsItsMinorVersion(t *testing.T) {
-	mod, err := os.ReadFile("go.mod")
+	mod, err := os.ReadFile("store/etcdstore/go.mod")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,9 @@
 version: 2
 updates:
-  # Four development modules require the root, so all go together.
+  # The modules must agree on each version, so all go together. Dependabot cannot tidy the
+  # command's module: run make tidy on its branch.
   - package-ecosystem: gomod
-    directories: [/, /bench, /interop, /interop/drivers/clientgo, /test/browser, /test/orm]
+    directories: ["/", "/**/*"]
     schedule:
       interval: monthly
     # CONTRIBUTING.md gives the reasons.

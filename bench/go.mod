@@ -9,7 +9,14 @@ require (
 	github.com/go-redsync/redsync/v4 v4.18.1
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/go-zookeeper/zk v1.0.4
-	github.com/holdfast-go/holdfast v0.0.0
+	github.com/holdfast-go/holdfast v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/monitor/prommonitor v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/etcdstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/mongostore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/mysqlstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/postgresstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/s3store v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/sqlitestore v0.0.0-00010101000000-000000000000
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/prometheus/client_golang v1.25.0
 	github.com/redis/go-redis/v9 v9.24.1
@@ -76,4 +83,18 @@ require (
 	modernc.org/sqlite v1.64.0 // indirect
 )
 
-replace github.com/holdfast-go/holdfast => ../
+replace github.com/holdfast-go/holdfast => ..
+
+replace github.com/holdfast-go/holdfast/monitor/prommonitor => ../monitor/prommonitor
+
+replace github.com/holdfast-go/holdfast/store/etcdstore => ../store/etcdstore
+
+replace github.com/holdfast-go/holdfast/store/mongostore => ../store/mongostore
+
+replace github.com/holdfast-go/holdfast/store/mysqlstore => ../store/mysqlstore
+
+replace github.com/holdfast-go/holdfast/store/postgresstore => ../store/postgresstore
+
+replace github.com/holdfast-go/holdfast/store/s3store => ../store/s3store
+
+replace github.com/holdfast-go/holdfast/store/sqlitestore => ../store/sqlitestore

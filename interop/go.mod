@@ -6,7 +6,10 @@ require (
 	github.com/bsm/redislock v0.10.0
 	github.com/go-redsync/redsync/v4 v4.18.1
 	github.com/go-zookeeper/zk v1.0.4
-	github.com/holdfast-go/holdfast v0.0.0
+	github.com/holdfast-go/holdfast v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/etcdstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/mysqlstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/postgresstore v0.0.0-00010101000000-000000000000
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/redis/rueidis v1.0.79
@@ -41,4 +44,10 @@ require (
 	google.golang.org/protobuf v1.36.12 // indirect
 )
 
-replace github.com/holdfast-go/holdfast => ../
+replace github.com/holdfast-go/holdfast => ..
+
+replace github.com/holdfast-go/holdfast/store/etcdstore => ../store/etcdstore
+
+replace github.com/holdfast-go/holdfast/store/mysqlstore => ../store/mysqlstore
+
+replace github.com/holdfast-go/holdfast/store/postgresstore => ../store/postgresstore

@@ -3,6 +3,10 @@
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 
+# The repository has several Go modules, and a pattern such as ./store/... covers only the one that
+# has the folder. "work" and "$ROOT_MODULE/store/..." cover those in go.work.
+source scripts/modules.sh
+
 # The versions of the Go tools. They stay out of go.mod, so that users of the module
 # do not depend on them.
 GOFUMPT=mvdan.cc/gofumpt@v0.12.0

@@ -8,8 +8,8 @@ source scripts/gotest.sh
 try_install "${GATE_TOOLS[@]}"
 
 mkdir -p build
-product=$(go list . ./cmd/... ./driver/... ./fence/... ./holdfasttest ./internal/... ./store/... | grep -v '/test' | paste -sd, -)
-gotest -coverpkg "$product" -coverprofile build/cover.out ./... | sed 's/coverage: .*//'
+product=$(go list . "$ROOT_MODULE"/{cmd,driver,fence,holdfasttest,internal,store}/... | grep -vE '/test|store/[a-z0-9]+test$' | paste -sd, -)
+gotest -coverpkg "$product" -coverprofile build/cover.out work | sed 's/coverage: .*//'
 go tool cover -html build/cover.out -o build/cover.html
 
 # Each test binary reports every block, as "FILE:RANGE STATEMENTS COUNT".

@@ -18,8 +18,8 @@ analyze() (
 gate_only=$(git grep -lE '^//go:build.*!soak' -- '*.go' | sed -E 's|^|./|; s|/[^/]*$||' | sort -u)
 
 stage gofumpt formatted
-stage "go mod tidy" go mod tidy -diff
-stage "vet and staticcheck" analyze . -tags soak ./...
+stage "go mod tidy" scripts/tidy.sh --check
+stage "vet and staticcheck" analyze . -tags soak work
 # shellcheck disable=SC2086 # one word for each package
 stage "vet and staticcheck: without soak" analyze . $gate_only
 stage "vet and staticcheck: bench" analyze bench ./...

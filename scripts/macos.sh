@@ -9,7 +9,7 @@ source "$(dirname "$0")/common.sh"
 # user namespace gives up root, which the outer one needed for that.
 if [ "${1:-}" != --isolated ]; then
   scripts/install.sh unshare ip
-  go mod download
+  go list -deps -test work >/dev/null # downloads the modules
   # shellcheck disable=SC2016 # the inner shell expands the arguments
   PATH=$PATH:/usr/sbin exec unshare --map-root-user --net sh -ec '
     ip link set lo up
@@ -18,7 +18,7 @@ if [ "${1:-}" != --isolated ]; then
     exec unshare --map-user 501 --map-group 20 "$@"' sh scripts/macos.sh --isolated "$@"
 fi
 shift
-[ $# -gt 0 ] || set -- -short ./...
+[ $# -gt 0 ] || set -- -short work
 source scripts/gotest.sh
 
 # files GOOS prints the Go files of a system. It omits those whose macOS form needs that kernel.
@@ -27,7 +27,7 @@ files() {
   for list in GoFiles TestGoFiles XTestGoFiles; do
     format+="{{range .$list}}{{\$.Dir}}/{{println .}}{{end}}"
   done
-  GOOS=$1 go list -find -f "$format" ./... | grep -vE '/bootclock/|/statedir/fstype_' | sort
+  GOOS=$1 go list -find -f "$format" work | grep -vE '/bootclock/|/statedir/fstype_' | sort
 }
 
 # overlay prints the file for go build -overlay that puts the sources of macOS in place of Linux's.

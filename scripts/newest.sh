@@ -13,14 +13,19 @@ git clone -q . "$clone"
 cd "$clone"
 
 upgrade() {
-  go get -u -t ./... && go mod tidy || return
-  (cd bench && go mod tidy) # The gate tests one of its packages.
+  local module
+  for module in $(workspace_modules); do
+    # go get cannot load the command's imports, because its go.mod lacks Holdfast's modules.
+    requirements "$module/go.mod" | awk -v own="$ROOT_MODULE" 'index($1, own) != 1 { print $1 "@upgrade" }' |
+      GOWORK=off xargs -r go -C "$module" get || return
+  done
+  scripts/tidy.sh
 }
 
 stage upgrade upgrade
 pinned='-skip=^TestEtcdClientKeepsItsMinorVersion$'
 if [ $# = 0 ]; then
-  stage vet go vet -tags soak ./...
+  stage vet go vet -tags soak work
   stage gate scripts/test-all.sh "$pinned"
 else
   stage tests go test "$pinned" "$@"

@@ -44,12 +44,12 @@ run_area() {
         (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...) && test_java_on_mysql
       ;;
     versions) test_versions ;;
-    dependencies) try_install etcd etcdctl && gotest "${flags[@]}" ./test/modules && test_etcd_client ;;
+    dependencies) try_install redis-server postgres etcd etcdctl && gotest "${flags[@]}" ./test/modules && test_etcd_client ;;
     proxies)
       try_install haproxy pip3 && try_use_servers "$envoy" &&
         PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run "$proxy_tests" ./internal/testutil/redistest ./store/redisstore/integration
       ;;
-    packages) try_install make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
+    packages) try_install postgres make dpkg rpm man python3 node npm && gotest "${flags[@]}" ./test/packages ;;
     systemd) try_use_servers systemd-252 && PATH=$PATH:/usr/sbin gotest "${flags[@]}" -run '^TestUnitsRunUnderSystemd$' ./test/docs/commands ;;
     emulation)
       try_install zip unzip qemu-aarch64-static wine64 x86_64-w64-mingw32-ld faketime && gotest "${flags[@]}" ./test/emulation
@@ -69,11 +69,12 @@ test_java_on_mysql() (
 )
 
 # test_etcd_client runs all tests of the etcd store with a copy of go.mod that has the other client.
-test_etcd_client() {
-  local modfile=-modfile=$TMPDIR/etcd.mod
-  cp go.mod "$TMPDIR/etcd.mod" && cp go.sum "$TMPDIR/etcd.sum" && go get "$modfile" "go.etcd.io/etcd/client/v3@$etcd_client" &&
-    gotest "${flags[@]}" "$modfile" -parallel 6 ./store/etcdstore/...
-}
+test_etcd_client() (
+  modfile=-modfile=$TMPDIR/etcd.mod
+  export GOWORK=off
+  cd store/etcdstore && cp go.mod "$TMPDIR/etcd.mod" && cp go.sum "$TMPDIR/etcd.sum" &&
+    go get "$modfile" "go.etcd.io/etcd/client/v3@$etcd_client" && gotest "${flags[@]}" "$modfile" -parallel 6 ./...
+)
 
 test_versions() {
   local server program status=0
@@ -82,9 +83,9 @@ test_versions() {
     echo "-- $server"
     program=$(scripts/install-server.sh "$server") && case $server in
       redis-* | valkey-*) HOLDFAST_REDIS_SERVER=$program test_redis_version "$server" ;;
-      postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" ./store/postgresstore/pgtest ./fence/... ;;
+      postgres-*) try_install pgbouncer && HOLDFAST_POSTGRES_SERVER=$program test_version postgres "$postgres_version_tests" "$ROOT_MODULE/fence/..." ;;
       mysql-*) HOLDFAST_MYSQL_SERVER=$program test_mysql_version ;;
-      etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ./store/etcdstore/etcdtest ;;
+      etcd-*) HOLDFAST_ETCD_SERVER=$program test_version etcd "$etcd_version_tests" ;;
     esac || status=1
   done
   return $status
@@ -99,8 +100,8 @@ test_redis_version() {
 
 # Oracle's server differs from MariaDB in which statements take a snapshot, and in which it prepares.
 test_mysql_version() {
-  test_version mysql "$mysql_version_tests" ./store/mysqlstore/mysqltest ./fence/... && try_install redis-server postgres python3 node npm &&
-    gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence ./test/clients &&
+  test_version mysql "$mysql_version_tests" "$ROOT_MODULE/fence/..." && try_install redis-server postgres python3 node npm &&
+    gotest "${flags[@]}" -run '^Test(MySQL|Fence|NodeFence|EachLibraryFences|PythonFences)' -skip '/(postgres|Psycopg)' ./fence/integration ./test/clients &&
     test_orms "${flags[@]}" -skip /postgres
 }
 
@@ -122,9 +123,9 @@ vet_platforms() (
   GOOS=linux GOARCH=amd64 list_files >"$TMPDIR/native" || return
   for platform in "${platforms[@]}"; do
     export GOOS=${platform%/*} GOARCH=${platform#*/}
-    packages=./...
+    packages=work
     if full; then
-      go vet ./... || return
+      go vet work || return
     elif [ "$platform" != "$(pick "${platforms[@]}")" ]; then
       packages=$(list_files | comm -23 - "$TMPDIR/native" | cut -d ' ' -f 1 | sort -u) || return
     fi
@@ -138,7 +139,7 @@ vet_platforms() (
 # list_files prints the package and the name of each file that GOOS and GOARCH select.
 list_files() {
   local each='{{println $.ImportPath .}}{{end}}'
-  go list -find -tags soak -f "{{range .GoFiles}}$each{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" ./... | sort
+  go list -find -tags soak -f "{{range .GoFiles}}$each{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" work | sort
 }
 
 # The areas in the background cannot install these, because apt-get runs only once at a time.

@@ -64,7 +64,7 @@ build() (
   export GOOS=$1 GOARCH=$2
   cp -R "$work/documents" "$work/$name" && licenses >"$work/$name/THIRD_PARTY_LICENSES" &&
     go build -trimpath -buildvcs=false -o "$work/$name/" \
-      -ldflags "-s -w -X $(go list .)/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
+      -ldflags "-s -w -X $ROOT_MODULE/cmd/holdfast/internal/cli.releaseVersion=$VERSION" ./cmd/holdfast &&
     "$cyclonedx" bin -json -std -noserial -notimestamp -version "$VERSION" -output "$work/out/$name.cdx.json" "$work/$name"/holdfast* &&
     python3 scripts/add_command.py "$1/$2" "$work/clients" "$work/$name" "$work/out" &&
     cd "$work" && chmod -R u=rwX,go=rX "$name" && find "$name" -exec touch -d "@$SOURCE_DATE_EPOCH" {} + || exit

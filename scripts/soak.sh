@@ -74,7 +74,7 @@ run_area() {
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
         gotest "${flags[@]}" ./test/settings ./test/harness/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast
       ;;
-    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race ./fence/... && test_orms "${flags[@]}" ;;
+    fence) try_install "${GATE_TOOLS[@]}" pgbouncer && soak gotest_race "$ROOT_MODULE/fence/..." && test_orms "${flags[@]}" ;;
     docs) try_install_stores "${GATE_TOOLS[@]}" systemd-analyze && soak gotest -skip='^TestUnitsRunUnderSystemd$' ./test/docs/... ;; # That is in release-check.sh.
     cli | cron | clients | console | schedulers | examples) test_feature "$1" ;;
     *) STORE=$1 try_install_stores && test_store "$1" ;;
@@ -92,21 +92,22 @@ test_store() {
   case $1 in
     sqlite)
       # Under the race detector, SQLite is too slow for so many locks and waiters.
-      soak gotest_race -skip="$many_names_tests" ./store/sqlitestore/... && gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/...
+      soak gotest_race -skip="$many_names_tests" ./store/sqlitestore/... ./test/sqlite/... &&
+        gotest "${flags[@]}" -run "$many_names_tests" ./store/sqlitestore/... ./test/sqlite/...
       ;;
     # The proxies and the other versions are in release-check.sh.
     redis)
-      "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./internal/testutil/{server,redis}test ./store/redisstore/... &&
+      "${own[@]}" -skip='^Test(RealProxy|ImitatedProxy|VersionConformance)' ./internal/testutil/{server,redis}test ./store/redisstore/... ./test/redis/... &&
         (cd test/orm && gotest_race "${flags[@]}" ./miniredis)
       ;;
     redlock) "${own[@]}" -parallel=4 "$(unless_full ^TestSimulation)" ./store/quorum/... ;;
-    postgres) try_install psql pgbouncer pgpool && "${own[@]}" ./store/postgresstore/pgtest ./store/{internal/sqlstore,postgresstore}/... ;;
-    mysql) try_install galera-4 && "${own[@]}" ./store/mysqlstore/mysqltest ./store/mysqlstore/... ;;
+    postgres) try_install psql pgbouncer pgpool && "${own[@]}" ./store/{internal/sqlstore,postgresstore}/... ;;
+    mysql) try_install galera-4 && "${own[@]}" ./store/mysqlstore/... ;;
     zookeeper) "${own[@]}" ./internal/testutil/zktest ./store/zkstore/... ;;
-    etcd) try_install etcdctl && "${own[@]}" ./store/etcdstore/etcdtest ./store/etcdstore/... ;;
+    etcd) try_install etcdctl && "${own[@]}" ./store/etcdstore/... ;;
     kubernetes) "${own[@]}" ./internal/testutil/k8stest ./store/k8sstore/... && test_crowd "$1" ;;
-    s3) try_install radosgw && "${own[@]}" ./store/s3store/s3test ./store/{internal/httpcall,s3store}/... ;;
-    mongodb) "${own[@]}" ./store/mongostore/mongotest ./store/mongostore/... && test_crowd "$1" ;;
+    s3) try_install radosgw && "${own[@]}" ./store/{internal/httpcall,s3store}/... ;;
+    mongodb) "${own[@]}" ./store/mongostore/... && test_crowd "$1" ;;
     *) "${own[@]}" "./store/$1store/..." ;;
   esac
 }
@@ -118,14 +119,14 @@ test_feature() {
   selected sqlite redis || only_fixtures=true
   try_install_stores || return
   case $1 in
-    cli) tools cron && soak gotest -skip='^TestDaemon|^TestPrinted' ./cmd/... ;; # These are in cron, ticks and settings.
+    cli) tools cron && soak gotest -skip='^TestDaemon|^TestPrinted' ./cmd/holdfast/... ;; # These are in cron, ticks and settings.
     cron) tools promtool && gotest "${flags[@]}" -parallel=6 -run '^TestDaemon' ./cmd/holdfast ;;
     clients) try_install git python3 node npm haproxy && soak gotest -parallel=6 ./test/clients ;;
     console)
-      tools chromium nginx promtool && soak gotest ./console/... &&
+      tools chromium nginx promtool && soak gotest ./test/console ./console/... &&
         { $only_fixtures || (cd test/browser && gotest "${flags[@]}" ./...); }
       ;;
-    schedulers) soak gotest -parallel=12 ./schedule ./scheduler/... ;;
+    schedulers) soak gotest -parallel=12 ./schedule "$ROOT_MODULE/scheduler/..." ./test/gocronlock ;;
     examples) soak gotest ./examples/... ;;
   esac
 }

@@ -21,8 +21,9 @@ run() {
 }
 
 # The slowest packages come first.
-run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises . ./cmd/... ./console/... ./driver/... \
-  ./fence ./holdfasttest ./internal/... ./schedule ./scheduler/... ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./internal/testutil/...
+run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises . ./cmd/holdfast/... ./test/console ./console/... ./driver/... \
+  ./fence ./fence/integration ./holdfasttest ./internal/... ./schedule ./scheduler/... ./scheduler/gocronlock ./test/gocronlock \
+  ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./test/harness/...
 
 if command -v redis-server >/dev/null; then
   run -run '^TestConformance$' "$@" ./store/redisstore/integration

@@ -25,6 +25,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
+          cache-dependency-path: "**/go.sum"
       - run: go run ./cmd/holdfast run demo -- echo hello
       - run: make test
 
@@ -41,6 +42,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
+          cache-dependency-path: "**/go.sum"
           check-latest: true # Older patch releases have advisories of their own.
       - run: make vuln
 

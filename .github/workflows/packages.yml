@@ -20,6 +20,7 @@ jobs:
       - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
+          cache-dependency-path: "**/go.sum"
           check-latest: true
           cache: ${{ github.ref_type != 'tag' }} # A release takes nothing from other runs.
       - uses: actions/setup-node@v7

@@ -2,7 +2,7 @@
 // failed tests, the tests that lacked something, and the totals. It exits with 1 if anything
 // failed or no test ran. It uses only the standard library, because make test installs nothing.
 //
-//	go test -json ./... | go run ./scripts/testreport
+//	go test -json work | go run ./scripts/testreport
 //
 // The start of its reason decides what a skip means:
 //

@@ -2,8 +2,6 @@ module github.com/holdfast-go/holdfast/test/browser
 
 go 1.27.0
 
-replace github.com/holdfast-go/holdfast => ../..
-
 require (
 	github.com/chromedp/cdproto v0.162.8
 	github.com/chromedp/chromedp v0.25.0
@@ -15,3 +13,5 @@ require (
 	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 )
+
+replace github.com/holdfast-go/holdfast => ../..

@@ -41,7 +41,7 @@ func withoutUntrackedFolders(root string, names []string) []string {
 // The programs that a reader of the tutorial has created in the clone are not part of the product.
 func TestMap(t *testing.T) {
 	quoted, readmes := quotedIn(t, "ARCHITECTURE.md"), files(t, "README.md")
-	exempt := regexp.MustCompile(`^(\.$|scripts|interop/|test/)|/testhook`)
+	exempt := regexp.MustCompile(`^(\.$|scripts|interop/|test/|internal/testutil/)|/testhook`)
 	seen := map[string]bool{}
 	for _, name := range withoutUntrackedFolders("../..", files(t, "*.go")) {
 		dir := path.Dir(name)

@@ -196,19 +196,23 @@ func TestDoctorChecks(t *testing.T) {
 }
 
 // TestDependencies checks that CONTRIBUTING.md and test/README.md together list
-// exactly the direct requirements of go.mod.
+// exactly the direct requirements of the modules in go.work.
 func TestDependencies(t *testing.T) {
 	required := map[string]bool{}
 	line := regexp.MustCompile(`(?m)^(?:require|\t) *([\w./-]+) v\S+$`)
-	for _, m := range line.FindAllStringSubmatch(read(t, "go.mod"), -1) {
-		required["| "+m[1]+" |"] = true
+	for _, use := range regexp.MustCompile(`(?m)^\t(\..*)$`).FindAllStringSubmatch(read(t, "go.work"), -1) {
+		for _, m := range line.FindAllStringSubmatch(read(t, path.Join(use[1], "go.mod")), -1) {
+			if !strings.HasPrefix(m[1], "github.com/holdfast-go/") {
+				required["| "+m[1]+" |"] = true
+			}
+		}
 	}
 	row := regexp.MustCompile(`(?m)^\| [\w./-]+\.[\w./-]+ \|`)
 	_, ofTests, _ := strings.Cut(read(t, "test/README.md"), "## Dependencies of the tests")
 	_, ofPrograms, _ := strings.Cut(read(t, "CONTRIBUTING.md"), "## Modules")
 	for _, r := range row.FindAllString(ofPrograms+ofTests, -1) {
 		if !required[r] {
-			t.Errorf("%s is listed as a dependency, but go.mod does not require it directly", r)
+			t.Errorf("%s is listed as a dependency, but no module requires it directly", r)
 		}
 		delete(required, r)
 	}

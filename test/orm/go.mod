@@ -2,8 +2,6 @@ module github.com/holdfast-go/holdfast/test/orm
 
 go 1.27.0
 
-replace github.com/holdfast-go/holdfast => ../..
-
 tool entgo.io/ent/cmd/ent
 
 require (
@@ -11,6 +9,8 @@ require (
 	github.com/alicebob/miniredis/v2 v2.41.0
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/holdfast-go/holdfast v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/mysqlstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/postgresstore v0.0.0-00010101000000-000000000000
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/jmoiron/sqlx v1.4.0
 	github.com/redis/go-redis/v9 v9.24.1
@@ -103,3 +103,9 @@ require (
 	gopkg.in/yaml.v2 v2.4.0 // indirect
 	gopkg.in/yaml.v3 v3.0.1 // indirect
 )
+
+replace github.com/holdfast-go/holdfast => ../..
+
+replace github.com/holdfast-go/holdfast/store/mysqlstore => ../../store/mysqlstore
+
+replace github.com/holdfast-go/holdfast/store/postgresstore => ../../store/postgresstore

@@ -40,10 +40,10 @@ func TestRelease(t *testing.T) {
 		sbom := readFile(t, strings.TrimSuffix(archive, "tar.gz")+"cdx.json")
 		for line := range strings.Lines(run(t, dir, nil, "go", "version", "-m", program)) {
 			f := strings.Fields(line)
-			if f[0] == "dep" && !strings.Contains(string(licenses), f[1]+"@"+f[2]) {
+			if f[0] == "dep" && !strings.HasPrefix(f[1], module) && !strings.Contains(string(licenses), f[1]+"@"+f[2]) {
 				t.Errorf("the license of %s is missing", f[1])
 			}
-			if f[0] == "dep" && !strings.Contains(sbom, "pkg:golang/"+f[1]+"@"+f[2]) {
+			if f[0] == "dep" && !strings.HasPrefix(f[1], module) && !strings.Contains(sbom, "pkg:golang/"+f[1]+"@"+f[2]) {
 				t.Errorf("the SBOM lacks %s", f[1])
 			}
 			if strings.Contains(line, "md2man") {

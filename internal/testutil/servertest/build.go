@@ -12,7 +12,7 @@ import (
 // Command builds the holdfast command once, and returns its path. Its directory has no other file.
 var Command = Once(func(tb testing.TB) string { return Build(tb, "cmd/holdfast") })
 
-// Build builds the program in a directory of the main module, and returns its path.
+// Build builds the program in a directory of the repository, and returns its path.
 func Build(tb testing.TB, dir string) string {
 	tb.Helper()
 	program := filepath.Join(Dir(tb), filepath.Base(dir))
@@ -43,7 +43,7 @@ func SourceTree(tb testing.TB, commit string) string {
 	return tree
 }
 
-// moduleRoot returns the directory of the main module. The test may belong to another.
+// moduleRoot returns the directory of the root module. The test may belong to another.
 func moduleRoot(tb testing.TB) string {
 	tb.Helper()
 	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/holdfast-go/holdfast").Output()

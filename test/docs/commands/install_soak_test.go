@@ -32,7 +32,7 @@ func TestInstallPageAddsTheModule(t *testing.T) {
 	p.file("main.go", readFile(t, "../start/main_test.go"))
 	p.sh("go mod init app")
 	p.run()
-	p.sh("go mod tidy")
+	p.sh("go mod tidy -diff")
 	p.sh("go list -deps") // fails for a missing module or checksum
 }
 

@@ -1,0 +1,42 @@
+module github.com/holdfast-go/holdfast/fence/integration
+
+go 1.27.0
+
+require (
+	github.com/go-sql-driver/mysql v1.11.0
+	github.com/holdfast-go/holdfast v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/fence/pgxfence v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/mysqlstore v0.0.0-00010101000000-000000000000
+	github.com/holdfast-go/holdfast/store/postgresstore v0.0.0-00010101000000-000000000000
+	github.com/jackc/pgx/v5 v5.14.1
+	github.com/redis/go-redis/v9 v9.24.1
+	modernc.org/sqlite v1.64.0
+)
+
+require (
+	filippo.io/edwards25519 v1.2.0 // indirect
+	github.com/cespare/xxhash/v2 v2.3.0 // indirect
+	github.com/dustin/go-humanize v1.1.0 // indirect
+	github.com/google/uuid v1.6.0 // indirect
+	github.com/jackc/pgpassfile v1.0.0 // indirect
+	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
+	github.com/jackc/puddle/v2 v2.2.4 // indirect
+	github.com/mattn/go-isatty v0.0.24 // indirect
+	github.com/ncruces/go-strftime v1.1.0 // indirect
+	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
+	go.uber.org/atomic v1.12.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
+	modernc.org/libc v1.80.1 // indirect
+	modernc.org/mathutil v1.7.1 // indirect
+	modernc.org/memory v1.12.1 // indirect
+)
+
+replace github.com/holdfast-go/holdfast => ../..
+
+replace github.com/holdfast-go/holdfast/fence/pgxfence => ../../fence/pgxfence
+
+replace github.com/holdfast-go/holdfast/store/mysqlstore => ../../store/mysqlstore
+
+replace github.com/holdfast-go/holdfast/store/postgresstore => ../../store/postgresstore
