@@ -4,6 +4,8 @@ package packages
 
 import (
 	"debug/buildinfo"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,36 +13,97 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
 const module = "github.com/holdfast-go/holdfast"
 
-// TestGoInstall installs the checkout's last commit, without the changes since. It would fail
-// for a replace directive, or for an embedded file that git or a module's zip file leaves out.
-func TestGoInstall(t *testing.T) {
-	testutil.NeedCommand(t, "git")
-	repo, err := filepath.Abs(checkout)
-	servertest.Check(t, err)
-	dir, commit := t.TempDir(), lastCommit(t)
-	config := filepath.Join(dir, "gitconfig")
-	run(t, dir, nil, "git", "config", "--file", config, "url.file://"+repo+".insteadOf", "https://"+module)
-	run(t, dir, nil, "git", "config", "--file", config, "safe.directory", "*")
-
-	// The user's module cache serves the dependencies to an empty one. So the module does not
-	// stay in a cache, and the installation needs no network.
-	run(t, checkout, nil, "go", "mod", "download")
-	proxy := filepath.Join(run(t, checkout, nil, "go", "env", "GOMODCACHE"), "cache", "download")
-	run(t, dir, []string{
-		"GIT_CONFIG_GLOBAL=" + config, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=file",
-		"GOPRIVATE=" + module, "GONOPROXY=" + module, "GOPROXY=file://" + proxy, "GOSUMDB=off",
-		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir,
-		"GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0", // as in a release, to share its build cache
-	}, "go", "install", module+"/cmd/holdfast@"+commit)
-	checkCommand(t, filepath.Join(dir, "holdfast"), commit)
-	checkVersions(t, filepath.Join(dir, "holdfast"))
+// An origin is a git repository that stands for the module's address. Its branch main starts at the
+// checkout's last commit, without the changes since.
+type origin struct {
+	*testing.T
+	repo string
+	env  []string
 }
 
-// checkVersions checks that the program links the versions that the checkout's tests use.
+func newOrigin(t *testing.T) origin {
+	testutil.NeedCommand(t, "git")
+	dir := t.TempDir()
+	repo, config := filepath.Join(dir, "origin"), filepath.Join(dir, "gitconfig")
+	servertest.WriteFile(t, dir, "gitconfig", `[url "file://`+repo+`"]`, "insteadOf = https://"+module,
+		"[safe]", "directory = *", "[user]", "name = test", "email = test@example.com")
+	git := []string{"GIT_CONFIG_GLOBAL=" + config, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=file"}
+	run(t, checkout, git, "git", "clone", "-q", "--no-tags", ".", repo)
+	run(t, repo, git, "git", "checkout", "-q", "-B", "main")
+
+	// The user's module cache serves the dependencies to an empty one. So Holdfast does not stay in
+	// a cache, and the installation needs no network. Tidying downloads all that a user's would.
+	run(t, repo, git, "scripts/tidy.sh", "--check")
+	proxy := filepath.Join(run(t, checkout, nil, "go", "env", "GOMODCACHE"), "cache", "download")
+	return origin{t, repo, append(git,
+		"GOPRIVATE="+module, "GONOPROXY="+module, "GOPROXY=file://"+proxy, "GOSUMDB=off", "GOMODCACHE="+filepath.Join(dir, "modules"),
+		"GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0", // as in a release, to share its build cache
+	)}
+}
+
+// install installs a version of the command, and returns its path.
+func (o origin) install(version string) string {
+	dir := o.TempDir()
+	run(o, dir, append(o.env, "GOBIN="+dir), "go", "install", module+"/cmd/holdfast@"+version)
+	return filepath.Join(dir, "holdfast")
+}
+
+// This would fail for a replace line, or for an embedded file that git or a module's zip file leaves out.
+func TestGoInstall(t *testing.T) {
+	o := newOrigin(t)
+	for _, version := range []string{"main", "latest"} {
+		program := o.install(version)
+		checkCommand(t, program, lastCommit(t))
+		checkVersions(t, program)
+	}
+}
+
+func TestCommandFromSeveralCommitsRefusesToRun(t *testing.T) {
+	o := newOrigin(t)
+	run(t, o.repo, o.env, "git", "commit", "-q", "--allow-empty", "-m", "later") // Go takes the library from this one.
+	ran := filepath.Join(t.TempDir(), "ran")
+	job := exec.Command(o.install(lastCommit(t)), "run", "--store", "sqlite:"+t.TempDir(), "backup", "--", "touch", ran)
+	out, _ := job.CombinedOutput()
+	if _, err := os.Stat(ran); err == nil || job.ProcessState.ExitCode() != 64 || !strings.Contains(string(out), "go install ./cmd/holdfast") {
+		t.Errorf("%v, want exit code 64, advice and no job: %s", job.ProcessState, out)
+	}
+}
+
+func TestPreparedReleaseInstallsByVersion(t *testing.T) {
+	const version = "v1.99.0"
+	o := newOrigin(t)
+	clone := t.TempDir()
+	run(t, clone, o.env, "git", "clone", "-q", o.repo, ".")
+	run(t, o.repo, o.env, "git", "config", "receive.denyCurrentBranch", "ignore")
+	commands := run(t, clone, o.env, "scripts/prepare-release.sh", version)
+	if tags := run(t, clone, o.env, "git", "tag"); tags != "" {
+		t.Errorf("the script has created the tags %s", tags)
+	}
+	run(t, clone, o.env, "scripts/tidy.sh", "--check")
+	run(t, clone, o.env, "go", "list", "-deps", "-test", "-tags", "soak", "work") // The gate must work without the tags.
+	run(t, clone, o.env, "sh", "-ec", commands+"; git commit -q --allow-empty -m later; git push -q")
+
+	program := o.install(version)
+	if got := run(t, clone, nil, program, "run", "--store", "sqlite:"+t.TempDir(), "job", "--", program, "version"); !strings.HasPrefix(got, "holdfast "+version+" ") {
+		t.Errorf("the job printed %q, want the version %s", got, version)
+	}
+	checkVersions(t, program)
+
+	app := t.TempDir()
+	servertest.WriteFile(t, app, "main.go", strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).URL(t)).
+		Replace(readFile(t, checkout+"/test/docs/start/main_test.go")))
+	got := run(t, app, o.env, "sh", "-ec", "go mod init app; go get $0; go mod tidy; go run . 2>&1", module+"/store/postgresstore@"+version)
+	if !strings.Contains(got, "fencing token: ") {
+		t.Errorf("the program printed %q, want a token", got)
+	}
+}
+
+// checkVersions checks that the program links the third-party versions that the checkout's tests use.
 func checkVersions(t *testing.T, program string) {
 	const format = "{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}{{end}}{{end}}"
 	tested := strings.Fields(run(t, checkout, nil, "go", "list", "-deps", "-f", format, "./cmd/holdfast"))
@@ -51,7 +114,9 @@ func checkVersions(t *testing.T, program string) {
 	servertest.Check(t, err)
 	var linked []string
 	for _, dep := range info.Deps {
-		linked = append(linked, dep.Path+"@"+dep.Version)
+		if !strings.HasPrefix(dep.Path, module) {
+			linked = append(linked, dep.Path+"@"+dep.Version)
+		}
 	}
 	slices.Sort(linked)
 	if !slices.Equal(linked, tested) {

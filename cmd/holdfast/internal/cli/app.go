@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
@@ -52,6 +53,12 @@ func Main(argv []string) int {
 	logging.Disable() // go-redis would log failures that it also returns as errors.
 	out := output.NewStderrPrinter()
 	defer out.Flush()
+	if b, ok := debug.ReadBuildInfo(); ok {
+		if err := checkBuild(b); err != nil {
+			out.PrintError(&exit.Error{Code: exit.Usage, Err: err})
+			return exit.Usage
+		}
+	}
 	return execute(newRootCmd(out), argv[1:], out)
 }
 
