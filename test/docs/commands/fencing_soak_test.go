@@ -19,6 +19,6 @@ func TestFencingGuide(t *testing.T) {
 	p.instead("$HOLDFAST_TOKEN", func(text string) { scripts = append(scripts, strings.Fields(text)[0]) })
 	p.run()
 	if got, want := strings.Join(scripts, ", "), "curl, psql, psql"; got != want {
-		t.Errorf("the page's scripts start with %s, but fence/shell_test.go runs %s", got, want)
+		t.Errorf("the page's scripts start with %s, but fence/integration/shell_test.go runs %s", got, want)
 	}
 }
