@@ -56,7 +56,7 @@ func TestRunRepeatsOnlyWhatHasNotPassed(t *testing.T) {
 					t.Fatalf("%s: %v\n%s", script, err, out)
 				}
 			}
-			run(`mkdir scripts; cp "$1"/{common,areas}.sh scripts; echo "$2" >soak; echo build >.gitignore; touch code
+			run(`mkdir scripts; cp "$1"/{common,modules,areas}.sh scripts; echo "$2" >soak; echo build >.gitignore; touch code
 				git init; git add .; git -c user.name=test -c user.email=test@example.com commit -m Start`, false)
 			run(c.first, c.fails)
 			run(": >build/ran; "+c.second, false)
