@@ -36,7 +36,7 @@ tidy() {
     [ "$other" = "$1" ] || edits+=("-replace=$(module_path "$other")=$(relative_path "$1" "$other")")
   done
   go mod edit "${edits[@]}" "$2"
-  GOWORK=off go -C "$1" mod tidy -modfile "$2"
+  GOWORK=off go -C "$1" mod tidy -modfile "$2" 2>&1 | sed "\|^go: found $ROOT_MODULE|d" >&2
 
   edits=()
   for other in "${workspace[@]}"; do
