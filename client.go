@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/enclosing"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/onecommit"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -35,6 +36,9 @@ type Client struct {
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid
 // options. New is for store packages; programs call a store package's New or Open.
 func New(s driver.Store, o *Options) (*Client, error) {
+	if err := checkBuild(); err != nil {
+		return nil, wrap("new client", "", err)
+	}
 	profile := s.Profile()
 	opts, err := o.withDefaults(profile)
 	if err != nil {
@@ -57,6 +61,14 @@ func New(s driver.Store, o *Options) (*Client, error) {
 		c.engine.GoUntilClose(func(ctx context.Context) { c.waits.RecordCalls(ctx, c.id[:8], c.agentCalls) })
 	}
 	return c, nil
+}
+
+// checkBuild rejects a program whose store or adapter comes from another commit than this package.
+func checkBuild() error {
+	if err := onecommit.Check(); err != nil {
+		return lockerr.Invalid("%v; give all of them one version with: go get github.com/holdfast-go/holdfast/...@VERSION", err)
+	}
+	return nil
 }
 
 // checkOpened rejects a zero Client, and the nil one that a failed Open returns.

@@ -74,6 +74,9 @@ func Register(scheme string, open Opener) {
 //
 // A password in place of a host, as in redis://PASSWORD, cannot be recognized.
 func Open(ctx context.Context, url string, o *Options) (*Client, error) {
+	if err := checkBuild(); err != nil { // before the opener creates or migrates anything
+		return nil, wrap("open store", "", err)
+	}
 	open, cleanURL, err := findOpener(url)
 	if err != nil {
 		return nil, wrap("open store", "", err)

@@ -20,7 +20,7 @@ case $clone in
 esac
 # shellcheck source=modules.sh
 . "$clone/scripts/modules.sh"
-! grep -qE "^module $ROOT_MODULE(/|\$)" go.mod || { echo "this module is Holdfast's: run this in your own" >&2; exit 1; }
+! cmp -s "$(go env GOWORK)" "$clone/go.work" || { echo "this folder is inside Holdfast's clone: run this in a module outside it" >&2; exit 1; }
 
 set --
 for module in $(cd "$clone" && library_modules); do
@@ -29,3 +29,4 @@ for module in $(cd "$clone" && library_modules); do
 done
 go mod edit "$@"
 go mod tidy
+[ ! -f vendor/modules.txt ] || GOWORK=off go mod vendor

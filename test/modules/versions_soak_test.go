@@ -49,6 +49,7 @@ func TestAStoreRaisesNoOtherStoresClient(t *testing.T) {
 			m.run("go", "mod", "tidy", "-diff")
 			m.run("go", "list", "-m", "all")
 			m.run("go", "mod", "vendor")
+			m.add("fence", "console", "monitor/slogmonitor") // must update the vendor folder
 			m.wantOutput("fencing token: ")
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -94,13 +95,33 @@ func TestPreparedReleaseInstallsByVersion(t *testing.T) {
 	}
 	checkVersions(t, program)
 
-	app := t.TempDir()
-	servertest.WriteFile(t, app, "main.go", strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).URL(t)).
-		Replace(readFile(t, checkout+"/test/docs/start/main_test.go")))
-	got := run(t, app, o.env, "sh", "-ec", "go mod init app; go get $0; go mod tidy; go run . 2>&1", module+"/store/postgresstore@"+version)
+	got := run(t, postgresProgram(t), o.env, "sh", "-ec", "go get $0; go mod tidy; go run . 2>&1", module+"/store/postgresstore@"+version)
 	if !strings.Contains(got, "fencing token: ") {
 		t.Errorf("the program printed %q, want a token", got)
 	}
+}
+
+func TestLibraryFromSeveralCommitsRefusesUntilItsAdviceIsFollowed(t *testing.T) {
+	o, app := newOrigin(t), postgresProgram(t)
+	run(t, o.repo, o.env, "git", "commit", "-q", "--allow-empty", "-m", "later") // Tidy takes the store from this one.
+	got := run(t, app, o.env, "sh", "-ec", "go get $0; go mod tidy; ! go run . 2>&1", module+"@"+lastCommit(t))
+	advice := regexp.MustCompile(`go get \S+@VERSION`).FindString(got)
+	if advice == "" {
+		t.Fatalf("the program printed %q, want advice", got)
+	}
+	got = run(t, app, o.env, "sh", "-ec", strings.Replace(advice, "VERSION", lastCommit(t), 1)+"; go run . 2>&1")
+	if !strings.Contains(got, "fencing token: ") {
+		t.Errorf("the program printed %q, want a token", got)
+	}
+}
+
+// postgresProgram returns a new module with the README's program, changed to use PostgreSQL.
+func postgresProgram(t *testing.T) string {
+	dir := t.TempDir()
+	toPostgres := strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).URL(t))
+	servertest.WriteFile(t, dir, "main.go", toPostgres.Replace(readFile(t, checkout+"/test/docs/start/main_test.go")))
+	run(t, dir, nil, "go", "mod", "init", "app")
+	return dir
 }
 
 // checkVersions checks that the program links the third-party versions that the checkout's tests use.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
 
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
@@ -28,6 +27,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
+	"github.com/holdfast-go/holdfast/internal/onecommit"
 )
 
 // subcommands has the constructor of each subcommand that uses a store.
@@ -53,11 +53,10 @@ func Main(argv []string) int {
 	logging.Disable() // go-redis would log failures that it also returns as errors.
 	out := output.NewStderrPrinter()
 	defer out.Flush()
-	if b, ok := debug.ReadBuildInfo(); ok {
-		if err := checkBuild(b); err != nil {
-			out.PrintError(&exit.Error{Code: exit.Usage, Err: err})
-			return exit.Usage
-		}
+	if err := onecommit.Check(); err != nil {
+		err = fmt.Errorf("%w; in a clone, check out the commit that you want and run: go install ./cmd/holdfast", err)
+		out.PrintError(&exit.Error{Code: exit.Usage, Err: err})
+		return exit.Usage
 	}
 	return execute(newRootCmd(out), argv[1:], out)
 }
