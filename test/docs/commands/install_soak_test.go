@@ -26,6 +26,9 @@ func TestInstallPageAddsTheModule(t *testing.T) {
 		t.Fatalf("go mod tidy: %v\n%s", err, out)
 	}
 	p.link("go", filepath.Join(goEnv(t, "GOROOT"), "bin", "go"))
+	for _, tool := range []string{"awk", "cmp", "dirname", "sed"} {
+		p.link(tool, p.lookPath(tool))
+	}
 	p.setenv("GOMODCACHE", goEnv(t, "GOMODCACHE"))
 	p.sh("export GOPROXY=off GOSUMDB=off GOTOOLCHAIN=local && go telemetry off")
 
