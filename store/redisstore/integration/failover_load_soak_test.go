@@ -50,6 +50,10 @@ func TestFailoverUnderLoad(t *testing.T) {
 					g.WaitFailover(master)
 				}))
 				resumeUnreplicated()
+				// If its server became the master again, this holder would rightly keep the others out.
+				ended, cancel := context.WithCancel(ctx)
+				cancel()
+				_ = direct.Close(ended)
 				resumePaused()
 				g.Rejoin(master)
 			}
