@@ -5,6 +5,7 @@ package integration
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
@@ -46,6 +47,15 @@ func TestSilentClusterSeedsArePassed(t *testing.T) {
 		for range 12 { // The seeds are tried in random order.
 			openAndLock(t, "redis+cluster://"+hosts, &holdfast.Options{NoPing: true})
 		}
+	}
+}
+
+func TestSlowClusterSeedIsAwaitedBesideADeadOne(t *testing.T) {
+	parallelOrLeakCheck(t)
+	slow := servertest.NewLink(t, redistest.SharedCluster(t).Addrs()[0])
+	slow.Delay(200 * time.Millisecond)
+	for range 6 { // The seeds are tried in random order.
+		openAndLock(t, "redis+cluster://"+servertest.Addr(t)+","+slow.Addr(), &holdfast.Options{NoPing: true})
 	}
 }
 

@@ -47,7 +47,11 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 		ClusterStateReloadInterval: clusterReloadInterval,
 		DisableRoutingPolicies:     true, // they would fetch the list of all commands
 	})
-	c.OnNewNode(func(node *redis.Client) { node.AddHook(newHelloHook(node)) })
+	loader := &slotLoader{requests: make(map[string]*slotsRequest)}
+	c.OnNewNode(func(node *redis.Client) {
+		node.AddHook(newHelloHook(node))
+		node.AddHook(slotsHook{loader, node.Options().Addr})
+	})
 	return c
 }
 

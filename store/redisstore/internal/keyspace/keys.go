@@ -166,7 +166,7 @@ func (k Keys) ShadowIndex() string { return k.Prefix + "{hf:shadows}" }
 
 // SlotShadowIndex is like ShadowIndex, for the shadows in the slot of key.
 func (k Keys) SlotShadowIndex(key string) string {
-	return k.Prefix + "{" + tagFor(Slot(key)) + "}:hf:shadows"
+	return k.Prefix + "{" + TagFor(Slot(key)) + "}:hf:shadows"
 }
 
 func (k Keys) appendLock(b []byte, name string) []byte {

@@ -25,8 +25,8 @@ func Slot(key string) uint16 {
 	return checksum(HashTag(key)) % Slots
 }
 
-// tagFor returns a hash tag that selects a slot.
-func tagFor(slot uint16) string { return slotTags()[slot] }
+// TagFor returns a hash tag that selects a slot.
+func TagFor(slot uint16) string { return slotTags()[slot] }
 
 // slotTags has the first tag of four letters or digits for each slot.
 var slotTags = sync.OnceValue(func() *[Slots]string {

@@ -159,6 +159,8 @@ func (k *Keeper) round(called bool) {
 	for _, h := range holds {
 		if n, err := k.config.Server.Locate(k.config.Tasks.Context(), h.Name); err == nil {
 			byNode[n] = append(byNode[n], h)
+		} else if !lockerr.IsPermanent(err) { // as in a cluster's failover
+			k.retryLater()
 		}
 	}
 	k.mu.Lock()

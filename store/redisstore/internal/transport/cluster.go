@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 type clusterClient interface {
 	MasterForKey(ctx context.Context, key string) (*redis.Client, error)
 	ForEachMaster(ctx context.Context, f func(context.Context, *redis.Client) error) error
+	ForEachShard(ctx context.Context, f func(context.Context, *redis.Client) error) error
 	ReloadState(ctx context.Context)
 	Subscribe(ctx context.Context, channels ...string) *redis.PubSub
 }
@@ -29,10 +31,12 @@ type clusterRouter struct {
 	newNode   func(dial.Client) *Node
 	mapLoaded atomic.Bool // client has a slot map, so MasterForKey does not block
 	recent    masterList
+	detour    atomic.Pointer[detour]
 
-	mu    sync.Mutex       // guards the fields below
-	nodes map[string]*Node // by address
-	hints map[uint16]slotHint
+	mu     sync.Mutex       // guards the fields below
+	nodes  map[string]*Node // by address
+	hints  map[uint16]slotHint
+	spares map[string]dial.Client // by announced address
 }
 
 // A slotHint is the target of a recent MOVED reply. It overrides the slot map, which
@@ -51,7 +55,7 @@ const (
 func newClusterRouter(client dial.Client, newNode func(dial.Client) *Node) *clusterRouter {
 	return &clusterRouter{
 		client: client, newNode: newNode, recent: masterList{loading: make(chan struct{}, 1)},
-		nodes: make(map[string]*Node), hints: make(map[uint16]slotHint),
+		nodes: make(map[string]*Node), hints: make(map[uint16]slotHint), spares: make(map[string]dial.Client),
 	}
 }
 
@@ -75,11 +79,11 @@ func (r *clusterRouter) nodeFor(rdb dial.Client) *Node {
 // not know it. go-redis can only look up a node by key, so nodeAt tries many keys.
 func (r *clusterRouter) nodeAt(addr string) *Node {
 	for i := range maxNodes {
-		rdb, err := r.client.(clusterClient).MasterForKey(context.Background(), strconv.Itoa(i)) // the slot map is loaded
+		rdb, err := r.masterFor(context.Background(), strconv.Itoa(i)) // the slot map is loaded
 		if err != nil {
 			return nil
 		}
-		if o := rdb.Options(); o.Addr == addr || o.NodeAddress == addr {
+		if hasAddr(rdb, addr) {
 			return r.nodeFor(rdb)
 		}
 	}
@@ -99,6 +103,9 @@ func (t *Transport) RecordRedirect(err error) {
 	kind, slot, addr := parseRedirect(err)
 	if kind != "MOVED" || t.cluster == nil {
 		return
+	}
+	if d := t.cluster.detour.Load(); d != nil && slices.ContainsFunc(d.replaced, func(c dial.Client) bool { return hasAddr(c, addr) }) {
+		t.cluster.detour.CompareAndSwap(d, nil) // That node is a master after all.
 	}
 	if n := t.cluster.nodeAt(addr); n != nil {
 		t.cluster.setHint(slot, n)

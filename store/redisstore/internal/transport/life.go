@@ -278,11 +278,16 @@ func (t *Transport) lifeKeys(n *Node, cluster bool) iter.Seq[string] {
 			yield(first)
 			return
 		}
+		masterFor := func(key string) (dial.Client, error) { return t.cluster.masterFor(context.Background(), key) } // the slot map is loaded
+		// A replaced master would cost the whole search.
+		if len(withoutSlots([]dial.Client{n.rdb}, masterFor)) > 0 {
+			return
+		}
 		addr := dial.OptionsOf(n.rdb).Addr
 		for i := range 16 * keyspace.Slots { // enough to reach every slot
 			key := t.config.Keys.Life(i)
-			master, err := t.cluster.client.(clusterClient).MasterForKey(context.Background(), key) // the slot map is loaded
-			if err != nil || master.Options().Addr == addr && !yield(key) {
+			master, err := masterFor(key)
+			if err != nil || dial.OptionsOf(master).Addr == addr && !yield(key) {
 				return
 			}
 		}

@@ -1,17 +1,10 @@
 package transport
 
 import (
-	"cmp"
 	"context"
-	"slices"
-	"sync"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/store/internal/hosts"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
@@ -68,53 +61,20 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 	if n := t.cluster.hintFor(key); n != nil {
 		return n, nil
 	}
-	lookup := func(ctx context.Context) (any, error) {
-		return t.cluster.client.(clusterClient).MasterForKey(ctx, key)
-	}
+	lookup := func(ctx context.Context) (any, error) { return t.cluster.masterFor(ctx, key) }
 	var rdb any
 	var err error
 	if t.cluster.mapLoaded.Load() {
 		rdb, err = lookup(ctx)
 		err = t.handleError(err)
 	} else {
-		rdb, err = t.Do(ctx, t.hedged(lookup))
+		rdb, err = t.Do(ctx, func(ctx context.Context) (any, error) { return untilSeedAnswers(ctx, lookup) })
 	}
 	if err != nil {
 		return nil, rediserr.NotSent(err)
 	}
 	t.cluster.mapLoaded.Store(true)
-	return t.cluster.nodeFor(rdb.(*redis.Client)), nil
-}
-
-// maxHedges limits the concurrent loads of the slot map for one request.
-const maxHedges = 8
-
-// hedged repeats a request that loads the slot map while it has no reply. go-redis asks the
-// nodes one at a time in random order, so a silent one can take the request's whole time.
-func (t *Transport) hedged(load Request) Request {
-	return func(ctx context.Context) (any, error) {
-		type result struct {
-			value any
-			err   error
-		}
-		results := make(chan result, maxHedges)
-		for range maxHedges {
-			started := t.tasks.Go(func() {
-				value, err := load(ctx)
-				results <- result{value, err}
-			})
-			if !started {
-				return nil, driver.ErrClosed
-			}
-			select {
-			case r := <-results:
-				return r.value, r.err
-			case <-time.After(hosts.Stagger):
-			}
-		}
-		r := <-results
-		return r.value, r.err
-	}
+	return t.cluster.nodeFor(rdb.(dial.Client)), nil
 }
 
 // A Master is a server as the doctor addresses it.
@@ -139,22 +99,9 @@ func (t *Transport) Masters(ctx context.Context, timeout time.Duration) ([]Maste
 func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]Master, error) {
 	var value any
 	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
-		value, err = t.Do(ctx, t.hedged(func(ctx context.Context) (any, error) { return listMasters(ctx, t.cluster.client.(clusterClient)) }))
+		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return t.loadMasters(ctx) })
 		return err
 	})
 	masters, _ := value.([]Master)
-	return masters, err
-}
-
-func listMasters(ctx context.Context, rdb clusterClient) ([]Master, error) {
-	var mu sync.Mutex // guards masters
-	var masters []Master
-	err := rdb.ForEachMaster(ctx, func(_ context.Context, m *redis.Client) error {
-		mu.Lock()
-		defer mu.Unlock()
-		masters = append(masters, Master{m.Options().Addr, m})
-		return nil
-	})
-	slices.SortFunc(masters, func(a, b Master) int { return cmp.Compare(a.Addr, b.Addr) })
 	return masters, err
 }

@@ -183,6 +183,9 @@ func (t *Transport) handleError(err error) error {
 		t.Invalidate()
 		t.RecordRedirect(err)
 		return newUnstableError(err, t.config.Source)
+	case errors.Is(err, redis.ErrClusterTopologyUnhealthy):
+		t.Invalidate()
+		return fmt.Errorf("%w: the lock's master has failed, and the cluster has not replaced it yet", driver.ErrUnavailable)
 	case t.cluster != nil && errors.Is(err, redis.ErrClosed) && !t.cluster.clientClosed():
 		t.Invalidate()
 		return fmt.Errorf("%w: the node has left the cluster", driver.ErrUnavailable)

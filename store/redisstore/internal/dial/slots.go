@@ -1,0 +1,147 @@
+package dial
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/holdfast-go/holdfast/store/internal/hosts"
+)
+
+// A slotLoader changes how go-redis loads a cluster's slot map. go-redis runs one load at a time,
+// and asks one node at a time: with CLUSTER SHARDS, and with CLUSTER SLOTS if that is refused.
+//
+// The loader sends only the second, which the documented ACL allows. Until the first map has
+// arrived, it passes over a slow seed, whose reply a later load collects.
+type slotLoader struct {
+	mu       sync.Mutex // guards the fields below
+	loaded   bool
+	requests map[string]*slotsRequest // by address, until their results are collected
+}
+
+type slotsRequest struct {
+	cmd  *redis.ClusterSlotsCmd
+	done chan struct{} // guards the fields below
+	err  error
+	at   time.Time
+}
+
+var errUseSlots = errors.New("the reply of CLUSTER SLOTS is ready")
+
+// A seedError is a seed's failure to give the first map. go-redis returns that of the first seed.
+type seedError struct {
+	error
+	loader *slotLoader
+}
+
+func (e seedError) Unwrap() error { return e.error }
+
+// SeedMayAnswer reports whether a load has failed only for now, because a seed is slow.
+func SeedMayAnswer(err error) bool {
+	e, ok := errors.AsType[seedError](err)
+	if !ok {
+		return false
+	}
+	e.loader.mu.Lock()
+	defer e.loader.mu.Unlock()
+	return len(e.loader.requests) > 0
+}
+
+// fetch requests a node's slots in place of its shards. It always returns an error.
+func (l *slotLoader) fetch(ctx context.Context, addr string, send redis.ProcessHook) error {
+	r, first := l.request(ctx, addr, send)
+	var slow <-chan time.Time
+	if first {
+		slow = time.After(hosts.Stagger)
+	}
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-slow:
+		return seedError{os.ErrDeadlineExceeded, l}
+	case <-r.done:
+	}
+	if r.err == nil {
+		return errUseSlots
+	}
+	l.collect(addr)
+	if first {
+		return seedError{r.err, l}
+	}
+	return r.err
+}
+
+// request starts a request, unless the first map is still missing and there is a recent one.
+func (l *slotLoader) request(ctx context.Context, addr string, send redis.ProcessHook) (r *slotsRequest, first bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r = l.requests[addr]
+	if r == nil || l.loaded || r.isDone() && time.Since(r.at) > DefaultTimeout {
+		ctx = context.WithoutCancel(ctx) // The client's timeouts still apply.
+		started := &slotsRequest{cmd: redis.NewClusterSlotsCmd(ctx, "cluster", "slots"), done: make(chan struct{})}
+		go func() {
+			defer close(started.done)
+			started.err = send(ctx, started.cmd)
+			started.at = time.Now()
+		}()
+		r, l.requests[addr] = started, started
+	}
+	return r, !l.loaded
+}
+
+// collect ends a node's request, and returns it if it has succeeded.
+func (l *slotLoader) collect(addr string) *slotsRequest {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.requests[addr]
+	if r == nil || !r.isDone() {
+		return nil
+	}
+	delete(l.requests, addr)
+	if r.err != nil {
+		return nil
+	}
+	l.loaded = true
+	clear(l.requests)
+	return r
+}
+
+func (r *slotsRequest) isDone() bool {
+	select {
+	case <-r.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// A slotsHook connects one node to the loader.
+type slotsHook struct {
+	loader *slotLoader
+	addr   string
+}
+
+func (h slotsHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		switch cmd := cmd.(type) {
+		case *redis.ClusterShardsCmd:
+			return h.loader.fetch(ctx, h.addr, next)
+		case *redis.ClusterSlotsCmd:
+			if r := h.loader.collect(h.addr); r != nil {
+				cmd.SetVal(r.cmd.Val())
+				return nil
+			}
+		}
+		return next(ctx, cmd)
+	}
+}
+
+func (slotsHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (slotsHook) DialHook(next redis.DialHook) redis.DialHook { return next }
