@@ -26,7 +26,7 @@ func TestInstallPageAddsTheModule(t *testing.T) {
 		t.Fatalf("go mod tidy: %v\n%s", err, out)
 	}
 	p.link("go", filepath.Join(goEnv(t, "GOROOT"), "bin", "go"))
-	for _, tool := range []string{"awk", "cmp", "dirname", "sed"} {
+	for _, tool := range []string{"awk", "cmp", "dirname"} {
 		p.link(tool, p.lookPath(tool))
 	}
 	p.setenv("GOMODCACHE", goEnv(t, "GOMODCACHE"))
