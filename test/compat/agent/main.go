@@ -16,10 +16,15 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/mongostore"
+	_ "github.com/holdfast-go/holdfast/store/mysqlstore"
+	_ "github.com/holdfast-go/holdfast/store/postgresstore"
+	_ "github.com/holdfast-go/holdfast/store/redisstore"
 	_ "github.com/holdfast-go/holdfast/store/s3store"
-	_ "github.com/holdfast-go/holdfast/test/harness/stores/register"
+	_ "github.com/holdfast-go/holdfast/store/sqlitestore"
+	_ "github.com/holdfast-go/holdfast/store/zkstore"
 )
 
 func main() {
