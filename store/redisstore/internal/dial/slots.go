@@ -80,7 +80,8 @@ func (l *slotLoader) request(ctx context.Context, addr string, send redis.Proces
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r = l.requests[addr]
-	if r == nil || l.loaded || r.isDone() && time.Since(r.at) > DefaultTimeout {
+	outdated := r != nil && r.isDone() && time.Since(r.at) > DefaultTimeout
+	if r == nil || l.loaded || outdated {
 		ctx = context.WithoutCancel(ctx) // The client's timeouts still apply.
 		started := &slotsRequest{cmd: redis.NewClusterSlotsCmd(ctx, "cluster", "slots"), done: make(chan struct{})}
 		go func() {

@@ -42,7 +42,9 @@ const (
 func (r *clusterRouter) masterFor(ctx context.Context, key string) (dial.Client, error) {
 	rdb, err := r.client.(clusterClient).MasterForKey(ctx, key)
 	if d := r.detour.Load(); d != nil && time.Since(d.loaded) < detourTTL {
-		if errors.Is(err, redis.ErrClusterTopologyUnhealthy) || err == nil && slices.Contains(d.replaced, dial.Client(rdb)) {
+		failed := errors.Is(err, redis.ErrClusterTopologyUnhealthy)
+		replaced := err == nil && slices.Contains(d.replaced, dial.Client(rdb))
+		if failed || replaced {
 			slot := int(keyspace.Slot(key))
 			if i := slices.IndexFunc(d.ranges, func(s slotRange) bool { return s.start <= slot && slot <= s.end }); i >= 0 {
 				return d.ranges[i].master, nil
