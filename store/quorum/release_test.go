@@ -50,6 +50,8 @@ func TestUnlockOfBareMajoritySurvivesALostVoter(t *testing.T) {
 				q := newMemQuorum(t, 5)
 				l, links := q.lockOnBareMajority()
 				links[0].Partition(cause)
+				links[1].Next(drivertest.Release, drivertest.Fault{Before: time.Millisecond}) // A refused connection is quicker than a reply.
+				links[2].Next(drivertest.Release, drivertest.Fault{Before: time.Millisecond})
 				began := time.Now()
 				if err := l.Unlock(); err != nil || time.Since(began) > time.Second {
 					t.Errorf("Unlock = %v after %v, want nil within a second", err, time.Since(began))

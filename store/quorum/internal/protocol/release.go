@@ -97,7 +97,9 @@ func (a *Attempt) maybeFinishRelease() {
 		a.finish(Result{Released: driver.Released{Freed: true, Waiters: waiters}})
 	case freed+pending >= a.majority:
 	case freed+pending+failed >= a.majority:
-		a.finish(Result{Err: &NoQuorumError{a.releaseErrors()}})
+		if pending == 0 || failed >= a.majority { // Otherwise the other replies may satisfy ReleasedEnough.
+			a.finish(Result{Err: &NoQuorumError{a.releaseErrors()}})
+		}
 	case Most(a.nodes, nodeState.noLaterGrant): // a later grant would have needed one of them
 		a.finish(Result{Released: driver.Released{Token: a.token, Waiters: waiters, Cause: cause}})
 	case Most(a.nodes, func(s nodeState) bool { return s.noLaterGrant() || s.releaseErr == ErrPending }):
