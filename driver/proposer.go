@@ -74,7 +74,7 @@ type Proposer interface {
 	//
 	// With p.Repair, the lock's latest token never causes a refusal and is never
 	// lowered. This lets an owner that holds a majority restore its hold on a node that
-	// lost it.
+	// lost it. Inspect and Break use p.Token for that hold.
 	//
 	// Other libraries may lock the same names without tokens. Their holds exclude
 	// Holdfast's and leave the latest token unchanged.

@@ -14,7 +14,7 @@ var voting = promise{"voting", []rule{
 	{"again", "a repeated Propose returns the same hold and does not shorten it", voteAgain},
 	{"busy", "Propose on another owner's lock returns Busy with the latest token", voteBusy},
 	{"too-late", "a Propose that arrives after its NotAfter acquires nothing", voteTooLate},
-	{"repair", "a Propose with Repair acquires a free lock with an old token and does not lower the latest token", voteRepair},
+	{"repair", "a Propose with Repair acquires a free lock with an old token, which Inspect reports, and does not lower the latest token", voteRepair},
 	{"repair-busy", "a Propose with Repair does not replace another owner's hold", voteRepairBusy},
 	{"mark", "Standing.Mark is at least the highest token granted for any lock", voteMark},
 	{"quarantine", "a restarted node refuses proposals until it is admitted with its new Standing.Run", voteQuarantine},
@@ -209,6 +209,9 @@ func voteRepair(e *env) {
 	g := other.mustPropose(p)
 	other.mustRenew(g.Hold, e.longTTL)
 	other.mustPropose(p) // a duplicate
+	if h := e.first.inspectOne(name); h.Token != p.Token {
+		e.errorf("Inspect returned token %d for the repaired hold, want its own, %d", h.Token, p.Token)
+	}
 	other.mustRelease(g.Hold)
 	e.first.checkOutdated(e.first.newProposal(name, highToken), highToken)
 }

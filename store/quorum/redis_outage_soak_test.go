@@ -113,6 +113,9 @@ func TestRedisRollingRestart(t *testing.T) {
 				// Stop contending here. The other client's votes would keep blocking the repair.
 				testutil.Eventually(q, "the node has the lock", func() bool { return q.owner(i, "n") == owner })
 				refused()
+				if h, err := other.Holder(t.Context(), "n"); h.Token != l.Token() {
+					t.Errorf("after the restart of %d servers, Holder = %+v, %v; want token %d", i+1, h, err, l.Token())
+				}
 			}
 			q.must(l.Check())
 			q.unlock(l)

@@ -150,8 +150,8 @@ func (c Config) newSet() Set {
 		Propose:  c.load("config", "lib/time", "lib/counter", "lib/node", "layout", "propose"),
 		Line:     c.load("layout", "line"),
 		Renew:    c.load("lib/time", "lib/counter", "lib/probe", "lib/shadow", "layout", "renew").replicated(),
-		Revoke:   c.load("lib/publish", "lib/probe", "lib/shadow", "lib/removal", "layout", "revoke").withSecondKey(Read),
-		Inspect:  c.load("lib/time", "lib/probe", "lib/shadow", "layout", "inspect").withSecondKey(Read),
+		Revoke:   c.load("lib/counter", "lib/publish", "lib/probe", "lib/shadow", "lib/removal", "layout", "revoke").withSecondKey(Read),
+		Inspect:  c.load("lib/time", "lib/counter", "lib/probe", "lib/shadow", "layout", "inspect").withSecondKey(Read),
 		Transfer: c.load("lib/time", "lib/counter", "lib/probe", "lib/publish", "lib/shadow", "layout", "transfer").replicated(),
 
 		GetLatch:    latch("latch/get"),

@@ -5,7 +5,7 @@
 -- ARGV   1  the client's estimate of the server time in µs
 --        2  the setting of lib/shadow.lua, or ""
 -- Reply  {time, entry}. The entry is 0 if the lock is free, otherwise
---        {owner ID, PTTL, value of the counter or "", content code or ""}
+--        {owner ID, PTTL, token or "", content code or ""}
 --
 -- An evicted hold is shown as revoked: it cannot be renewed, but keeps others out until it ends.
 
@@ -22,10 +22,7 @@ if owner == nil then
   end
   return { now, 0 }
 end
-local token = redis.pcall('GET', KEYS[2] or ARGV[#ARGV])
-if type(token) ~= 'string' then
-  token = ''
-end
+local token = holdToken(KEYS[2] or ARGV[#ARGV], owner or '') or ''
 if owner then
   owner = string.sub(owner, 1, 600)
 end

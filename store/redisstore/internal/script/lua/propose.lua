@@ -132,6 +132,9 @@ local function propose(lock, counter, a)
   end
   lifetimeTexts[lifetime] = lifetimeTexts[lifetime] or formatToken(lifetime)
   writeCounter(counter, text, lifetimeTexts[lifetime])
+  if last > token then -- Only lookups need this, so its failure does not stop the repair.
+    pcall(writeCounter, repairKey(counter), ARGV[a + 3] .. ' ' .. owner, lifetimeTexts[lifetime])
+  end
   -- The counter's expiry, with a margin of one second.
   local expiry = lifetime == 0 and tokenLimit or now + 1000 * lifetime - 1000000
   if unused or token > mark or expiry < due then

@@ -35,9 +35,9 @@ if not current and ARGV[9] ~= '' then -- an evicted hold is as good as revoked
     or type(redis.pcall('ZADD', shadowKey(ARGV[9], lock), 'XX', 'INCR', '0', owner)) == 'string'
   return evicted and 'ok' or 'gone'
 end
-local last = redis.pcall('GET', KEYS[2] or ARGV[#ARGV])
-local readable = type(last) == 'string' and #last <= 16 and string.match(last, '^%d+$')
-if not current or readable and ARGV[2] ~= '' and last ~= ARGV[2] then
+local token = holdToken(KEYS[2] or ARGV[#ARGV], owner)
+local readable = token and #token <= 16 and string.match(token, '^%d+$')
+if not current or readable and ARGV[2] ~= '' and token ~= ARGV[2] then
   return 'gone'
 end
 local resting, revoked = current == 'rest:' .. owner, current == 'revoked:' .. owner

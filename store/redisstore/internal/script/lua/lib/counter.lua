@@ -36,6 +36,22 @@ local function writeCounter(key, token, ttl)
   end
 end
 
+-- A quorum node can get a hold back after its counter has passed the hold's token. "TOKEN OWNER"
+-- then stands under this key, which expires with the counter.
+local function repairKey(counter)
+  return counter .. ':repair'
+end
+
+-- holdToken returns the token of a hold as text, or nil. The owner ID may have a prefix such as "revoked:".
+local function holdToken(counter, owner)
+  local repair = redis.pcall('GET', repairKey(counter))
+  local token, repaired = string.match(type(repair) == 'string' and repair or '', '^(%d+) (.+)$')
+  if not token or string.sub(owner, -#repaired) ~= repaired then
+    token = redis.pcall('GET', counter)
+  end
+  return type(token) == 'string' and token or nil
+end
+
 -- extendTTL raises a hold's TTL to at least ttl and returns it. It never shortens a
 -- hold.
 local function extendTTL(lock, ttl)
@@ -53,5 +69,6 @@ local function keepCounter(key, ttl)
   local remaining = tonumber(redis.pcall('PTTL', key)) or -1
   if remaining >= 0 and remaining < ttl + 30000 then
     redis.pcall('PEXPIRE', key, ttl + 60000)
+    redis.pcall('PEXPIRE', repairKey(key), ttl + 60000)
   end
 end
