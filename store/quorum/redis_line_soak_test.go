@@ -86,8 +86,9 @@ func TestRedisCandidatesInLineLeadOneAtATime(t *testing.T) {
 						t.Errorf("candidate %s: %v", value, err)
 					}
 				})
+				// One at a time, because a head that an earlier waiter displaces waits outside the line.
+				testutil.Eventually(t, "the candidate stands in line", func() bool { _, waiters := q.line(); return waiters > i })
 			}
-			testutil.Eventually(t, "all stand in line", func() bool { _, waiters := q.line(); return waiters >= candidates })
 			server, _ := q.line()
 			q.unlock(first)
 			testutil.Eventually(t, "some have led", func() bool { return terms.Load() >= 2 })
