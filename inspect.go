@@ -66,7 +66,8 @@ func (c *Client) Holder(ctx context.Context, name string) (Holder, error) {
 }
 
 // HoldersOf is like [Client.Holder], but returns all holders of the named lock. A free
-// lock has none, and only a read-write lock or a semaphore can have several.
+// lock has none, and only a read-write lock or a semaphore can have several. If too few servers
+// of a quorum reply to tell who has a lock, it returns each that may, with Holder.Unsure set.
 func (c *Client) HoldersOf(ctx context.Context, name string) ([]Holder, error) {
 	hs, err := c.inspectName(ctx, name)
 	if err != nil {

@@ -32,30 +32,37 @@ type nodeHolding struct {
 
 // Inspect implements driver.Store. It returns the holds that are on a majority of
 // the nodes, assuming that unreachable nodes have them too. A hold that needs this
-// assumption is marked Unsure. If a majority is unreachable and the other nodes have no
-// holds, it fails, because a minority cannot prove that a lock is free.
+// assumption is marked Unsure. It can be true of several owners, such as the holder and a
+// contender, and then those with more nodes come first. If a majority is unreachable and the
+// other nodes have no holds, it fails, because a minority cannot prove that a lock is free.
 func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
 	}
 	defer s.endCall()
-	return s.majorityHoldings(s.groupHoldings(s.inspectNodes(ctx, name)))
+	found, err := s.majorityHoldings(s.inspectNodes(ctx, name))
+	if name == "" {
+		found = firstOfEachLock(found)
+	}
+	return found, err
 }
 
-// majorityHoldings converts the result of groupHoldings to that of Inspect.
-func (s *Store) majorityHoldings(all map[string][]nodeHolding, unreachable int, err error) ([]driver.Holding, error) {
+// firstOfEachLock keeps the likeliest holder of each lock, for a list.
+func firstOfEachLock(hs []driver.Holding) []driver.Holding {
+	return slices.CompactFunc(hs, func(a, b driver.Holding) bool { return a.Name == b.Name })
+}
+
+// majorityHoldings converts each node's holds and error to the result of Inspect.
+func (s *Store) majorityHoldings(holdings [][]driver.Holding, errs []error) ([]driver.Holding, error) {
 	var found []driver.Holding
-	for _, votes := range all {
-		if len(votes)+unreachable >= s.majority() {
-			h := mergeHoldings(votes, s.majority())
-			h.Votes, h.Unsure = s.nodeNames(votes), len(votes) < s.majority()
-			found = append(found, h)
-		}
+	for _, votes := range s.possibleHolds(holdings, errs) {
+		h := mergeHoldings(votes, s.majority())
+		h.Votes, h.Unsure = s.nodeNames(votes), len(votes) < s.majority()
+		found = append(found, h)
 	}
-	if len(found) == 0 {
-		return nil, err
+	if len(found) == 0 && !protocol.Confirmed(errs) {
+		return nil, s.driverError(&protocol.NoQuorumError{Errs: errs})
 	}
-	slices.SortFunc(found, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
 	return found, nil
 }
 
@@ -64,39 +71,35 @@ func (s *Store) inspectNodes(ctx context.Context, name string) ([][]driver.Holdi
 	return queryAll(ctx, s, func(ctx context.Context, n *node) ([]driver.Holding, error) { return n.Inspect(ctx, name) })
 }
 
-// groupHoldings returns, by lock name, the holds of the owner with the most nodes. If a
-// majority is unreachable, it returns an error along with the partial result.
-func (s *Store) groupHoldings(holdings [][]driver.Holding, errs []error) (all map[string][]nodeHolding, unreachable int, err error) {
-	owners := map[string]map[string][]nodeHolding{}
+// possibleHolds returns the reports of each hold that has a majority if the unreachable nodes
+// have it too. They are sorted by name, and then by falling number.
+func (s *Store) possibleHolds(holdings [][]driver.Holding, errs []error) (possible [][]nodeHolding) {
+	type holdID struct{ name, owner string }
+	reports, unreachable := map[holdID][]nodeHolding{}, 0
 	for i, hs := range holdings {
 		if errs[i] != nil {
 			unreachable++
 			continue
 		}
 		for _, h := range hs {
-			if owners[h.Name] == nil {
-				owners[h.Name] = map[string][]nodeHolding{}
-			}
-			owners[h.Name][h.Owner] = append(owners[h.Name][h.Owner], nodeHolding{i, h})
+			id := holdID{h.Name, h.Owner}
+			reports[id] = append(reports[id], nodeHolding{i, h})
 		}
 	}
-	if !protocol.Confirmed(errs) {
-		err = s.driverError(&protocol.NoQuorumError{Errs: errs})
-	}
-	all = map[string][]nodeHolding{}
-	for name, byOwner := range owners {
-		for _, votes := range byOwner {
-			if len(votes) > len(all[name]) {
-				all[name] = votes
-			}
+	for _, votes := range reports {
+		if len(votes)+unreachable >= s.majority() {
+			possible = append(possible, votes)
 		}
 	}
-	return all, unreachable, err
+	slices.SortFunc(possible, func(a, b []nodeHolding) int {
+		return cmp.Or(cmp.Compare(a[0].Name, b[0].Name), cmp.Compare(len(b), len(a)), cmp.Compare(a[0].Token, b[0].Token))
+	})
+	return possible
 }
 
 // mergeHoldings combines the nodes' reports of one hold. The hold lasts as long as a
-// majority keeps it. The most common token wins, because a repaired node may report a
-// later one.
+// majority keeps it. The most common token wins, because a node may have missed the last
+// round of proposals. It reports a later one if a client of v0.9.0 or earlier has repaired it.
 func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 	slices.SortFunc(votes, func(a, b nodeHolding) int { return cmp.Compare(b.Left, a.Left) })
 	h := votes[min(majority, len(votes))-1].Holding
@@ -158,12 +161,13 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 	}
 	defer s.endCall()
 	holdings, readErrs := s.inspectNodes(ctx, name)
-	all, unreachable, err := s.groupHoldings(holdings, readErrs)
-	if err != nil {
-		return err
+	if !protocol.Confirmed(readErrs) {
+		return s.driverError(&protocol.NoQuorumError{Errs: readErrs})
 	}
-	votes := all[name]
-	if len(votes)+unreachable < s.majority() || len(votes) == 0 || votes[0].Owner != owner || mergeHoldings(votes, s.majority()).Token != token {
+	isTarget := func(votes []nodeHolding) bool {
+		return votes[0].Owner == owner && mergeHoldings(votes, s.majority()).Token == token
+	}
+	if !slices.ContainsFunc(s.possibleHolds(holdings, readErrs), isTarget) {
 		return driver.ErrGone
 	}
 	_, errs := queryAll(ctx, s, func(ctx context.Context, n *node) (struct{}, error) {

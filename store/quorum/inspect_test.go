@@ -2,6 +2,8 @@ package quorum_test
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +32,52 @@ func TestHoldersWithMinorityDown(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// A leader with a bare majority can show no more votes than a contender, once its other voters are down.
+func TestContenderDoesNotHideLeader(t *testing.T) {
+	for name, takeDown := range outages {
+		for _, size := range []struct{ nodes, down int }{{3, 1}, {5, 1}, {5, 2}} {
+			t.Run(fmt.Sprintf("%s %+v", name, size), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					q := newMemQuorum(t, size.nodes)
+					leader, _ := q.client(nil)
+					observer, links := q.client(nil)
+					for i := range size.nodes / 2 {
+						q.plant(i)
+					}
+					l, err := leader.Election("n", nil).Campaign(t.Context(), "a")
+					if err != nil {
+						t.Fatal(err)
+					}
+					defer l.Unlock()
+					synctest.Wait()
+					for _, link := range links[size.nodes-size.down:] {
+						takeDown(link)
+					}
+					for range 10 { // A tie could fall either way.
+						if got, err := observer.Election("n", nil).Leader(t.Context()); got.Token != l.Token() {
+							t.Fatalf("Leader = %+v, %v; want token %d", got, err, l.Token())
+						}
+					}
+					hs, err := observer.HoldersOf(t.Context(), "n")
+					if len(hs) != 2 || !hs[0].Unsure || !hs[1].Unsure {
+						t.Errorf("HoldersOf = %+v, %v; want two that are unsure", hs, err)
+					}
+					if all, err := observer.Holders(t.Context()); len(all) != 1 {
+						t.Errorf("Holders = %+v, %v; want one", all, err)
+					}
+					i := slices.IndexFunc(hs, func(h holdfast.Holder) bool { return h.Token == l.Token() })
+					if err := observer.Revoke(t.Context(), hs[i], nil); err != nil {
+						t.Errorf("Revoke: %v", err)
+					}
+					if err := l.Extend(t.Context(), time.Minute); !errors.Is(err, holdfast.ErrRevoked) {
+						t.Errorf("Extend = %v, want ErrRevoked", err)
+					}
+				})
+			})
+		}
 	}
 }
 

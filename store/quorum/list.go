@@ -26,7 +26,8 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (list driver.Li
 	for i, l := range lists {
 		holdings[i], list.Omitted = l.Holdings, max(list.Omitted, l.Omitted)
 	}
-	list.Holdings, err = s.majorityHoldings(s.groupHoldings(holdings, errs))
+	found, err := s.majorityHoldings(holdings, errs)
+	list.Holdings = firstOfEachLock(found)
 	return list, err
 }
 
