@@ -415,6 +415,9 @@ func (s *Server) isMaster() bool {
 func (g *Group) awaitSentinels(what string, done func() bool) {
 	g.tb.Helper()
 	if err := await("the sentinels have "+what, done); err != nil {
+		for _, s := range g.Sentinels {
+			g.tb.Logf("sentinel %s:\n%s", s.addr, s.proc.Log())
+		}
 		g.tb.Fatal(err)
 	}
 }
