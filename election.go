@@ -225,8 +225,10 @@ const republishInterval = 30 * time.Second
 func (c *Client) keepPublished(h *engine.Handle, r record.Record, released <-chan error) {
 	leading, cancel := context.WithCancelCause(context.Background())
 	h.CancelAtEnd(leading, cancel)
+	// A quorum's nodes may lose their data one after the other, a MaxTTL apart.
+	interval := min(republishInterval, engine.MaxTTL(c.profile)/2)
 	written := time.Now()
-	for backoff.Sleep(leading, republishInterval); leading.Err() == nil; backoff.Sleep(leading, republishInterval) {
+	for backoff.Sleep(leading, interval); leading.Err() == nil; backoff.Sleep(leading, interval) {
 		if h.RenewsSlowly() && time.Since(written) < record.IdleTTL/2 {
 			continue
 		}
@@ -249,7 +251,7 @@ func (c *Client) keepPublished(h *engine.Handle, r record.Record, released <-cha
 // any time, so send its token with a request that only it may serve.
 func (e *Election) Leader(ctx context.Context) (Leader, error) {
 	var r record.Record
-	err := e.check(ctx)
+	err := e.checkLookup(ctx)
 	if err == nil {
 		r, _, err = e.read(ctx)
 	}
@@ -269,7 +271,7 @@ func (e *Election) Leader(ctx context.Context) (Leader, error) {
 // they may miss the new leader for up to 35 s.
 func (e *Election) Observe(ctx context.Context) iter.Seq2[Leader, error] {
 	return func(yield func(Leader, error) bool) {
-		if err := e.check(ctx); err != nil {
+		if err := e.checkLookup(ctx); err != nil {
 			yield(Leader{}, wrapContext(ctx, "observe", e.Name(), err))
 			return
 		}
@@ -316,6 +318,17 @@ func (e *Election) check(ctx context.Context) error {
 		return errNoClient
 	}
 	return e.lock.checkWithRecord(ctx, record.Election)
+}
+
+// checkLookup is like check, but accepts options that only a campaign would use.
+func (e *Election) checkLookup(ctx context.Context) error {
+	if e == nil {
+		return errNoClient
+	}
+	if err := e.lock.client.checkRecordCall(e.lock.name, record.Election); err != nil {
+		return err
+	}
+	return e.lock.client.checkActive(ctx)
 }
 
 func checkText(what, s string) error {

@@ -51,6 +51,34 @@ func TestRollingRestart(t *testing.T) {
 	}
 }
 
+// The quarantine is shorter than the default TTL, which the observer has but does not use.
+func TestLeaderIsFoundThroughQuickRollingRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q, options := newMemQuorum(t, 3), &quorum.Options{MaxTTL: 3 * time.Second}
+		leader, _ := q.client(options)
+		observer, _ := q.client(options)
+		l, err := leader.Election("n", &holdfast.ElectionOptions{TTL: 3 * time.Second}).Campaign(t.Context(), "a")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Unlock()
+		e := observer.Election("n", nil)
+		for i, s := range q.servers {
+			s.Forget()
+			time.Sleep(8 * time.Second)
+			if got, err := e.Leader(t.Context()); got.Value != "a" {
+				t.Fatalf("after %d restarts, Leader = %+v, %v; the lease: %v", i+1, got, err, l.Check())
+			}
+		}
+		for got, err := range e.Observe(t.Context()) {
+			if got.Value != "a" {
+				t.Errorf("Observe yielded %+v, %v", got, err)
+			}
+			break
+		}
+	})
+}
+
 // A node's quarantine starts soon after its restart, even while clients are waiting
 // for another node's quarantine to end.
 func TestRestartDuringQuarantine(t *testing.T) {
