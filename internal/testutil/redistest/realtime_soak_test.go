@@ -38,6 +38,18 @@ func TestGroup(t *testing.T) {
 	}
 }
 
+func TestGroupFailsOverToReplicasThatWereLongDisconnected(t *testing.T) {
+	t.Parallel()
+	g := redistest.StartGroup(t, redistest.Spec{})
+	old := g.Master()
+	g.DisconnectReplicas(old)
+	time.Sleep(22 * time.Second) // over ten times the sentinels' usual patience
+	old.Kill()
+	if g.WaitFailover(old) == old {
+		t.Error("the master was not replaced")
+	}
+}
+
 // A partitioned master keeps accepting writes, which are lost in the failover.
 func TestGroupPartition(t *testing.T) {
 	g := redistest.StartGroup(t, redistest.Spec{})

@@ -25,7 +25,8 @@ type Group struct {
 	Servers   []*Server // the first is the initial master
 	Sentinels []*Server
 
-	tb testing.TB
+	tb           testing.TB
+	disconnected time.Time // when DisconnectReplicas was called; zero after Heal or EnableFailover
 }
 
 // GroupName is the master name in the sentinels' configuration.
@@ -279,7 +280,12 @@ func (g *Group) WaitFailover(old *Server) *Server {
 // seconds without a reply, and replace a master that is down.
 func (g *Group) EnableFailover() {
 	g.tb.Helper()
-	g.setDownAfter(downAfterShort)
+	downAfter := downAfterShort
+	if !g.disconnected.IsZero() { // Sentinel promotes no replica that was disconnected for ten times as long.
+		downAfter = max(downAfter, time.Since(g.disconnected)/8)
+	}
+	g.disconnected = time.Time{}
+	g.setDownAfter(downAfter)
 }
 
 func (g *Group) setDownAfter(d time.Duration) {
@@ -327,6 +333,7 @@ func (g *Group) Rejoin(s *Server) {
 // writes to s are lost in a failover.
 func (g *Group) DisconnectReplicas(s *Server) {
 	g.tb.Helper()
+	g.disconnected = time.Now()
 	s.lockOut(replicaUser)
 }
 
@@ -342,6 +349,7 @@ func (g *Group) Partition(s *Server) {
 // seconds to demote a master that was replaced.
 func (g *Group) Heal(s *Server) {
 	g.tb.Helper()
+	g.disconnected = time.Time{}
 	s.Do("ACL", "SETUSER", replicaUser, "+@all")
 	s.Do("ACL", "SETUSER", sentinelUser, "+@all")
 	// A replica whose PSYNC was just refused falls back to SYNC and then never
