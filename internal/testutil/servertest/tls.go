@@ -60,6 +60,7 @@ func (c Certificates) Write() error {
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "servertest authority"},
 		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(24 * time.Hour),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		SubjectKeyId: []byte(rand.Text()[:20]), // The leaf repeats it, as Python requires.
 	}
 	leaf := &x509.Certificate{
 		SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "localhost"},
