@@ -121,7 +121,7 @@ func TestUnlockRevokesOnlyConfirmedReaders(t *testing.T) {
 		r.startOnTerminal()
 		e.awaitOutput(r, "revoke 3 readers? [y/N] ")
 		for _, label := range []string{"brief", "first", "second"} {
-			e.awaitOutput(r, "(holdfast "+label+"), token ")
+			e.awaitOutput(r, "(hold "+label+"), token ")
 		}
 		return r
 	}
