@@ -204,7 +204,7 @@ components:
         | 400 | The request is wrong, and has changed nothing. | `invalid` |
         | 401 | The token is missing or wrong. | `unauthorized` |
         | 404 | There is no such method and path. | `not_found` |
-        | 409 | The lease cannot be granted. | `held`, `deadlock` (a call without a limit would wait for the `holdfast run` that started its program), `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt`, `other_store` (an agent of v0.9.0 does not use the program's store) |
+        | 409 | The lease cannot be granted. | `held`, `deadlock` (a call without a limit would wait for the `holdfast run` that started its program), `not_due`, `exhausted` (no attempt is left), `kind` (the name is in use as another kind or with another limit), `corrupt` |
         | 410 | The lease or the wait has ended. | `lost`, `revoked`, `max_hold`, `no_progress`, `expired`, `abandoned`, `released`, `detached`, `unknown`, or the code with which its PUT failed |
         | 413 | The body is too large. | `too_large` |
         | 503 | The store or the agent cannot serve the request. | `unavailable`, `refused`, `stopping`, `full` |
@@ -316,7 +316,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        store: { type: string, description: "The program's HOLDFAST_STORE if it starts with sqlite, and otherwise only its scheme, as in redis:" }
+        store: { type: string, deprecated: true, description: The agent ignores it. }
     HelloReply:
       type: object
       required: [version, features, warnings]

@@ -1062,10 +1062,10 @@ var Agent = class {
     this.gone = true;
     this.#connections.close();
   }
-  /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
-  async greet(store, { timeout: timeout2, signal }) {
-    if (!this.#greeting || this.#greeting.store !== store) {
-      const greeting = { store, done: false, reply: this.#hello(store, timeout2) };
+  /** Throws unless the agent suits this client. */
+  async greet({ timeout: timeout2, signal }) {
+    if (!this.#greeting) {
+      const greeting = { done: false, reply: this.#hello(timeout2) };
       greeting.reply.then(
         () => greeting.done = true,
         () => this.#greeting = void 0
@@ -1074,9 +1074,8 @@ var Agent = class {
     }
     if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
   }
-  async #hello(store, timeout2) {
-    const body = JSON.stringify({ store: withoutSecrets(store) });
-    const request = { method: "POST", path: "/v1/hello", body, timeout: timeout2, background: true };
+  async #hello(timeout2) {
+    const request = { method: "POST", path: "/v1/hello", body: "{}", timeout: timeout2, background: true };
     const reply = await this.#persist(request, "version").catch((error) => {
       if (!hasCode(error, "not_found")) throw error;
     });
@@ -1116,11 +1115,6 @@ var Agent = class {
     throw errorOf(reply) ?? this.#connections.strangeReply(reply);
   }
 };
-function withoutSecrets(store = "") {
-  const url = store.trim();
-  if (!url) return void 0;
-  return /^sqlite/i.test(url) ? store : /^[a-z][a-z\d+.-]{0,31}:(?=\/\/|$)/i.exec(url)?.[0] ?? "unknown:";
-}
 
 // src/child.ts
 init_define_FENCE_STATEMENTS();
@@ -1578,7 +1572,7 @@ var PrivateStore = class _PrivateStore {
     }
     const agent = this.#started ?? (await awaitShared(this.#running ??= this.#start(), limits.signal)).agent;
     try {
-      await agent.greet(void 0, limits);
+      await agent.greet(limits);
       return agent;
     } catch (error) {
       if (agent.gone && mayReplace && !limits.signal?.aborted) return this.agent(limits, false);
@@ -3107,7 +3101,7 @@ var SharedAgent = class {
     const variables = `${address} ${token}`;
     if (this.#current?.variables !== variables) this.#current = { variables, agent: agentAt(address, token) };
     const { agent } = this.#current;
-    await agent.greet(process.env.HOLDFAST_STORE, limits);
+    await agent.greet(limits);
     return agent;
   }
 };

@@ -17,7 +17,7 @@ export class Agent {
   mayBeRecording = false;
   readonly #connections: Connections;
   readonly #batcher: Batcher;
-  #greeting?: { store: string | undefined; done: boolean; reply: Promise<void> };
+  #greeting?: { done: boolean; reply: Promise<void> };
 
   /** A quiet agent's warnings are not shown. */
   constructor(
@@ -33,10 +33,10 @@ export class Agent {
     this.#connections.close();
   }
 
-  /** Throws unless the agent suits a program whose HOLDFAST_STORE has the given value. */
-  async greet(store: string | undefined, { timeout, signal }: Limits): Promise<void> {
-    if (!this.#greeting || this.#greeting.store !== store) {
-      const greeting = { store, done: false, reply: this.#hello(store, timeout) };
+  /** Throws unless the agent suits this client. */
+  async greet({ timeout, signal }: Limits): Promise<void> {
+    if (!this.#greeting) {
+      const greeting = { done: false, reply: this.#hello(timeout) };
       greeting.reply.then(
         () => (greeting.done = true),
         () => (this.#greeting = undefined),
@@ -46,9 +46,8 @@ export class Agent {
     if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
   }
 
-  async #hello(store: string | undefined, timeout: number): Promise<void> {
-    const body = JSON.stringify({ store: withoutSecrets(store) });
-    const request = { method: "POST", path: "/v1/hello", body, timeout, background: true };
+  async #hello(timeout: number): Promise<void> {
+    const request = { method: "POST", path: "/v1/hello", body: "{}", timeout, background: true };
     const reply = await this.#persist<{ features: string[] }>(request, "version").catch((error: unknown) => {
       if (!hasCode(error, "not_found")) throw error;
     });
@@ -91,11 +90,4 @@ export class Agent {
     if (reply.status === 200 && Object.hasOwn(reply.body ?? {}, field)) return reply;
     throw errorOf(reply) ?? this.#connections.strangeReply(reply);
   }
-}
-
-/** An agent of v0.9.0 compares the result with its own store. Only the URL of the embedded store has no password. */
-function withoutSecrets(store = ""): string | undefined {
-  const url = store.trim();
-  if (!url) return undefined;
-  return /^sqlite/i.test(url) ? store : (/^[a-z][a-z\d+.-]{0,31}:(?=\/\/|$)/i.exec(url)?.[0] ?? "unknown:");
 }

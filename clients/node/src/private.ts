@@ -68,7 +68,7 @@ export class PrivateStore implements Source {
     }
     const agent = this.#started ?? (await awaitShared((this.#running ??= this.#start()), limits.signal)).agent;
     try {
-      await agent.greet(undefined, limits);
+      await agent.greet(limits);
       return agent;
     } catch (error) {
       if (agent.gone && mayReplace && !limits.signal?.aborted) return this.agent(limits, false);

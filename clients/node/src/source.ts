@@ -44,7 +44,7 @@ class SharedAgent implements Source {
     const variables = `${address} ${token}`;
     if (this.#current?.variables !== variables) this.#current = { variables, agent: agentAt(address, token) };
     const { agent } = this.#current;
-    await agent.greet(process.env.HOLDFAST_STORE, limits);
+    await agent.greet(limits);
     return agent;
   }
 }

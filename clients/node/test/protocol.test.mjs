@@ -101,15 +101,11 @@ test("a call names the leases around it, and several names share one wait", asyn
   assert.ok(second.body.wait < 60);
 });
 
-test("the greeting has no secret, and is repeated when HOLDFAST_STORE changes", async (t) => {
-  const [stores, before] = [[], process.env.HOLDFAST_STORE];
-  t.after(() => (process.env.HOLDFAST_STORE = before));
-  await relay(t, ({ body }) => (stores.push(body.store), { status: 409, body: { code: "other_store", error: "refused" } }));
-  for (const store of ["redis://:secret@host", "secret:word@tcp(host)/db", " SQLite:/a", " "]) {
-    process.env.HOLDFAST_STORE = store;
-    await assert.rejects(holdfast.withLock("k", assert.fail), { code: "other_store" });
-  }
-  assert.deepEqual(stores, ["redis:", "unknown:", " SQLite:/a", undefined]);
+test("the greeting says nothing about HOLDFAST_STORE", async (t) => {
+  const bodies = [];
+  await relay(t, ({ body, forward }) => (bodies.push(body), forward()));
+  await holdfast.withLock("k", token);
+  assert.deepEqual(bodies[0], {});
 });
 
 for (const [lack, hello] of Object.entries({

@@ -132,10 +132,10 @@ class Hello(unittest.TestCase):
                     self.assertRaisesRegex(holdfast.Error, "too old.*upgrade", holdfast.holders, "k")
                 holdfast.lock("k").acquire().release()
 
-    def test_agent_is_told_of_a_new_store_but_not_of_its_password(self):
+    def test_agent_is_not_told_of_a_new_store(self):
         holdfast.lock("hello").acquire().release()
         with mock.patch.object(Agent, "persist", autospec=True, side_effect=Agent.persist) as persist:
             with mock.patch.dict(os.environ, HOLDFAST_STORE="other://user:secret@127.0.0.1:1"):
                 for _ in range(2):
                     holdfast.lock("hello").acquire().release()
-        self.assertEqual([call.args[3] for call in persist.call_args_list], [b'{"store": "other:"}'])
+        persist.assert_not_called()

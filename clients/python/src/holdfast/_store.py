@@ -2,11 +2,10 @@
 
 import contextlib
 import os
-import re
 import sys
 from typing import NoReturn
 
-from ._agent import Agent, encode
+from ._agent import Agent
 from ._caller import flush
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
@@ -44,7 +43,7 @@ class Store:
         self._mutex = Mutex()  # guards _users and the fields below
         self.session: Session | None = None
         self._process: PrivateAgent | None = None
-        self._checked: str | None = None  # the setting that the agent has accepted
+        self._greeted = False  # The session's agent has answered hello.
         self._opening: Task[Session] | None = None
 
     def label(self) -> str:
@@ -81,7 +80,8 @@ class Store:
     def _detach(self) -> tuple[Session | None, PrivateAgent | None]:
         with locking(self._mutex):
             parts = self.session, self._process
-            self.session = self._process = self._checked = None
+            self.session = self._process = None
+            self._greeted = False
             return parts
 
     def after_fork(self) -> None:
@@ -93,12 +93,11 @@ class Store:
 
     async def open(self, loop: Loop) -> Session:
         """Return the session with a live agent. Concurrent calls share one start, and its error."""
-        setting = "" if self._token is None else _own_store()
         while True:
             session = self.session
-            if session and self._checked == setting and not session.agent.gone():
+            if session and self._greeted and not session.agent.gone():
                 return session
-            opening = self._begin_opening(setting)
+            opening = self._begin_opening()
             if loop:
                 await opened(opening.done, loop)
             try:
@@ -108,11 +107,11 @@ class Store:
             if self._token is None:  # A loop would never end with an agent that always dies.
                 return session
 
-    def _begin_opening(self, setting: str) -> Task[Session]:
+    def _begin_opening(self) -> Task[Session]:
         def run() -> Session:
             self.use(run)
             try:
-                return self._open(setting)
+                return self._open()
             finally:
                 self._opening = None
                 self.leave(run)
@@ -129,7 +128,7 @@ class Store:
             raise
         return opening
 
-    def _open(self, setting: str) -> Session:
+    def _open(self) -> Session:
         if self._process and self._process.agent.gone():
             self._bury()
         if not (session := self.session):
@@ -140,8 +139,7 @@ class Store:
                 self._process = PrivateAgent(self._url, self.label(), folder)
             agent = self._process.agent if self._process else Agent(self._url, self._token or "")
             session = self.session = Session(agent)
-        body = encode({"store": setting} if setting else {})
-        reply = session.agent.persist("POST", "/v1/hello", body, _HELLO_TIMEOUT)
+        reply = session.agent.persist("POST", "/v1/hello", b"{}", _HELLO_TIMEOUT)
         if self._quiet:
             reply.body.pop("warnings", None)
         if reply.status != 404 and "version" not in reply.fields():
@@ -150,7 +148,7 @@ class Store:
             raise Error("the agent is too old for this client; upgrade the holdfast command", "invalid")
         session.agent.features = reply.body["features"]
         session.renewer.prepare()
-        self._checked = setting
+        self._greeted = True
         return session
 
     def _bury(self) -> None:
@@ -179,15 +177,6 @@ def _working_folder() -> str | None:
         return os.getcwd()
     except OSError:
         return None
-
-
-def _own_store() -> str:
-    """Return as much of HOLDFAST_STORE as an agent of v0.9.0 compares with its own, and no secret."""
-    url = os.getenv("HOLDFAST_STORE", "").strip()
-    if not url or url.lower().startswith("sqlite"):
-        return url
-    scheme = re.match(r"[A-Za-z][A-Za-z0-9+.-]{0,31}:", url)
-    return scheme[0] if scheme else "unknown:"
 
 
 _stores: dict[tuple[str, str | None, str | None], Store] = {}

@@ -375,3 +375,7 @@ func TestPausedJobIsNotDue(t *testing.T) {
 		r.want("409 not_due", r.put(1, yearly))
 	})
 }
+
+func TestHelloAcceptsTheStoreThatOlderClientsSend(t *testing.T) {
+	inBubble(t, func(r *rig) { r.want("200", r.sendAs(secret, "POST", "/v1/hello", `{"store": "redis:"}`)) })
+}

@@ -4,8 +4,8 @@ import (
 	"net/http"
 )
 
-// A helloRequest has the program's own HOLDFAST_STORE, or only its scheme if it may have secrets.
-// Clients send it for an agent of v0.9.0, which can start without a store. This agent ignores it.
+// A helloRequest has nothing that the agent uses. The clients of v0.10.0 send Store, and would be
+// refused for an unknown field without it.
 type helloRequest struct {
 	Store string `json:"store"`
 }
@@ -18,8 +18,7 @@ type helloReply struct {
 	Features []string `json:"features"`
 }
 
-// features returns what clients may ask for. Those of v0.9.0 look for every, handles, stream and
-// release_at_exit.
+// features returns what clients may ask for.
 func (a *Agent) features() []string {
 	list := []string{"every", "handles", "label", "stall", "stream"}
 	if a.config.Private {
