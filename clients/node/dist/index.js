@@ -2939,7 +2939,11 @@ function scheduleFrom(given) {
 function periodFrom(ms) {
   const inRange = typeof ms === "number" && ms >= 1e3 && ms <= longestPeriodMs;
   if (!inRange) throw invalid("everyMs must be a number of milliseconds, from 1000 up to 366 days");
-  if (ms % 60 === 0 && ms % 500 !== 0) warnOnce(`everyMs is in milliseconds, but ${ms} looks like seconds`);
+  const minutesInSeconds = ms % 60 === 0 && ms % 500 !== 0;
+  const daysInSeconds = ms % 86400 === 0 && ms % 6e4 !== 0;
+  if (minutesInSeconds || daysInSeconds) {
+    throw invalid(`everyMs is in milliseconds, but ${ms} looks like seconds; pass ${ms * 1e3}, or ${ms + 1} if you mean ${ms / 1e3} s`);
+  }
   return ms / 1e3;
 }
 

@@ -5,7 +5,6 @@ import { parseOptions } from "./options";
 import type { Kind, Spec } from "./protocol";
 import type { Source } from "./source";
 import { NamedTick } from "./tick";
-import { warnOnce } from "./warnings";
 
 /** What all calls of a client share. */
 export interface Scope {
@@ -80,7 +79,11 @@ function scheduleFrom(given: unknown): string {
 function periodFrom(ms: unknown): number {
   const inRange = typeof ms === "number" && ms >= 1000 && ms <= longestPeriodMs;
   if (!inRange) throw invalid("everyMs must be a number of milliseconds, from 1000 up to 366 days");
-  // An hour in seconds is 3600, and few mean 3.6 s.
-  if (ms % 60 === 0 && ms % 500 !== 0) warnOnce(`everyMs is in milliseconds, but ${ms} looks like seconds`);
+  // An hour in seconds is 3600, and 30 days are 2,592,000. Few mean 3.6 s or 43.2 minutes.
+  const minutesInSeconds = ms % 60 === 0 && ms % 500 !== 0;
+  const daysInSeconds = ms % 86_400 === 0 && ms % 60_000 !== 0;
+  if (minutesInSeconds || daysInSeconds) {
+    throw invalid(`everyMs is in milliseconds, but ${ms} looks like seconds; pass ${ms * 1000}, or ${ms + 1} if you mean ${ms / 1000} s`);
+  }
   return ms / 1000;
 }

@@ -65,9 +65,11 @@ test("a period has one success, and a failure is repeated only with attempts", a
   await assert.rejects(once("twice", assert.fail, { attempts: 2 }), holdfast.NotDueError);
 });
 
-test("a period is in milliseconds", async (t) => {
-  const warnings = warningsOf(t);
+test("a period is in milliseconds", async () => {
   for (const every of [90, "90m", undefined, NaN]) await assert.rejects(holdfast.withOnce("unit", every, assert.fail), /everyMs must be/);
-  await holdfast.withOnce("unit", 5400, () => {});
-  assert.match(warnings(), /5400 looks like seconds/);
+  for (const every of [3600, 5400, 86_400, 30 * 86_400]) {
+    const message = new RegExp(`${every} looks like seconds; pass ${every}000, or ${every + 1} `);
+    await assert.rejects(holdfast.withOnce("unit", every, assert.fail), { code: "invalid", message });
+  }
+  for (const every of [1500, 3601, 6000, 3_600_000, 86_400_000]) await holdfast.withOnce(`every ${every}`, every, () => {});
 });
