@@ -54,6 +54,18 @@ func TestGunicornWorkerFinishesAfterSIGTERMToItsAgent(t *testing.T) {
 	s.checkCounter(1)
 }
 
+func TestUntrustedSidecarIsNotReportedAsMissing(t *testing.T) {
+	s, addr := newSite(t, "redis"), servertest.Addr(t)
+	certs := servertest.NewCertificates(t, s.dir)
+	s.env = append(s.env, sidecarToken, "HOLDFAST_AGENT=https://"+addr)
+	s.startServer(addr, "holdfast agent --listen "+addr+" --tls-cert "+certs.CertFile()+" --tls-key "+certs.KeyFile())
+	for name, variable := range map[string]string{"python": "SSL_CERT_FILE", "node": "NODE_EXTRA_CA_CERTS"} {
+		if out := s.run("! " + workers[name] + " add 1"); !strings.Contains(out, "its authority in "+variable) {
+			t.Errorf("%s: want advice about %s in:\n%s", name, variable, out)
+		}
+	}
+}
+
 func TestSidecarServesItsLeasesAfterSIGTERM(t *testing.T) {
 	s, addr := newSite(t, "redis"), servertest.Addr(t)
 	certs := servertest.NewCertificates(t, s.dir)

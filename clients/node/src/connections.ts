@@ -101,6 +101,7 @@ export class Connections {
     let { remedy } = this.#address;
     if (/\b(nock|msw)\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;
     else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node's permission model blocks it, so start Node with --allow-net";
+    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";
     return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");
   }
 

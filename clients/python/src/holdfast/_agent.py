@@ -28,6 +28,7 @@ _ENCODER = json.JSONEncoder(allow_nan=False)
 _BATCH = "/v1/batch"
 _PORTS = {"http": 80, "https": 443}
 _HOW_TO_START = "start this program with: holdfast agent -- python3 app.py"
+_HOW_TO_TRUST = "give the agent a valid certificate for that host, and name its authority in SSL_CERT_FILE"
 
 
 class NoReply(UnavailableError):
@@ -263,4 +264,5 @@ class Agent:
     def _no_reply(self, cause: str) -> NoReply:
         if self._exited:
             return NoReply(f"no reply from this program's agent ({cause})", "no_agent")
-        return NoReply(f"no reply from an agent at {self._address} ({cause}); {_HOW_TO_START}", "no_agent")
+        remedy = _HOW_TO_TRUST if "CERTIFICATE_VERIFY_FAILED" in cause else _HOW_TO_START
+        return NoReply(f"no reply from an agent at {self._address} ({cause}); {remedy}", "no_agent")
