@@ -3,6 +3,8 @@
 import asyncio
 import concurrent.futures
 import contextlib
+import contextvars
+import functools
 import multiprocessing
 import subprocess
 import sys
@@ -146,6 +148,60 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
             loop.run_in_executor(pool, self.work).cancel()
             await asyncio.sleep(0)
         self.assertFalse(self.held())
+
+    async def test_call_beside_one_that_fails_keeps_the_lock(self) -> None:
+        def fail() -> None:
+            self.work.started.wait(LIMIT)
+            raise KeyError
+
+        with self.assertRaises(KeyError):
+            async with holdfast.lock("k"):
+                await asyncio.gather(asyncio.to_thread(self.work), asyncio.to_thread(fail))
+        await self.assert_held_until_the_work_returns("k")
+
+    async def test_shielded_call_keeps_the_lock_after_a_timeout(self) -> None:
+        with self.assertRaises(TimeoutError):
+            async with holdfast.lock("k"):
+                await time_out(asyncio.shield(asyncio.to_thread(self.work)), self.work.started)
+        await self.assert_held_until_the_work_returns("k")
+
+    async def test_kept_lock_is_logged_and_then_fails_the_calls_that_it_blocks(self) -> None:
+        async def enter(lock: holdfast.Lock) -> None:
+            async with lock:
+                pass
+
+        # A TTL of 30 s has passed as soon as the block has ended.
+        self.stack.enter_context(mock.patch("holdfast._block.now", lambda: holdfast._clock.now() - 31))
+        other_permit = await holdfast.semaphore("some", 2).acquire_async()
+        logs = self.stack.enter_context(self.assertLogs("holdfast"))
+        with self.assertRaises(TimeoutError):
+            async with holdfast.lock("k"), holdfast.read_lock("read"), holdfast.semaphore("some", 2):
+                earlier = asyncio.create_task(enter(holdfast.lock("k")), context=contextvars.Context())
+                await self.abandon_work()
+        permit = asyncio.create_task(enter(holdfast.semaphore("some", 2)))
+        blocked = [holdfast.lock(["a", "k"]), holdfast.write_lock("read")]
+        blocked += [holdfast.semaphore("some", 2, permits=2)]
+        calls = [earlier, asyncio.to_thread(holdfast.lock("k").acquire), *map(enter, blocked)]
+        for error in await asyncio.gather(*calls, return_exceptions=True):
+            self.assertIsInstance(error, holdfast.HeldError)
+            self.assertRegex(str(error), "keeps its lock until Work returns")
+        self.assertEqual(sum("'k' has ended, but keeps its lock until Work" in s for s in logs.output), 1)
+        await other_permit.release_async()
+        await permit
+        await enter(holdfast.read_lock("read"))
+        await self.assert_held_until_the_work_returns("k")
+        await enter(holdfast.lock(["a", "k", "read"]))  # No failed call is left in a queue.
+
+    async def test_wait_that_times_out_names_the_function_without_its_arguments(self) -> None:
+        def upload(password: str) -> None:
+            self.work()
+
+        with self.assertRaises(TimeoutError):
+            async with holdfast.lock("k"):
+                await time_out(asyncio.to_thread(functools.partial(upload, "hunter2")), self.work.started)
+        with self.assertRaisesRegex(holdfast.HeldError, r"until \S+\.upload returns") as caught:
+            await holdfast.lock("k", wait=0.01).acquire_async()
+        self.assertNotIn("hunter2", str(caught.exception))
 
     async def test_look_up_of_a_host_keeps_no_lock(self) -> None:
         with mock.patch("socket.getaddrinfo", lambda *_: self.work()):

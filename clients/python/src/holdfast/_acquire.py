@@ -5,16 +5,15 @@ import os
 from typing import Any
 
 from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
-from ._call import Call
+from ._call import Blocked, Call
 from ._clock import now
-from ._errors import Error, LostError, UnavailableError
+from ._errors import Error, HeldError, LostError, UnavailableError
 from ._hold import Hold
 from ._lease import Lease
-from ._nested import MAX_WITHIN
+from ._nested import MAX_WITHIN, why_blocked
 from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
 from ._store import Store
-from ._threads import Latch
 
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
 _LEAST_WAIT = 0.001  # With 0, a call would not queue in the agent.
@@ -91,14 +90,14 @@ async def _acquire(
     lease: Lease, spec: dict[str, Any], start: float, within: list[str], loop: Loop
 ) -> tuple[Session, Hold]:
     """Wait for one name, until the lease loses an earlier one."""
-    until, restarts = lease._ended.latch if lease._holds else None, 0
+    restarts = 0
     while True:
         session = await lease._store.open(loop)
         request = _request(spec | _label_for(session, lease._store), start, within)
         key = request["id"]
         lease._asked[key] = session
         try:
-            return session, await _collect(session, request, spec.get("progress_timeout"), loop, until)
+            return session, await _collect(session, request, lease, spec, loop)
         except LostError as loss:
             if "handle" in spec:  # It works only once.
                 lease._withdraw(key, loop)
@@ -110,7 +109,13 @@ async def _acquire(
             if not session.agent.gone() or (restarts := restarts + 1) > _MAX_RESTARTS:
                 lease._withdraw(key, loop)
                 raise
-        except Error:
+        except Blocked as error:
+            lease._withdraw(key, loop)
+            raise HeldError(str(error), "held") from None
+        except Error as error:
+            reason = why_blocked(lease, spec["name"], overdue_only=False)
+            if reason and isinstance(error, HeldError):
+                error.args = (f"{error}: {reason}",)
             if lease._loss():  # That has ended the wait, and the agent has not refused.
                 lease._withdraw(key, loop)
                 raise
@@ -143,18 +148,20 @@ def _request(spec: dict[str, Any], start: float, within: list[str]) -> dict[str,
 
 
 async def _collect(
-    session: Session, request: dict[str, Any], progress_timeout: float | None, loop: Loop, until: Latch | None
+    session: Session, request: dict[str, Any], lease: Lease, spec: dict[str, Any], loop: Loop
 ) -> Hold:
+    until = lease._ended.latch if lease._holds else None
     wait = request["body"].get("wait")
     timeout = LONG_TIMEOUT if wait is None else min(max(wait, 0) + PATIENCE + 2, LONG_TIMEOUT)
     for _ in range(3):
         call = Call(request, timeout)
+        call.obstacle = lambda: why_blocked(lease, spec["name"], overdue_only=True)
         grant = await session.ask(call, loop, until)
         if "token" not in grant or "valid" not in grant:
             raise session.agent.stranger(200)
         if now() - call.sent < grant["valid"] / 2:
             name = request["body"].get("name") or grant["name"]
-            return Hold(call.id, name, grant, call.sent, progress_timeout)
+            return Hold(call.id, name, grant, call.sent, spec.get("progress_timeout"))
     raise LostError("the agent's replies take too long for this ttl", "unavailable")
 
 

@@ -4,16 +4,19 @@ import asyncio
 import contextlib
 import contextvars
 import functools
+import math
 from collections.abc import Iterator
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
+from ._clock import now
 from ._errands import run_errand
 from ._errors import LostError
 from ._executors import ExecutorCalls, Work, observe
 from ._fence import fencing_tasks
 from ._fork import at_fork
 from ._generators import owning_generator
+from ._report import log
 from ._session import Loop, post, running_loop
 from ._statement import Statement
 from ._store import Store
@@ -24,6 +27,11 @@ if TYPE_CHECKING:
     from ._lease import Lease
 
 _FENCE_GRACE = 5  # for how many seconds a running fence delays the cancellation of a lost block
+_WARN_AFTER = 1  # seconds for which a lock may outlast its block in silence
+_KEPT = (
+    "the block for %r has ended, but keeps its lock until %s returns in an executor; "
+    "give that function a timeout of its own"
+)
 
 _innermost: contextvars.ContextVar[Block | None] = contextvars.ContextVar("holdfast", default=None)
 _holders: dict[tuple[Store, str], set[Block]] = {}
@@ -51,6 +59,7 @@ class Block:
     """Code that runs under a lease. statement is None if the program calls __enter__ itself."""
 
     calls: ExecutorCalls | None = None  # see record
+    ended_at = math.inf  # set only if the release does not follow at once
 
     def __init__(self, lease: Lease, statement: Statement | None) -> None:
         self.lease, self.statement, self.running = lease, statement, False
@@ -110,7 +119,7 @@ class Block:
         """End the block, which has raised error, and release its lease."""
         if self._canceled and self._canceled.uncancel() == 0 and isinstance(error, asyncio.CancelledError):
             error = None  # Nobody else has canceled the task.
-        if self.calls and self.calls.canceled() and self.lease._open:
+        if self.calls and self.calls.abandoned(error is not None) and self.lease._open:
             loss = self.lease._loss()
             self.end_in_background(error)
         else:
@@ -129,7 +138,7 @@ class Block:
         self.end_in_background(Interrupt())
 
     def end_in_background(self, error: BaseException | None) -> None:
-        """End the block, and release its lease once the calls whose waits were canceled have returned."""
+        """End the block, and release its lease once the calls that it has abandoned have returned."""
 
         def release() -> None:
             try:
@@ -140,8 +149,20 @@ class Block:
 
         self.lease._end_for_program()
         lingering.add(self)
-        self.record().after_canceled(lambda: run_errand(release))
+        self.ended_at = now()
+        self.record().after_abandoned(error is not None, lambda: run_errand(release))
+        for hold in self.lease._holds:
+            hold.reminder = self.ended_at + _WARN_AFTER, functools.partial(self._warn, hold.name)
         self._leave()
+
+    def why_kept(self, name: str) -> str | None:
+        """Return which function keeps the lock of a block that has ended, if one does."""
+        function = self.calls.awaited_function() if self.calls else None
+        return function and _KEPT % (name, function)
+
+    def _warn(self, name: str) -> None:
+        if reason := self.why_kept(name):
+            log.warning("%s", reason)
 
     def discard(self, loop: Loop) -> None:
         """End a block whose code has not run."""

@@ -1,5 +1,6 @@
 """A request for one lease."""
 
+from collections.abc import Callable
 from typing import Any
 
 from ._agent import Reply, encode
@@ -9,6 +10,10 @@ from ._report import log, warn_once
 from ._threads import Latch
 
 _RELEASE_LIMIT = 4.0  # for how long a block waits for the store to confirm its release
+
+
+class Blocked(Error):
+    """A call has stopped waiting because of its obstacle. The agent has not heard of that."""
 
 
 class Call:
@@ -21,6 +26,7 @@ class Call:
         self.releases: bool = request["op"] == "release"
         self.request, self.text, self.timeout, self.patient = request, encode(request), timeout, patient
         self.records = False  # It is a release that waits while the agent tries to record an outcome.
+        self.obstacle: Callable[[], str | None] | None = None  # returns a reason to stop waiting
         self.line = 0  # its number on a stream
         self.done = Latch()  # It opens when result is set.
         self.result: Reply | Exception | None = None

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from ._agent import PATIENCE, RETRY_DELAY, Agent, NoReply, Reply, encode, program
-from ._call import Call
+from ._call import Blocked, Call
 from ._clock import now
 from ._errors import Error, UnavailableError
 from ._fork import at_fork, notice_fork
@@ -75,6 +75,7 @@ class Caller:
         self._accepted: set[Call] = set()  # the calls that have got 202
         self._accepted_releases: set[Call] = set()
         self._sending = self._polling = False
+        self._next_check = 0.0  # of obstacles
         self._stream: Stream | None = None
         self._owner = Owner(
             agent,
@@ -188,6 +189,7 @@ class Caller:
             self._accepted.discard(call)
             self._accepted_releases.discard(call)
             _unsent.pop(call, None)
+            call.obstacle = None  # It refers to the lease, whose __del__ must run if the program drops it.
             if call.result is None:  # This comes last, because nothing cleans up after a call with a result.
                 call.result = result
         call.done.open()
@@ -319,7 +321,17 @@ class Caller:
                     calls.append(call)
                 call.parked, call.again = False, True
         self._enqueue(calls)
+        self._end_blocked()
         self._start_poll()
+
+    def _end_blocked(self) -> None:
+        """End the waits that have an obstacle. Under contention, polls are too frequent to check at each."""
+        if now() >= self._next_check:
+            self._next_check = now() + 1
+            for call in self._accepted.copy():
+                obstacle = call.obstacle if call.parked else None
+                if obstacle and (reason := obstacle()):
+                    self._finish(call, Blocked(reason))
 
     def _send_alone(self, call: Call) -> None:
         """Serve a call at exit, when no thread can poll. The routes for single leases need no poll."""

@@ -8,6 +8,7 @@ from typing import Any
 from ._agent import RETRY_DELAY
 from ._clock import now
 from ._errors import LostError
+from ._green import Job
 from ._threads import Mutex, locking
 
 PERIOD = 1.0  # between renewals, which also bring the news of a revocation
@@ -23,11 +24,13 @@ class Hold:
         self.began = now()
         self.on_loss: Callable[[Hold, str], object] = _ignore
         self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
+        self.reminder: tuple[float, Job] | None = None  # a time, and what the renewer's clock starts then
         self._progress_timeout = progress_timeout or math.inf
         self._pid = os.getpid()
         self._mutex = Mutex()  # guards the fields below
         self._end: tuple[str, str] | None = None  # the message and the code
         self.deadline = self.renew_at = 0.0
+        self.ttl = 0.0  # A grant does not state it, so this is the longest that one was valid.
         self._stalls_at = self.began + self._progress_timeout
         self._final = False
         self._accept(grant, sent)
@@ -67,6 +70,7 @@ class Hold:
             self._end = f"the lease on {self.name!r} has ended: {reason}", code
         if lost:
             self.on_loss(self, code)
+        self.reminder = None
         self.on_loss = _ignore  # Otherwise each lease would be a cycle for the garbage collector.
         return True
 
@@ -84,6 +88,7 @@ class Hold:
 
     def _accept(self, grant: dict[str, Any], sent: float) -> None:
         self.deadline = max(self.deadline, sent + grant["valid"])
+        self.ttl = max(self.ttl, grant["valid"])
         self._final = self._final or bool(grant.get("final"))
         pause = PERIOD if self._final else min(grant["valid"] / 3, PERIOD)
         self.renew_at = max(sent + pause, now() + min(RETRY_DELAY, grant["valid"] / 3), now() + 0.005)

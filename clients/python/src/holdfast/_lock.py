@@ -47,8 +47,9 @@ class Lock:
     Any number of threads and tasks may use one object. A block that ends after its lease was lost raises
     LostError. ``async with`` also cancels the block.
 
-    If a block cancels a wait for asyncio.to_thread or run_in_executor, the lock is released in the background
-    once that function has returned. The lease still ends with the block, which tells the function to stop.
+    If a block cancels a wait for asyncio.to_thread or run_in_executor, or raises an exception during such a
+    call, the lock is released in the background once that function has returned. The lease still ends with
+    the block, which tells the function to stop. After a TTL, this process's waits for it raise HeldError.
 
     The decorator refuses a result that would stream after the release. A block cannot see its result.
     """

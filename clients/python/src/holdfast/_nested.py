@@ -5,9 +5,11 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 from ._block import Block, InnerBlock, enclosing, holders_of, lingering
+from ._clock import now
 from ._errors import Error, HeldError
 from ._executors import current_work
 from ._generators import is_running
+from ._hold import PERIOD
 from ._session import Loop, running_loop
 from ._store import Store
 from ._tasks import has_inherited_context, in_foreign_task
@@ -108,6 +110,21 @@ def prepare_wait(lease: Lease, name: str, names: list[str], tries_once: bool, lo
             raise kind(stall, "deadlock")
     if not tries_once:
         _stop_holding_for_this_thread(holders.copy())
+
+
+def why_blocked(lease: Lease, name: str, overdue_only: bool) -> str | None:
+    """Return why the lease cannot get a name, if blocks that have ended are enough to explain that.
+
+    Such a block is overdue once it has kept its lock for a TTL.
+    """
+    kept: dict[Lease, str] = {}
+    for block in lingering.intersection(holders_of(lease._store, name)):
+        overdue = now() > block.ended_at + block.lease._holds[0].ttl + PERIOD
+        excludes = not (lease._kind == block.lease._kind == "read")
+        held = not any(hold.loss() for hold in block.lease._holds if hold.name == name)
+        if held and excludes and (overdue or not overdue_only) and (reason := block.why_kept(name)):
+            kept[block.lease] = reason
+    return min(kept.values()) if _conflict(lease, name, list(kept)) else None
 
 
 def _stall(lease: Lease, name: str, own: list[Block], others: Iterable[Block]) -> str | None:

@@ -122,6 +122,9 @@ class Renewer:
             if hold.warn_at <= time:
                 hold.warn_at = math.inf
                 later(functools.partial(warn_once, _OWN_LEASE % hold.name))
+            if (reminder := hold.reminder) and reminder[0] <= time:
+                hold.reminder = None
+                later(reminder[1])
         if self._busy < _MAX_SENDERS and any(hold.renew_at <= time for hold in holds):
             self._renew([hold for hold in holds if hold.renew_at <= time + PERIOD * 0.75], time)
         times = [hold.ends_at() for hold in holds]
