@@ -3,17 +3,20 @@
 package compat
 
 import (
+	"archive/zip"
+	"bytes"
 	"database/sql"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"github.com/holdfast-go/holdfast"
 )
 
-// sqliteFormat is a state directory. Its fixture is a copy of the files.
+// sqliteFormat is a state directory. Its fixture is a zip file with a copy of the files.
 type sqliteFormat string
 
 func startSQLite(t *testing.T) store {
@@ -50,12 +53,12 @@ func (dir sqliteFormat) raiseCounter(t *testing.T, name string, token int64) {
 
 func (dir sqliteFormat) dump(t *testing.T, f *fixture) {
 	dir.exec(t, "PRAGMA wal_checkpoint(TRUNCATE)")
-	must(t, os.Mkdir(f.path, 0o755))
 	files, err := os.ReadDir(string(dir))
 	must(t, err)
+	kept := fstest.MapFS{}
 	for _, file := range files {
-		if name := file.Name(); file.Type().IsRegular() && name != "locks.db-shm" { // git cannot store pipes
-			must(t, os.WriteFile(filepath.Join(f.path, name), []byte(readFile(t, filepath.Join(string(dir), name))), 0o644))
+		if name := file.Name(); file.Type().IsRegular() && name != "locks.db-shm" { // A pipe cannot be copied.
+			kept[name] = &fstest.MapFile{Data: []byte(readFile(t, filepath.Join(string(dir), name))), Mode: 0o644}
 		} else if target, err := os.Readlink(filepath.Join(string(dir), name)); err == nil {
 			if f.Links == nil {
 				f.Links = map[string]string{}
@@ -63,12 +66,20 @@ func (dir sqliteFormat) dump(t *testing.T, f *fixture) {
 			f.Links[name] = target
 		}
 	}
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	must(t, archive.AddFS(kept))
+	must(t, archive.Close())
+	must(t, os.WriteFile(f.path+".zip", packed.Bytes(), 0o644))
 }
 
 // The store looks as after a reboot, so only the times on the wall clock need to move.
 func (dir sqliteFormat) restore(t *testing.T, f fixture) {
 	must(t, os.Mkdir(string(dir), 0o700))
-	must(t, os.CopyFS(string(dir), os.DirFS(f.path)))
+	archive, err := zip.OpenReader(f.path + ".zip")
+	must(t, err)
+	defer archive.Close()
+	must(t, os.CopyFS(string(dir), archive))
 	for name, target := range f.Links {
 		must(t, os.Symlink(target, filepath.Join(string(dir), name)))
 	}
