@@ -15,7 +15,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/fence"
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
@@ -53,11 +52,6 @@ func (s *site) startFencer(language string, b fencerBuild) (f fencer) {
 	program := map[string]string{"go": b.program, "python": "python3 fencer.py", "node": "node fencer.mjs"}[language]
 	cmd := s.command("exec " + program)
 	cmd.Env = append(cmd.Environ(), "ROOT="+b.tree, "PYTHONPATH="+b.tree+"/clients/python/src")
-	if b.tree != root { // The release has no pause, and refuses the parameter.
-		for i, variable := range cmd.Env {
-			cmd.Env[i] = strings.Replace(variable, redistest.NoPause, "", 1)
-		}
-	}
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	servertest.Check(s, err)

@@ -5,17 +5,14 @@ package compat
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
-	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
 // The clients of the latest release pass their own tests under the current agent.
-// The agent refuses relative paths, so Python's class RelativePaths is left out.
 func TestReleaseClients(t *testing.T) {
 	testutil.NeedCommand(t, "python3")
 	testutil.NeedCommand(t, "npm")
@@ -23,7 +20,7 @@ func TestReleaseClients(t *testing.T) {
 	path := "PATH=" + filepath.Dir(bin) + ":" + os.Getenv("PATH")
 	runTool(t, filepath.Join(tree, "scripts", "clients.sh"), "node")
 	for client, command := range map[string][]string{
-		"python": {"python3", "-m", "unittest", "discover", tree + "/clients/python/tests", "-k", "test_[!c]*", "-k", "test_client.*", "-k", "test_calls.[!R]*"},
+		"python": {"python3", "-m", "unittest", "discover", tree + "/clients/python/tests"},
 		"node":   {"node", tree + "/clients/node/test/client.test.mjs"},
 	} {
 		for _, kind := range []storeKind{sqliteKind, hashKind} {
@@ -37,7 +34,7 @@ func TestReleaseClients(t *testing.T) {
 	// Python's tests include those with private agents. Node's start them only without a wrapper.
 	const shared = "holdfast agent --"
 	wrappers := map[string]string{
-		withAbsolutePaths(t, tree, "private"): "", "api": "", "arguments": "", "stuck": "", "escape": "", "nested": "",
+		"private": "", "api": "", "arguments": "", "stuck": "", "escape": "", "nested": "", "nest": "", "progress": "", "settings": "",
 		"protocol": shared, "stream": shared, "outcome": shared, "handover": shared,
 	}
 	t.Run("node/redis", func(t *testing.T) {
@@ -53,16 +50,4 @@ func TestReleaseClients(t *testing.T) {
 			cli{"env", sqliteKind.url(t)}.run(t, 0, "", append(inEmptyFolder, command...)...)
 		})
 	}
-}
-
-// withAbsolutePaths copies a file of Node's tests, follows the upgrade step for SQLite's
-// relative paths in it, and returns the copy's name.
-func withAbsolutePaths(t *testing.T, tree, name string) string {
-	file := func(name string) string { return filepath.Join(tree, "clients/node/test", name+".test.mjs") }
-	source, err := os.ReadFile(file(name))
-	servertest.Check(t, err)
-	source = regexp.MustCompile(`"sqlite:(\w+)"`).ReplaceAll(source, []byte(`"sqlite:" + process.cwd() + "/$1"`))
-	name += "-absolute"
-	servertest.Check(t, os.WriteFile(file(name), source, 0o600))
-	return name
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
@@ -157,7 +158,7 @@ func testAgentFeatures(t *testing.T, c cli) {
 	must(t, json.NewEncoder(p.stdin).Encode(object{"store": c.url, "program": "app", "pid": os.Getpid()}))
 	a := awaitAgent(t, p)
 	features, _ := a.send("POST /v1/hello {}", 200, "features:list")["features"].([]any)
-	for _, name := range []any{"every", "handles", "release_at_exit", "stream"} {
+	for _, name := range []any{"every", "handles", "label", "release_at_exit", "stall", "stream"} {
 		if !slices.Contains(features, name) {
 			t.Errorf("features = %q, want %q among them", features, name)
 		}
@@ -183,4 +184,29 @@ func testAgentFeatures(t *testing.T, c cli) {
 	replies := []object{s.read(), s.read()}
 	checkFields(t, find(replies, "id", id+"e"), "n=1 status=202")
 	checkFields(t, find(replies, "id", id+"a"), "n=2 status=410")
+}
+
+func testAgentLabels(t *testing.T, c cli) {
+	const lease = " /v1/leases/0123456789abcdef-"
+	p := cli{bin: c.bin}.start(t, "agent --private")
+	must(t, json.NewEncoder(p.stdin).Encode(object{"store": c.url, "program": "app", "pid": os.Getpid(), "label": "billing"}))
+	a := awaitAgent(t, p)
+	a.send("PUT"+lease+`a {"name":"job","ttl":3600}`, 200, "")
+	checkFields(t, c.show(t, "job")["holder"], "label=billing")
+
+	a.send("PUT"+lease+`b {"name":"leader","kind":"election","ttl":3600,"label":"export"}`, 200, "")
+	a.send("POST"+lease+"b/stall", 204, "")
+	a.send("POST"+lease+"b/renew", 410, "code=no_progress")
+}
+
+// The adapters for Celery and NestJS name their ticks themselves.
+func testAgentTicks(t *testing.T, c cli) {
+	const lease = " /v1/leases/0123456789abcdef-"
+	tick := time.Now().UTC().Truncate(time.Minute)
+	body := fmt.Sprintf(` {"name":"job","kind":"once","ttl":3600,"schedule":"hourly","tick":%q,"next":%q,"local_zone":false,"job":"report"}`,
+		tick.Format(time.RFC3339), tick.Add(time.Hour).Format(time.RFC3339))
+	a := c.agent(t)
+	a.send("PUT"+lease+"a"+body, 200, "tick="+tick.Format(time.RFC3339))
+	a.send("DELETE"+lease+`a {"outcome":"succeeded"}`, 204, "")
+	a.send("PUT"+lease+"b"+body, 409, "code=not_due")
 }

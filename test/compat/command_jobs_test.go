@@ -146,7 +146,7 @@ func testConsoleJobs(t *testing.T, c cli) {
 	checkFields(t, first(t, web.getJSON(t, "/api/v1/locks?kind=job&state=problem&sort=problem", 200)["locks"]), "name=late")
 	for param, values := range map[string]string{
 		"kind":  "mutex read write semaphore leader job latch",
-		"state": "deadlock overdue failed long-wait waiters held resting revoked detached foreign",
+		"state": "deadlock overdue failed long-wait waiters held resting revoked detached foreign blocking",
 	} {
 		for value := range strings.FieldsSeq(values) {
 			web.getJSON(t, "/api/v1/locks?"+param+"="+value, 200)

@@ -31,7 +31,7 @@ var commandTests = map[string]func(*testing.T, cli){
 	"cluster-failover-time": testClusterFailoverTime,
 
 	"agent-api": testAgentAPI, "agent-batches": testAgentBatches, "private-agent": testPrivateAgent, "group-json": testGroupJSON,
-	"agent-features": testAgentFeatures,
+	"agent-features": testAgentFeatures, "agent-labels": testAgentLabels, "agent-ticks": testAgentTicks,
 
 	"service-flags": testServiceFlags, "cron-names": testCronNames, "cron-json": testCronJSON, "reboot": testReboot,
 
@@ -53,7 +53,8 @@ var commandTests = map[string]func(*testing.T, cli){
 	"key-of-missed-ticks": testKeyOfMissedTicks,
 
 	"failure-flags": testFailureFlags, "pauses-and-manual-runs": testPausesAndManualRuns, "cron-reports": testCronReports,
-	"job-state-json": testJobStateJSON, "staying-out": testStayingOut,
+	"job-state-json": testJobStateJSON, "staying-out": testStayingOut, "requests": testRequests, "ping": testPing,
+	"silent-holder": testSilentHolder,
 
 	"epoch": testEpoch, "claims": testClaims,
 
@@ -64,6 +65,7 @@ var commandTests = map[string]func(*testing.T, cli){
 	"postgres-driver-urls": testPostgresDriverURLs, "ory-pool-url": testOryPoolURL, "mysql-driver-urls": testMySQLDriverURLs,
 	"kubernetes-urls": testKubernetesURLs, "s3-urls": testS3URLs, "mongodb-urls": testMongoDBURLs,
 	"encoded-urls": testEncodedURLs, "python-and-node-urls": testPythonAndNodeURLs, "python-tls-urls": testPythonTLSURLs,
+	"ttl-url": testTTLURL,
 }
 
 func testFlags(t *testing.T, c cli) {

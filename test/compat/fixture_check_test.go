@@ -27,6 +27,9 @@ func checkStore(t *testing.T, c *holdfast.Client, kind storeKind, s store, f fix
 	if f.version.has(v060) && kind.has(records) {
 		checkGroups(t, c, f)
 	}
+	if f.version.has(v0100) && kind.has(records) {
+		checkRequests(t, c, f.Requests)
+	}
 	if f.version.has(v050) && kind.has(records) {
 		checkStates(t, c, f.States)
 	}

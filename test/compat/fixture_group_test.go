@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -19,6 +20,8 @@ const (
 	removedJob  = liveGroup + "/removed"  // has left the crontab in that reload
 	waitingJob  = liveGroup + "/waiting"  // its second attempt waits for the lock
 	repairedJob = liveGroup + "/repaired" // a manual run has counted for its tick
+
+	requestedJob = liveGroup + "/requested" // since v0.10.0; has run twice on request, and failed the second time
 )
 
 // Since v0.7.0, they have a third group. Its replica is live, has only a job with --each left, and
@@ -41,6 +44,34 @@ type listedReplica struct {
 type listedOrigin struct {
 	Group, File string
 	Line        int
+}
+
+// A listedRequest is what jobs --run prints. Since v0.10.0, the fixtures have two for requestedJob.
+type listedRequest struct {
+	ID, By, State, Host string
+	PID, Code           int
+	Details, Output     string `json:",omitempty"`
+}
+
+// checkRequests checks that c finds the requests and their notices, and that the release's
+// replica counts as one that takes requests. That replica must be live.
+func checkRequests(t *testing.T, c *holdfast.Client, requests []listedRequest) {
+	must(t, jobrequest.Check(t.Context(), c, requestedJob))
+	s, err := record.StoreOf(c, liveGroup)
+	must(t, err)
+	notices, err := s.GetInbox(t.Context(), liveGroup)
+	must(t, err)
+	if len(requests) == 0 || len(notices) != len(requests) {
+		t.Fatalf("the inbox has %+v, want a notice for each of %+v", notices, requests)
+	}
+	for _, want := range requests {
+		r, err := jobrequest.Look(t.Context(), c, requestedJob, want.ID)
+		must(t, err)
+		got := listedRequest{r.ID, r.By, string(r.State), r.Host, r.PID, r.Code, r.Details, r.Output}
+		if got != want || !slices.Contains(notices, record.Notice{Job: requestedJob, ID: want.ID}) {
+			t.Errorf("got the request %+v and the notices %+v, want %+v", got, notices, want)
+		}
+	}
 }
 
 // checkGroups checks that c sees the replicas as the release did, and what they say about their jobs.

@@ -29,6 +29,8 @@ func TestWriteFixtures(t *testing.T) {
 	bin, fencer, agent := v.command(t), v.program(t, "./test/compat/fencer"), v.program(t, "./test/compat/agent")
 	t.Run("write", func(t *testing.T) {
 		t.Run("stream", func(t *testing.T) { writeStream(t, cli{bin, sqliteKind.start(t).url}, dir) })
+		t.Run(lossesKind.name, func(t *testing.T) { writeLosses(t, bin, agent, dir) })
+		t.Run(repairedKind.name, func(t *testing.T) { writeRepair(t, bin, dir) })
 		for _, kind := range kindsOf(v) {
 			t.Run(kind.name, func(t *testing.T) {
 				besideFewFleets(t) // A stopping replica has only 2 s to put that on record.
@@ -71,6 +73,10 @@ func writeStream(t *testing.T, c cli, dir string) {
 		{409, "acquire", "d", `,"body":{"name":"job","wait":0}`},
 		{200, "adopt", "e", `,"body":{"handle":"HANDLE"}`},
 		{204, "release", "e", `,"body":{"no_handle":true}`},
+		{200, "acquire", "f", `,"body":{"name":"leader","kind":"election","ttl":3600}`},
+		{204, "stall", "f", ""},
+		{410, "renew", "f", ""},
+		{410, "release", "f", `,"body":{"no_progress":true}`},
 	} {
 		record(streamLine(i+1, step.op, step.lease, step.rest), step.status)
 	}
@@ -314,6 +320,7 @@ func (w *fixtureWriter) jobStates() {
 func (w *fixtureWriter) replica() {
 	dir, ticks := w.TempDir(), yearly(6)
 	kept := crontabLine("--name waiting --attempts 2", ticks, "true") + crontabLine("--name repaired --attempts 2", ticks, "true")
+	kept += crontabLine("--name requested --keep-output", ticks, "mkdir "+dir+"/ran 2>/dev/null || { echo disk full; exit 3; }")
 	file := servertest.WriteFile(w.T, dir, "crontab", kept+crontabLine("--name removed", ticks, "true"))
 	w.seed(waitingJob)
 	for _, name := range []string{waitingJob, repairedJob} {
@@ -324,6 +331,12 @@ func (w *fixtureWriter) replica() {
 
 	daemon := w.daemon(file, liveGroup)
 	w.awaitField(removedJob, "cron")
+	w.awaitField(requestedJob, "cron")
+	for _, code := range []int{0, 3} {
+		var request listedRequest
+		decode(w.T, w.cli.run(w.T, code, "jobs --json --run", requestedJob).withField(w.T, "id"), &request)
+		w.Requests = append(w.Requests, request)
+	}
 	servertest.WriteFile(w.T, dir, "crontab", kept)
 	must(w, daemon.cmd.Process.Signal(syscall.SIGHUP))
 	w.awaitField(removedJob, "removed")
@@ -393,7 +406,7 @@ func (w *fixtureWriter) listCron() {
 		decode(w.T, w.cli.run(w.T, 0, "jobs --json --replicas", name).withField(w.T, "replicas")["replicas"], &replicas)
 		w.Replicas[name] = replicas
 	}
-	for _, name := range []string{pausedJob, overlappingJob, removedJob, waitingJob, repairedJob, orphanedJob, returnedJob} {
+	for _, name := range []string{pausedJob, overlappingJob, removedJob, waitingJob, repairedJob, requestedJob, orphanedJob, returnedJob} {
 		var state listedState
 		decode(w.T, w.cli.run(w.T, 0, "jobs --json", name).withField(w.T, "registered_schedule"), &state)
 		w.States[name] = state
@@ -413,7 +426,7 @@ func (w *fixtureWriter) agents(program string) {
 	agent.start(w.T, "shared shared-agent").event(w.T, "acquired")
 	w.holds["shared-agent held"]++
 	w.Queues["shared-agent"] = make([]listedWaiter, 1)
-	pollCommand(w.T, "the calls are recorded", func() bool { return w.cli.listed(w.T, "shared-agent")["holder"].(object)["program"] == "caller" })
+	pollCommand(w.T, "the calls are recorded", func() bool { return w.cli.listed(w.T, "shared-agent")["holder"].(object)["label"] == "billing" })
 }
 
 func (w *fixtureWriter) detachedLocks() {

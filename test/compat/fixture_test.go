@@ -32,6 +32,7 @@ type fixture struct {
 	Jobs     map[string]listedJob       `json:",omitempty"`
 	States   map[string]listedState     `json:",omitempty"`
 	Replicas map[string][]listedReplica `json:",omitempty"`
+	Requests []listedRequest            `json:",omitempty"`
 	Deadlock []listedMember             `json:",omitempty"`
 	Handles  map[string]holdfast.Handle `json:",omitempty"`
 
@@ -135,6 +136,7 @@ func testFixtures(t *testing.T, v version, dir string) {
 	// These releases changed little besides the common records, so the gate checks few stores.
 	few, brief := map[version][]storeKind{
 		v040: {hashKind}, v050: {sqliteKind, hashKind}, v060: {hashKind}, v070: {hashKind}, v080: {hashKind}, v090: {sqliteKind, hashKind},
+		v0100: {sqliteKind, hashKind},
 	}[v]
 	if brief = brief && !testutil.Soak; brief {
 		kinds = few
@@ -161,6 +163,18 @@ func testFixtures(t *testing.T, v version, dir string) {
 		t.Run("stream", func(t *testing.T) {
 			t.Parallel()
 			checkStream(t, dir)
+		})
+	}
+	if v.has(v0100) {
+		t.Run(lossesKind.name, func(t *testing.T) {
+			t.Parallel()
+			s, f := load(t, v, dir, lossesKind)
+			checkLosses(t, s, f)
+		})
+		t.Run(repairedKind.name, func(t *testing.T) {
+			t.Parallel()
+			s, f := load(t, v, dir, repairedKind)
+			checkRepair(t, s, f)
 		})
 	}
 	if brief {

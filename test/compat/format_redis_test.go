@@ -53,7 +53,7 @@ func startRedis(n int, query string) func(*testing.T) store {
 			s.url = "redlock://" + rest + noQuarantine
 		} else {
 			s.url, s.fence = "redis://"+rest, resource{"redis", addrs[0]}
-			if !testutil.Soak { // The soak runs releases, which refuse the parameter.
+			if !testutil.Soak { // The soak runs v0.1.0, which refuses the parameter, and writes fixtures with a life.
 				s.url += "&" + redistest.NoPause
 			}
 		}
@@ -139,7 +139,9 @@ func (servers redisFormat) restore(t *testing.T, f fixture) {
 				pipe.Do(t.Context(), "HSET", name, field, value)
 			}
 			for member, score := range key.ZSet {
-				if isIndex(name) {
+				if isShadow(name) {
+					score += 1000 * shift
+				} else if isIndex(name) {
 					score += shift
 				}
 				pipe.Do(t.Context(), "ZADD", name, score, member)
@@ -167,6 +169,9 @@ func postponeDue(t *testing.T, record string, d time.Duration) string {
 func isIndex(key string) bool {
 	return strings.HasPrefix(key, "app:{hf:") || strings.HasSuffix(key, ":hf:holds") || strings.HasSuffix(key, ":hf:waiters")
 }
+
+// isShadow reports whether a sorted set is scored by Unix milliseconds and three more digits.
+func isShadow(key string) bool { return strings.HasSuffix(key, ":shadow") || key == "app:{hf:shadows}" }
 
 //go:embed refresh_tickets.lua
 var refreshTickets string

@@ -79,9 +79,9 @@ func TestPrometheusNames(t *testing.T) {
 	}
 	wantNames(t, names, `holdfast_wait_duration_seconds:outcome holdfast_hold_duration_seconds holdfast_locks_held
 		holdfast_calls_waiting holdfast_losses_total:cause holdfast_renewal_failures_total holdfast_late_renewals_total
-		holdfast_request_failures_total:operation holdfast_deadlocks_total holdfast_leaks_total group=jobs
+		holdfast_request_failures_total:operation holdfast_deadlocks_total holdfast_leaks_total holdfast_blocked_calls_total group=jobs
 		outcome=acquired outcome=busy outcome=canceled outcome=timeout outcome=error outcome=deadlock
-		cause=closed cause=max_hold cause=revoked cause=expired cause=gone operation=acquire operation=release`)
+		cause=closed cause=max_hold cause=revoked cause=expired cause=gone cause=no_progress operation=acquire operation=release`)
 }
 
 func TestOpenTelemetryNames(t *testing.T) {
@@ -114,7 +114,7 @@ func TestOpenTelemetryNames(t *testing.T) {
 		}
 	}
 	wantNames(t, names, `holdfast.wait.duration holdfast.hold.duration holdfast.locks.held holdfast.calls.waiting holdfast.losses
-		holdfast.renewal.failures holdfast.late_renewals holdfast.request.failures holdfast.deadlocks holdfast.leaks
+		holdfast.renewal.failures holdfast.late_renewals holdfast.request.failures holdfast.deadlocks holdfast.leaks holdfast.blocked_calls
 		holdfast.group holdfast.outcome holdfast.cause holdfast.operation
 		holdfast.wait holdfast.hold holdfast.lock.name holdfast.lock.kind holdfast.owner holdfast.token`)
 }

@@ -3,34 +3,32 @@
 package compat
 
 import (
-	"errors"
 	"testing"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
-// v0.9.0 knows nothing of the pause after a restart, but takes a stand-in for an ordinary hold.
-func TestReleaseRespectsAStandIn(t *testing.T) {
+// Each version stays out of a lock that Redis has lost while a client of the other is at work.
+func TestMixedStandIns(t *testing.T) {
 	t.Parallel()
-	bin := v090.command(t)
-	for _, layout := range []string{"hash", "string"} {
-		t.Run(layout, func(t *testing.T) {
-			t.Parallel()
-			server := redistest.Start(t, redistest.Spec{})
-			url := "redis://" + server.Addr() + "?layout=" + layout
-			lease, err := open(t, url, holdfast.Options{}).Mutex("job", nil).Lock(t.Context())
-			must(t, err)
-			server.Restart()
-			testutil.Eventually(t, "the holder has placed a stand-in", func() bool { return server.Do("EXISTS", "job") == int64(1) })
+	for order, pair := range map[string][2]version{"release-first": {latest, current}, "current-first": {current, latest}} {
+		for _, layout := range []string{"hash", "string"} {
+			t.Run("redis-"+layout+"/"+order, func(t *testing.T) {
+				t.Parallel()
+				server := redistest.Start(t, redistest.Spec{})
+				url := "redis://" + server.Addr() + "?layout=" + layout
+				rival := cli{pair[1].command(t), url}
+				holder := cli{pair[0].program(t, "./test/compat/agent"), url}.start(t, "private job")
+				holder.event(t, "acquired")
+				server.Restart()
+				testutil.Eventually(t, "the holder has placed a stand-in", func() bool { return server.Do("EXISTS", "job") == int64(1) })
 
-			release := cli{bin, url}
-			release.run(t, 75, "run --no-wait job -- true")
-			if err := lease.Unlock(); !errors.Is(err, holdfast.ErrLost) {
-				t.Errorf("Unlock: %v, want ErrLost", err)
-			}
-			release.run(t, 0, "run --wait 2s job -- true")
-		})
+				rival.run(t, 74, "run --wait 3s job -- true") // longer than the pause after a restart
+				must(t, holder.stdin.Close())
+				holder.wait(t, 1) // Its Unlock reports the loss.
+				rival.run(t, 0, "run --wait 1m job -- true")
+			})
+		}
 	}
 }

@@ -22,6 +22,7 @@ const (
 	v070    version = "v0.7.0"
 	v080    version = "v0.8.0"
 	v090    version = "v0.9.0"
+	v0100   version = "v0.10.0"
 	current version = "current"
 )
 

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"math"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -95,6 +96,15 @@ func offlineValues(t *testing.T) map[string]string {
 	return values
 }
 
+func testTTLURL(t *testing.T, c cli) {
+	p := cli{c.bin, c.url + "?ttl=1000h"}.start(t, "run --json job -- cat")
+	p.event(t, "started")
+	if left := c.show(t, "job")["left"].(float64); math.Round(left/3600) != 1000 {
+		t.Errorf("the lock has %v s left, want 1000 hours", left)
+	}
+	p.release(t)
+}
+
 const tlsParams = "tls_ca=$CA&tls_cert=$CERT&tls_key=$KEY&tls_server_name=localhost"
 
 func testRedisURLs(t *testing.T, c cli) {
@@ -104,6 +114,8 @@ func testRedisURLs(t *testing.T, c cli) {
 		"redis://$HOST/?layout=string&tokens=own&peers=none&token_ttl=0",
 		"redis://$HOST?layout=string&peers=python-redis-lock&prefix=lock:",
 		"redis://$HOST?layout=string&peers=spring&prefix=jobs:",
+		"redis://$HOST?eviction=accept&restart_pause=off&ttl=1m",
+		"redis://$HOST?eviction=refuse&restart_pause=on",
 		"redis://$HOST?replicas=1&replicas_timeout=1s&password_file=$PASSWORD",
 		"rediss://$HOST?"+tlsParams,
 		"rediss://$HOST?tls_insecure=true",

@@ -108,7 +108,7 @@ const (
 const semaphoreLimit = 2000
 
 // LatestRelease is the version whose speed the working tree must keep.
-var LatestRelease = Contestant{Name: "v0.9.0", Library: "Holdfast", Commit: "1d07d945aa159606ae64d611f6d8324955e94051"}
+var LatestRelease = Contestant{Name: "v0.10.0", Library: "Holdfast", Commit: "40e79a6b50465b8f09da91ed36656ba0d9b0fbb1"}
 
 // CronRelease is the first version with holdfast cron, to which its target refers.
 var CronRelease = Contestant{Name: "v0.4.0", Library: "Holdfast", Commit: "5f13c779d0b75d7f8f5ee025e4826ad8e31236af"}

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -108,9 +106,6 @@ func (r *runner) runRound(t *trial, round int) bool {
 				r.results.addVersion(t.servers.version)
 			}
 			t.url = t.servers.url(t)
-			if t.contestant.Commit != "" { // The release has no pause, and refuses the parameter.
-				t.url = strings.TrimSuffix(t.url, "?"+redistest.NoPause)
-			}
 			if b.warmUp != nil {
 				b.warmUp(t)
 				t.awaitCompilers()

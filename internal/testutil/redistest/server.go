@@ -72,7 +72,7 @@ func (s *Server) URL() string {
 }
 
 // NoPause is the URL parameter with which a client does not wait for a server that has just
-// started. Tests of faults and of first use leave it out, and v0.9.0 refuses it.
+// started. Tests of faults and of first use leave it out.
 const NoPause = "restart_pause=off"
 
 // UnpausedURL is like URL, with [NoPause] as its query.

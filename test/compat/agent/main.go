@@ -45,8 +45,8 @@ func run(ctx context.Context, mode, name string) error {
 	if mode == "shared" {
 		agent = &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall {
 			return []holdfast.AgentCall{
-				{Host: "caller-host", PID: 4242, Program: "caller", Name: name, Kind: "mutex", Since: since, Lease: held.Load()},
-				{PID: 4243, Program: "waiter", Name: name, Kind: "mutex", Since: since},
+				{Host: "caller-host", PID: 4242, Program: "caller", Label: "billing", Name: name, Kind: "mutex", Since: since, Lease: held.Load()},
+				{PID: 4243, Program: "waiter", Label: "export", Name: name, Kind: "mutex", Since: since},
 			}
 		}}
 	}
