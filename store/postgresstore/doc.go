@@ -26,7 +26,9 @@
 //     or two thirds of it with several hosts.
 //   - schema, currentSchema and ApplicationName mean what they mean to Prisma and JDBC.
 //   - pool_max_conns, connection_limit, pgbouncer and other settings of a pool or driver have no effect.
-//   - hostaddr and JDBC's other parameters are refused.
+//   - JDBC's other parameters are refused. So are hostaddr, requiressl, requirepeer, sslcrl, sslcrldir,
+//     gssencmode=require and a range of TLS versions without 1.2 or 1.3, also in a variable or a
+//     service file. An empty value in the URL, as in hostaddr=, overrides those.
 //   - Any other parameter is sent to the server as a setting.
 //
 // # Connections

@@ -11,8 +11,7 @@ import (
 
 // equivalents says what replaces a parameter that has no effect here, but should have one.
 var equivalents = map[string]string{
-	"hostaddr": "host, and tls_server_name if the certificate has another name",
-	"tls":      "sslmode", "sslaccept": "sslmode", "sslfactory": "sslmode", "sslhostnameverifier": "sslmode", "requiressl": "sslmode",
+	"tls": "sslmode", "sslaccept": "sslmode", "sslfactory": "sslmode", "sslhostnameverifier": "sslmode",
 	"loginTimeout": "connect_timeout", "socketTimeout": "timeout with a unit, as in timeout=5s", "command_timeout": "timeout with a unit, as in timeout=5s",
 }
 
@@ -35,8 +34,6 @@ func checkParam(p storeurl.Param) error {
 		return p.CheckList()
 	case name == "ssl" && sslMode(p.Value) == "":
 		return lockerr.Invalid("parameter ssl is neither true nor false nor a mode; use sslmode")
-	case name == "gssencmode" && p.Value == "require": // The server would refuse it only after the login.
-		return lockerr.Invalid("encryption with GSSAPI is not supported; replace gssencmode with sslmode=verify-full")
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s is not supported; use %s", name, equivalents[name])
 	case javaName().MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):

@@ -29,6 +29,25 @@ var variables = map[string]string{
 	"PGSSLCERTMODE": "sslcertmode", "PGSSLSNI": "sslsni", "PGSSLNEGOTIATION": "sslnegotiation",
 	"PGCHANNELBINDING": "channel_binding", "PGREQUIREAUTH": "require_auth",
 	"PGMINPROTOCOLVERSION": "min_protocol_version", "PGMAXPROTOCOLVERSION": "max_protocol_version",
+	"PGHOSTADDR": "hostaddr", "PGREQUIRESSL": "requiressl", "PGGSSENCMODE": "gssencmode", "PGREQUIREPEER": "requirepeer",
+	"PGSSLCRL": "sslcrl", "PGSSLCRLDIR": "sslcrldir",
+	"PGSSLMINPROTOCOLVERSION": "ssl_min_protocol_version", "PGSSLMAXPROTOCOLVERSION": "ssl_max_protocol_version",
+}
+
+// unsupported has the settings of libpq that pgx lacks, and that select the server or protect the
+// connection. An empty value is accepted, and so are those that ask for what pgx does anyway.
+var unsupported = map[string]struct {
+	remedy   string
+	accepted []string
+}{
+	"hostaddr":                 {"use host, and tls_server_name if the certificate has another name", nil},
+	"requiressl":               {"use sslmode", []string{"0"}},
+	"gssencmode":               {"use sslmode=verify-full", []string{"disable", "prefer"}},
+	"requirepeer":              {"remove it, and restrict the socket's directory", nil},
+	"sslcrl":                   {"remove it", nil},
+	"sslcrldir":                {"remove it", nil},
+	"ssl_min_protocol_version": {"use TLSv1.2, or set it on the server", []string{"tlsv1", "tlsv1.1", "tlsv1.2"}},
+	"ssl_max_protocol_version": {"use TLSv1.3, or set it on the server", []string{"tlsv1.3"}},
 }
 
 // settings holds libpq's settings by keyword. The name of each says where it came from.
@@ -57,6 +76,9 @@ func parseConfig(rest string, u *storeurl.URL) (*pgxpool.Config, settings, error
 	}
 	outside = outside.with(service)
 	all := outside.with(own)
+	if err := all.checkSupported(); err != nil {
+		return nil, nil, err
+	}
 
 	hidden := settings{"passfile": {}, "sslcert": {}, "sslkey": {}}
 	if all["sslrootcert"].Value != "system" {
@@ -80,7 +102,23 @@ func parseConfig(rest string, u *storeurl.URL) (*pgxpool.Config, settings, error
 	if err != nil {
 		return nil, nil, configError(err)
 	}
+	maps.DeleteFunc(config.ConnConfig.RuntimeParams, func(keyword, _ string) bool {
+		_, checked := unsupported[keyword]
+		return checked || slices.Contains(tuningParams, keyword)
+	})
 	return config, all, nil
+}
+
+// checkSupported refuses a setting that psql would honor and pgx would not. With PGHOSTADDR, the
+// locks would otherwise be on another server than the data.
+func (s settings) checkSupported() error {
+	for _, keyword := range slices.Sorted(maps.Keys(unsupported)) {
+		p, rule := s[keyword], unsupported[keyword]
+		if p.Value != "" && !slices.Contains(rule.accepted, strings.ToLower(p.Value)) {
+			return lockerr.Invalid("%s asks for what this client does not support; %s", p.Name, rule.remedy)
+		}
+	}
+	return nil
 }
 
 // with returns the settings of both, and those of other where they differ.
@@ -172,7 +210,11 @@ func (s settings) readService() (settings, error) {
 		if keyword != "sslpassword" && slices.Contains(slices.Collect(maps.Values(variables)), keyword) {
 			value = usertext.Value(value) // In a password or a search path, quotes can be meant.
 		}
-		found[keyword] = storeurl.Param{Name: keyword, Value: value}
+		p := storeurl.Param{Name: keyword, Value: value}
+		if _, checked := unsupported[keyword]; checked {
+			p.Name += " in " + text.Name
+		}
+		found[keyword] = p
 	}
 	return found, nil
 }

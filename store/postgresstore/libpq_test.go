@@ -161,3 +161,46 @@ func TestUnusableFilesAreNamed(t *testing.T) {
 		wantError(t, err, holdfast.ErrInvalid, want)
 	}
 }
+
+// inEachSource runs f with a setting in the URL, in its variable if it has one, and in a service file.
+// Name is what an error should call it.
+func inEachSource(t *testing.T, setting, variable string, f func(t *testing.T, query, name string)) {
+	keyword, value, _ := strings.Cut(setting, "=")
+	t.Run(setting+" in the URL", func(t *testing.T) { f(t, "&"+setting, keyword) })
+	t.Run(setting+" in a service", func(t *testing.T) {
+		t.Setenv("PGSERVICEFILE", saveFile(t, "[app]\n"+setting+"\n"))
+		f(t, "&service=app", keyword+" in PGSERVICEFILE")
+	})
+	if variable != "" {
+		t.Run(variable+"="+value, func(t *testing.T) {
+			t.Setenv(variable, value)
+			f(t, "", variable)
+		})
+	}
+}
+
+func TestUnsupportedSettingIsRefusedInEachSource(t *testing.T) {
+	url := shared(t).url()
+	for setting, variable := range map[string]string{
+		"hostaddr=127.0.0.2": "PGHOSTADDR", "requiressl=1": "PGREQUIRESSL", "gssencmode=require": "PGGSSENCMODE",
+		"requirepeer=postgres": "PGREQUIREPEER", "sslcrl=/crl": "PGSSLCRL", "sslcrldir=/crls": "PGSSLCRLDIR",
+		"ssl_min_protocol_version=TLSv1.3": "PGSSLMINPROTOCOLVERSION", "ssl_max_protocol_version=TLSv1.2": "PGSSLMAXPROTOCOLVERSION",
+	} {
+		inEachSource(t, setting, variable, func(t *testing.T, query, name string) {
+			wantError(t, login(t, url+query), holdfast.ErrInvalid, name)
+			keyword, _, _ := strings.Cut(setting, "=")
+			check(t, login(t, url+query+"&"+keyword+"="))
+		})
+	}
+}
+
+func TestHarmlessSettingWorksInEachSource(t *testing.T) {
+	url := shared(t).url()
+	for setting, variable := range map[string]string{
+		"requiressl=0": "PGREQUIRESSL", "gssencmode=disable": "PGGSSENCMODE", "gssdelegation=0": "PGGSSDELEGATION", "keepalives=1": "",
+		"ssl_min_protocol_version=TLSv1.2": "PGSSLMINPROTOCOLVERSION", "ssl_max_protocol_version=TLSv1.3": "PGSSLMAXPROTOCOLVERSION",
+		"load_balance_hosts=disable": "PGLOADBALANCEHOSTS", "tcp_user_timeout=1000": "",
+	} {
+		inEachSource(t, setting, variable, func(t *testing.T, query, _ string) { check(t, login(t, url+query)) })
+	}
+}

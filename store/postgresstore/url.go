@@ -26,6 +26,7 @@ const passwordEnv = "HOLDFAST_POSTGRES_PASSWORD"
 // but pgx would send them to the server, which rejects them.
 var tuningParams = []string{
 	"keepalives", "keepalives_count", "keepalives_idle", "keepalives_interval", "load_balance_hosts", "sslcompression", "fallback_application_name", // libpq
+	"gsslib", "gssdelegation", "sslkeylogfile",
 	"connection_limit", "pool_timeout", "socket_timeout", "statement_cache_size", "pgbouncer", // Prisma
 	"pool", "encoding", "prepared_statements", "checkout_timeout", "reconnect", "pool_size", // Rails, Ecto
 	"serverVersion", "charset", "prepareThreshold", "binary_parameters", "uselibpqcompat", "supa", // Doctrine, JDBC, lib/pq, Node, Supabase
@@ -89,7 +90,7 @@ func parseURL(raw string) (*urlConfig, table, error) {
 	for _, p := range u.Params {
 		_, first := conn.RuntimeParams[p.Name]
 		switch {
-		case slices.Contains(tuningParams, p.Name), p.Name == "ssl", p.Name == "gssencmode":
+		case p.Name == "ssl":
 			delete(conn.RuntimeParams, p.Name)
 			continue
 		case p.Name == "timeout":
