@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -22,8 +23,9 @@ func (o *Once) checkSameJob(r record.Record) error {
 	default:
 		return nil
 	}
-	return lockerr.Matching(fmt.Errorf("host %q has just run this name with %s; give each job its own name, and one schedule on all machines",
-		r.Host, other), ErrRefused)
+	return lockerr.Matching(fmt.Errorf("host %q ran this name %v ago with %s; give each job its own name and one schedule, "+
+		"or if you have renamed or changed this job, wait until it is due or make it due with holdfast unlock --reset NAME",
+		r.Host, duration.Brief(r.SinceStart()), other), ErrRefused)
 }
 
 // hasOtherNext reports whether r has the tick t, but of a schedule that goes on differently.

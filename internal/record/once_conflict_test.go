@@ -107,3 +107,16 @@ func TestSecondScheduleWithOneNameIsRefused(t *testing.T) {
 		e.wantRun(c.OnceAt("k", schedule.MustParse("CRON_TZ=Asia/Tokyo 0 * * * *").Tick(time.Now()), nil), false)
 	})
 }
+
+func TestRenamedProgramIsToldTheAgeOfTheRunAndAReset(t *testing.T) {
+	inBubble(t, func(e *env) {
+		const day = 24 * time.Hour
+		c := e.open()
+		e.wantRun(c.Once("k", 30*day, &holdfast.OnceOptions{Program: "old.sh"}), true)
+		time.Sleep(12 * day)
+		renamed := c.Once("k", 30*day, &holdfast.OnceOptions{Program: "new.sh"})
+		e.wantText(errorOf(renamed.Do(e.Context(), noop)), "ran this name 12d ago", "unlock --reset")
+		e.must(renamed.Reset(e.Context()))
+		e.wantRun(renamed, true)
+	})
+}
