@@ -173,7 +173,10 @@ func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle,
 // tryOnce makes one attempt. A grant that arrives after ctx is done is released.
 func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 	req.due, _ = ctx.Deadline()
-	var decided atomic.Bool // set by the reply or by the cancellation, whichever is first
+	var try struct {
+		decided atomic.Bool           // set by the reply or by the cancellation, whichever is first
+		refusal atomic.Pointer[error] // of the recovery that the attempt has waited for
+	}
 	reply := make(chan result, 1)
 	run, caller := e.tasks.startAcquisition, context.Context(nil)
 	if e.canSendInline(ctx) {
@@ -182,12 +185,12 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 	started := run(func(context.Context) {
 		h, err := req.sendSoon(ctx, caller)
 		if err != nil {
-			h, err = req.afterRecovery(ctx, caller, err)
+			h, err = req.afterRecovery(ctx, caller, err, &try.refusal)
 		}
 		err = lockerr.RetryUntil(ctx, req.last.NotAfter, err, func(context.Context) (err error) {
 			req.retrying = true
 			if h, err = req.send(req.values, caller, false); err != nil {
-				h, err = req.afterRecovery(ctx, caller, err)
+				h, err = req.afterRecovery(ctx, caller, err, &try.refusal)
 			}
 			return err
 		})
@@ -196,7 +199,7 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 		} else {
 			e.queues.setHeld(req.key, h)
 		}
-		if !decided.CompareAndSwap(false, true) && h != nil {
+		if !try.decided.CompareAndSwap(false, true) && h != nil {
 			h.discard()
 		}
 		reply <- result{h, err}
@@ -210,11 +213,14 @@ func (e *Engine) tryOnce(ctx context.Context, req *requester) (*hold, error) {
 			return r.hold, r.err
 		}
 	case <-ctx.Done():
-		if !decided.CompareAndSwap(false, true) {
+		if !try.decided.CompareAndSwap(false, true) {
 			if r := <-reply; r.err == nil {
 				return r.hold, nil
 			}
 		}
+	}
+	if refusal := try.refusal.Load(); refusal != nil {
+		return nil, lockerr.WithContextError(lockerr.FromStore(*refusal), lockerr.FromContext(ctx))
 	}
 	return nil, lockerr.FromContext(ctx)
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -78,13 +79,14 @@ func (s *queueSet) takeExcuse(w *waiter, deadline *time.Time) bool {
 }
 
 // afterRecovery repeats the request of a TryLock that a recovery has refused with err, unless it
-// has already waited for another.
-func (r *requester) afterRecovery(ctx, caller context.Context, err error) (h *hold, _ error) {
+// has already waited for another. It leaves the refusal for a caller whose context ends meanwhile.
+func (r *requester) afterRecovery(ctx, caller context.Context, err error, refusal *atomic.Pointer[error]) (h *hold, _ error) {
 	for rec := lockerr.RecoveryOf(err); rec != nil; rec = lockerr.RecoveryOf(err) {
 		if r.recovery != nil && r.recovery.ID != rec.ID {
 			break
 		}
 		r.recovery, r.retrying = rec, false
+		refusal.Store(new(err))
 		timer := time.NewTimer(time.Until(rec.End))
 		select {
 		case <-timer.C:

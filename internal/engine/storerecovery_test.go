@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -100,6 +101,9 @@ func TestContextEndsACallDuringARecovery(t *testing.T) {
 			err := call(ctx, c)
 			if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, holdfast.ErrHeld) || time.Since(start) != time.Second {
 				t.Errorf("%s: got %v after %v, want the context's error", name, err, time.Since(start))
+			}
+			if !strings.Contains(err.Error(), "restarted") {
+				t.Errorf("%s: %q does not name the recovery", name, err)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -25,8 +26,12 @@ func (s *Store) watchServers(holding bool) {
 // pauseError returns the refusal of an acquire during the pause of l.
 func (s *Store) pauseError(r driver.Request, l *transport.Life) error {
 	s.queue.Keep(r.Owner, l.PauseEnd)
+	off := "restart_pause=off"
+	if s.source == rediserr.FromClient {
+		off = "Options.NoRestartPause"
+	}
 	return lockerr.Recovery{ID: l.ID, End: l.PauseEnd}.Refusal("Redis has just started, failed over or been flushed, " +
-		"and grants no lock for " + transport.RestartPause.String() + " so that holders can return")
+		"and grants no lock for " + transport.RestartPause.String() + " so that holders can return; wait longer, or in tests set " + off)
 }
 
 // releaseStandIn follows the release of h. It reports whether there was a stand-in to free.

@@ -112,6 +112,9 @@ func TestContextEndsTheWaitForThePause(t *testing.T) {
 				if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, holdfast.ErrHeld) {
 					r.Errorf("with Wait %v: got %v, want the context's error without ErrHeld", wait, err)
 				}
+				if !strings.Contains(err.Error(), "restart_pause=off") {
+					r.Errorf("with Wait %v: %q does not name the pause", wait, err)
+				}
 			})
 			cancel()
 		}
