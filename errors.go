@@ -32,7 +32,8 @@ var (
 	ErrMaxHold = lockerr.ErrMaxHold
 	// ErrRevoked means that an operator revoked the lock.
 	ErrRevoked = driver.ErrRevoked
-	// ErrNotHeld means that the lock was never acquired or is already released.
+	// ErrNotHeld means that the lock was never acquired or is already released. From a Latch,
+	// it means that the latch was never set, or that the store has forgotten it.
 	ErrNotHeld = lockerr.ErrNotHeld
 	// ErrDeadlock means that the call would wait forever: its context already holds the
 	// lock or too many of its permits, the "holdfast run" that started the program holds the

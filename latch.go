@@ -19,8 +19,12 @@ const MaxCount = driver.MaxLatchCount
 // state of its own and is safe for concurrent use.
 //
 // [Latch.Set] closes the latch with a count, and it opens when [Latch.CountDown] has brought
-// that to zero. It can then be set again. A latch that was never set is open. A closed latch
-// does not expire, so limit the wait for events that may never happen.
+// that to zero. It then stays open for 90 days, and can be set again. A closed latch does not
+// expire, so limit the wait for events that may never happen.
+//
+// CountDown and Wait return [ErrNotHeld] for a latch that was never set, or that the store has
+// forgotten. On Redis they take it for open unless the URL has peers=none, because Redisson leaves
+// no trace of a latch that it opens.
 type Latch struct {
 	client *Client
 	name   string
@@ -73,6 +77,11 @@ func (l *Latch) Set(ctx context.Context, count int) (bool, error) {
 // counted, and after any other error it has not.
 func (l *Latch) CountDown(ctx context.Context) (remaining int, err error) {
 	before, err := l.update(ctx, driver.CountDown, 0)
+	if err == nil && before == 0 {
+		var r record.Record
+		r, err = l.client.records.ReadLatch(ctx, l.name, l.patience())
+		err = cmp.Or(err, checkSet(r))
+	}
 	return int(before - 1), wrapContext(ctx, "count down latch", l.Name(), err)
 }
 
@@ -85,7 +94,7 @@ func (l *Latch) Clear(ctx context.Context) error {
 	return wrapContext(ctx, "clear latch", l.Name(), err)
 }
 
-// Count returns the number of count-downs that remain, which is 0 if the latch is open.
+// Count returns the number of count-downs that remain, which is 0 unless the latch is closed.
 func (l *Latch) Count(ctx context.Context) (int, error) {
 	var r record.Record
 	err := l.check(ctx)
@@ -95,9 +104,9 @@ func (l *Latch) Count(ctx context.Context) (int, error) {
 	return int(r.Count), wrapContext(ctx, "read latch", l.Name(), err)
 }
 
-// Exists reports whether the latch is closed, or has opened in about the last hour. Before
-// [Latch.Wait], it tells a latch whose events have happened from one that nobody has set, as with
-// a mistyped name. On Redis, a latch that Redisson has opened does not exist.
+// Exists reports whether the latch is closed, or has opened in the last 90 days. It tells a latch
+// whose events have happened from one that nobody has set, as with a mistyped name. On Redis, a
+// latch that Redisson has opened does not exist.
 func (l *Latch) Exists(ctx context.Context) (exists bool, err error) {
 	if err = l.check(ctx); err == nil {
 		exists, err = l.client.records.LatchExists(ctx, l.name, l.patience())
@@ -106,7 +115,7 @@ func (l *Latch) Exists(ctx context.Context) (exists bool, err error) {
 }
 
 // Wait waits until the latch is open, or has opened and was set again. If the store loses the
-// closed latch during the wait, Wait returns [ErrUnknown]. A later call finds the latch open.
+// closed latch during the wait, Wait returns [ErrUnknown].
 // When ctx is done or LatchOptions.Wait has passed, it returns a [*HeldError] that has the
 // count and matches the context's error.
 func (l *Latch) Wait(ctx context.Context) error {
@@ -122,6 +131,16 @@ func (l *Latch) Wait(ctx context.Context) error {
 
 var errLatchLost = errors.New("the store has lost the latch while it was closed; check whether its events have happened")
 
+// checkSet refuses a latch that is open only because the store has no trace of it. Otherwise a
+// waiter with a mistyped name, or one that starts before Set, would proceed at once.
+func checkSet(r record.Record) error {
+	if !r.Unset {
+		return nil
+	}
+	return lockerr.Matching(errors.New("the latch was never set, or the store has forgotten it; "+
+		"check the name and call Set first, with a count of 0 if its events have happened"), ErrNotHeld)
+}
+
 func (l *Latch) wait(ctx context.Context) error {
 	start, records, patience := time.Now(), l.client.records, l.patience()
 	// As with a lock, LatchOptions.Wait does not interrupt the first attempt.
@@ -130,7 +149,7 @@ func (l *Latch) wait(ctx context.Context) error {
 		err = lockerr.Attribute(err, lockerr.WaitSetting)
 	}
 	if err != nil || first.Count == 0 {
-		return err
+		return cmp.Or(err, checkSet(first))
 	}
 	caller, wait := ctx, lockerr.Limit{Duration: l.opts.Wait, Setting: lockerr.WaitSetting}
 	if l.opts.Wait > 0 {

@@ -13,6 +13,9 @@ const (
 	// engine resends an update for at most half as long.
 	LatchMemory = 2 * time.Minute
 
+	// LatchRetention is how long a store remembers that a latch has opened.
+	LatchRetention = 90 * 24 * time.Hour
+
 	LatchStamps = 16 // the number of rounds in Latch.Stamps
 )
 
@@ -25,9 +28,13 @@ type Latch struct {
 	// has opened and was set again. It is 0 if that is unknown, as with another library's latch.
 	Round int64
 
-	// Opened means that the latch is open, and that an update opened it or set it to zero in the
-	// last hour. It only serves a warning, so a store may leave it false.
+	// Opened means that the latch is open, and that an update opened it or set it to zero within
+	// LatchRetention.
 	Opened bool
+
+	// Unset means that the latch is neither closed nor Opened, so that its waiters fail. A store
+	// leaves it false if another library may have opened the latch without a trace.
+	Unset bool
 
 	// Stamp is the stamp of a closed latch's round, or 0 if it has none. Stamps are positive and
 	// grow with each round. A store whose latches cannot be lost needs none.

@@ -103,8 +103,8 @@ func (l *Lab) setFrozen(frozen bool, set func(*drivertest.Faulty)) {
 
 // Lose deletes the holds on name, as if the store had restarted without its data. Other
 // clients can acquire the lock immediately. Each holder's lease ends with ErrLost at
-// its next renewal. A latch of that name opens, and a Once forgets its last run. Lose
-// reports whether there was anything to delete.
+// its next renewal. A latch of that name counts as never set, and a Once forgets its last
+// run. Lose reports whether there was anything to delete.
 func (l *Lab) Lose(name string) bool {
 	lost := l.server.ForgetValue(name)
 	for _, h := range l.holdings(name) {

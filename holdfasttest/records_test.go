@@ -1,9 +1,11 @@
 package holdfasttest_test
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
 )
 
@@ -18,8 +20,8 @@ func TestLoseOpensALatch(t *testing.T) {
 		if !lab.Lose("k") || lab.Lose("k") {
 			t.Fatal("Lose did not report the latch exactly once")
 		}
-		if err := latch.Wait(t.Context()); err != nil {
-			t.Error(err)
+		if err := latch.Wait(t.Context()); !errors.Is(err, holdfast.ErrNotHeld) {
+			t.Errorf("Wait = %v, want ErrNotHeld", err)
 		}
 	})
 }

@@ -143,7 +143,8 @@ func (p rwPair) checkLatchSharing() {
 		}
 		other.down()
 		p.checkOpened(done)
-		other.down() // of an open latch
+		p.checkOpened(ours.wait()) // after the opening
+		other.down()               // of an open latch
 		if left := p.redis.Do("EXISTS", p.key, "{"+p.key+"}:hf:round"); left != int64(0) {
 			p.Errorf("%d keys remain of the open latch", left)
 		}

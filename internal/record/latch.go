@@ -26,7 +26,7 @@ const (
 )
 
 func latchRecord(l driver.Latch) Record {
-	return Record{Name: l.Name, Kind: Latch, Count: l.Count, Round: l.Round, Stamp: l.Stamp, Stamps: l.Stamps[:]}
+	return Record{Name: l.Name, Kind: Latch, Count: l.Count, Round: l.Round, Stamp: l.Stamp, Stamps: l.Stamps[:], Unset: l.Unset}
 }
 
 // HasLost reports whether the store has lost the round of seen, an earlier state of the latch r
@@ -40,7 +40,7 @@ func (r Record) HasLost(seen Record) bool {
 	case len(seen.Updates) < idBytes, r.Round == seen.Round:
 		return false
 	}
-	// An open latch keeps its record for an hour.
+	// An open latch keeps its record for driver.LatchRetention.
 	latest := int64(binary.BigEndian.Uint64(seen.Updates[len(seen.Updates)-idBytes:]))
 	return !r.lists(seen.Round) && !r.lists(latest) && r.listsAllSince(seen.Version-1)
 }
@@ -52,6 +52,7 @@ func (s *Store) ReadLatch(ctx context.Context, name string, patience time.Durati
 		if err != nil {
 			return r, err
 		}
+		r.Unset = r.Version == 0
 		return r, r.Check(Latch)
 	}
 	l, err := s.readStoreLatch(ctx, name, patience)
@@ -175,7 +176,7 @@ func (r Record) apply(u driver.LatchUpdate) (next Record, ttl time.Duration, cha
 	kept := r.Updates[max(0, len(r.Updates)-(maxUpdates-1)*idBytes):]
 	next.Updates = binary.BigEndian.AppendUint64(append([]byte(nil), kept...), uint64(u.ID))
 	if next.Count == 0 {
-		ttl = IdleTTL
+		ttl = driver.LatchRetention
 	}
 	return next, ttl, true
 }

@@ -43,6 +43,7 @@ func TestLatchMatchesModel(t *testing.T) {
 		return latchStep{rapid.SampledFrom(ops).Draw(t, "op"), rapid.IntRange(0, 59).Draw(t, "pick")}
 	}, func(e *env, steps []latchStep) error {
 		clients, ctx := []*client{e.open(), e.open()}, e.Context()
+		e.setLatch(clients[0], 0)
 		var count int
 		var waiters []*call
 		for i, s := range steps {
@@ -263,4 +264,56 @@ func TestLatchWaitEnds(t *testing.T) {
 		e.must(c.Close(e.Context()))
 		e.wantErr(w.wait(), holdfast.ErrClosed)
 	})
+}
+
+func TestLatchStaysOpenFor90Days(t *testing.T) {
+	inBubble(t, func(e *env) {
+		const day = 24 * time.Hour
+		e.must(errorOf(e.setLatch(e.open(), 1).CountDown(e.Context())))
+		service := e.open().Latch("k", nil)
+		for _, d := range []time.Duration{day, 88 * day} {
+			time.Sleep(d)
+			e.must(service.Wait(e.Context()))
+			if exists, err := service.Exists(e.Context()); !exists {
+				e.Errorf("Exists = false, %v", err)
+			}
+		}
+		time.Sleep(2 * day)
+		e.wantErr(service.Wait(e.Context()), holdfast.ErrNotHeld)
+	})
+}
+
+func TestUnknownLatchFailsUntilItIsSetToZero(t *testing.T) {
+	inBubble(t, func(e *env) {
+		l := e.open().Latch("k", nil)
+		for _, err := range []error{errorOf(l.CountDown(e.Context())), l.Wait(e.Context())} {
+			e.wantErr(err, holdfast.ErrNotHeld)
+			e.wantText(err, "never set", "a count of 0")
+		}
+		e.must(errorOf(l.Set(e.Context(), 0)))
+		e.must(errors.Join(errorOf(l.CountDown(e.Context())), l.Wait(e.Context())))
+	})
+}
+
+func TestOpenLatchFreesItsNameAfterAnHour(t *testing.T) {
+	for kind, use := range map[string]func(*env, *client) error{
+		"job": func(e *env, c *client) error { return errorOf(c.Once("k", time.Hour, nil).Do(e.Context(), noop)) },
+		"election": func(e *env, c *client) error {
+			term, err := c.Election("k", nil).Campaign(e.Context(), "v")
+			if err != nil {
+				return err
+			}
+			return term.Unlock()
+		},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			inBubble(t, func(e *env) {
+				c := e.open()
+				e.setLatch(c, 0)
+				e.wantErr(use(e, c), holdfast.ErrKind)
+				time.Sleep(time.Hour)
+				e.must(use(e, c))
+			})
+		})
+	}
 }

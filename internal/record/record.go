@@ -64,6 +64,7 @@ type Record struct {
 	Count   int64  `json:"count,omitempty"`
 	Round   int64  `json:"round,omitempty"`
 	Updates []byte `json:"updates,omitempty"` // the IDs of the latest updates, 8 bytes each
+	Unset   bool   `json:"-"`                 // as in driver.Latch; only ReadLatch sets it
 
 	// A store's own latch only, as in driver.Latch.
 	Stamp  int64   `json:"-"`
@@ -83,7 +84,7 @@ type Record struct {
 	Notices  []Notice     `json:"notices,omitempty"`
 }
 
-// IdleTTL is how long the record of an open latch or an election without a leader is kept. It
+// IdleTTL is how long the record of a reset job or an election without a leader is kept. It
 // makes the store reject a late copy of an earlier write.
 const IdleTTL = time.Hour
 
@@ -113,6 +114,8 @@ func (r Record) encode() []byte {
 func (r Record) Check(wanted Kind) error {
 	switch {
 	case r.Version == 0 || r.Kind == wanted:
+		return nil
+	case r.Kind == Latch && r.Count == 0 && r.Age >= IdleTTL: // A latch set by mistake would block a job for months.
 		return nil
 	case r.Token == 0 && r.Count == 0:
 		return fmt.Errorf("%w, or wait until an hour after its last use", KindError(r.Kind.String(), wanted))

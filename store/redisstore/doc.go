@@ -77,6 +77,8 @@
 //   - If Redisson sets a latch again just after the latch has opened, a waiter of either
 //     library can miss the opening. Use a new name for each round, or set the latch from
 //     Holdfast.
+//   - Wait and CountDown take a latch that nobody has set for open, because Redisson leaves no
+//     trace of one that it opens. With peers=none they fail, as on other stores.
 //   - The commands ls, show and unlock know only the latches that Holdfast has set, because
 //     the others look like any stored number.
 //   - In a cluster, Redisson cannot use a latch whose name has a hash tag.

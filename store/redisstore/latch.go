@@ -77,6 +77,7 @@ func (s *Store) readLatch(ctx context.Context, name, purpose string) (driver.Lat
 		return l, err
 	}
 	l.Opened = reply.Int(5) == 1
+	l.Unset = l.Count == 0 && !l.Opened && s.options.Peers == NoPeers
 	stamps := strings.Fields(reply.Text(7))
 	for i, text := range stamps[:min(len(stamps), len(l.Stamps))] {
 		l.Stamps[i], _ = strconv.ParseInt(text, 10, 64) // a corrupt stamp is an unknown one

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -50,5 +51,23 @@ func TestCloseLeavesNoConnection(t *testing.T) {
 		if n := link.Connections(); n > 0 {
 			s.Errorf("%d connections are still open", n)
 		}
+	})
+}
+
+func TestUnknownLatchFailsAndOpenOneDoesNot(t *testing.T) {
+	eachStore(t, waiting, func(s *site) {
+		s.needQueue()
+		ctx, latch := s.within(time.Minute), s.client().Latch("migrated", nil)
+		want := holdfast.ErrNotHeld
+		if s.Direct().Profile().Latches { // Redisson may have opened it.
+			want = nil
+		}
+		for _, err := range []error{errorOf(latch.CountDown(ctx)), latch.Wait(ctx)} {
+			if !errors.Is(err, want) {
+				s.Errorf("before Set: got %v, want %v", err, want)
+			}
+		}
+		servertest.Check(s, errorOf(latch.Set(ctx, 0)))
+		servertest.Check(s, errors.Join(errorOf(latch.CountDown(ctx)), latch.Wait(ctx)))
 	})
 }

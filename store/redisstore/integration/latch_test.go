@@ -32,13 +32,16 @@ func (e *testEnv) checkLatch(store *redisstore.Store, want driver.Latch) {
 	}
 }
 
-// checkAllExpire checks that each key of the test expires within the memory of updates, and
-// the mark and the stamps of an opened latch within an hour.
+// checkAllExpire checks that each key of the test expires within the memory of updates, apart
+// from the mark and the stamps of an opened latch.
 func (e *testEnv) checkAllExpire() {
 	e.Helper()
 	for _, key := range e.Do("KEYS", e.prefix+"*").([]any) {
 		limit := driver.LatchMemory
-		if strings.HasSuffix(key.(string), ":opened") || strings.HasSuffix(key.(string), ":stamps") {
+		switch {
+		case strings.HasSuffix(key.(string), ":opened"):
+			limit = driver.LatchRetention
+		case strings.HasSuffix(key.(string), ":stamps"):
 			limit = time.Hour
 		}
 		if ttl := e.pttl(key.(string)); !strings.HasSuffix(key.(string), "{hf:epoch}") && (ttl == -1 || ttl > limit.Milliseconds()) {
@@ -215,4 +218,48 @@ func TestUnreadLatchIsNotTakenForOtherData(t *testing.T) {
 			e.Errorf("Inspect: %v, want %v", err, context.Canceled)
 		}
 	})
+}
+
+// age lets time pass for the keys of the test.
+func (e *testEnv) age(d time.Duration) {
+	for _, key := range e.Do("KEYS", e.prefix+"*").([]any) {
+		if ttl := e.pttl(key.(string)); ttl >= 0 {
+			e.Do("PEXPIRE", key, ttl-d.Milliseconds())
+		}
+	}
+}
+
+func TestLatchStaysOpenFor90Days(t *testing.T) {
+	onSharedServer(t, func(e *testEnv) {
+		const day = 24 * time.Hour
+		latch, ctx := e.open("peers=none").Latch("k", nil), waitContext(e)
+		e.noError(latch.Set(ctx, 1))
+		e.noError(latch.CountDown(ctx))
+		for _, d := range []time.Duration{day, 88 * day} {
+			e.age(d)
+			e.noError(nil, latch.Wait(ctx))
+		}
+		e.age(day)
+		if err := latch.Wait(ctx); !errors.Is(err, holdfast.ErrNotHeld) {
+			e.Errorf("Wait after 90 days = %v, want ErrNotHeld", err)
+		}
+		e.noError(latch.Set(ctx, 0))
+		e.noError(nil, latch.Wait(ctx))
+	})
+}
+
+// Redisson deletes a latch when it opens, so it looks like one that was never set.
+func TestLatchThatRedissonHasOpenedIsOpenUnlessPeersAreNone(t *testing.T) {
+	t.Parallel()
+	for _, steps := range []string{"Redisson sets, Redisson opens", "set, Redisson opens"} {
+		e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
+		(&latchStory{testEnv: e, store: e.newStore()}).play(steps)
+		for param, want := range map[string]error{"peers=any": nil, "peers=none": holdfast.ErrNotHeld} {
+			latch := e.open(param).Latch("k", nil)
+			left, downErr := latch.CountDown(t.Context())
+			if err := latch.Wait(waitContext(t)); !errors.Is(err, want) || !errors.Is(downErr, want) || left != -1 {
+				t.Errorf("%s, %s: Wait = %v and CountDown = %d, %v; want %v", steps, param, err, left, downErr, want)
+			}
+		}
+	}
 }

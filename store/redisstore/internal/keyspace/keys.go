@@ -93,7 +93,7 @@ func (k Keys) ValueIndex() string { return k.Prefix + "{hf:values}" }
 // LatchRound returns the key of a latch's round. The latch itself is at the key of the lock.
 func (k Keys) LatchRound(name string) string { return k.private(name, "round") }
 
-// LatchOpened returns the key that shows that a latch has opened recently.
+// LatchOpened returns the key that shows that a latch has opened.
 func (k Keys) LatchOpened(name string) string { return k.private(name, "opened") }
 
 // LatchStamps returns the key of the stamps of a latch's latest rounds.

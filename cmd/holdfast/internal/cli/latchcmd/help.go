@@ -37,14 +37,14 @@ const downExamples = `  ./import-shard && holdfast latch down shards`
 const downNotes = `Exit codes:
     0  the count was lowered, or the latch had opened already
    64  invalid flag, value or name, or the store has no latches
-   66  the latch was never set, or opened over an hour ago
+   66  the latch was never set, or opened over 90 days ago
    69  the store is unreachable; nothing has changed
    70  the latch may have changed; check it before you try again
    77  the store refused the request, or NAME has another kind
 128+n  signal n canceled the command`
 
 const waitHelp = `Wait returns when the latch NAME is open. It fails unless the latch is closed or
-has opened in the last hour.
+has opened in the last 90 days.
 A closed latch never expires, so use --wait if an event may never happen.`
 
 const waitExamples = `  holdfast latch wait --wait 1h shards && ./build-index
@@ -53,7 +53,7 @@ const waitExamples = `  holdfast latch wait --wait 1h shards && ./build-index
 const waitNotes = `Exit codes:
     0  the latch is open
    64  invalid flag, value or name, or the store has no latches
-   66  the latch was never set, or opened over an hour ago
+   66  the latch was never set, or opened over 90 days ago
    69  the store is unreachable; nothing has changed
    70  the store lost the closed latch during the wait
    74  the latch is closed and --wait expired
@@ -68,7 +68,8 @@ var Topics = []help.Topic{
 }
 
 const latchesTopic = `Set a latch before any other process starts. Down and wait exit with 66 if it
-was never set, or opened over an hour ago, because the store then forgets it.
+was never set, or opened over 90 days ago, because the store then forgets it.
+To open such a latch, or to keep one open for longer, set it to 0.
 Set does not change a closed latch, and down does not change an open one.
 
 A closed latch never expires. Use --wait if an event may never happen, and

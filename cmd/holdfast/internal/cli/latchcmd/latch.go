@@ -146,6 +146,9 @@ func (l *latcher) set(ctx context.Context) error {
 
 func (l *latcher) down(ctx context.Context) error {
 	remaining, err := l.Store.Client.Latch(l.name, nil).CountDown(ctx)
+	if errors.Is(err, holdfast.ErrNotHeld) {
+		return l.unsetError()
+	}
 	if err != nil {
 		return connect.MarkUnknown(err)
 	}
@@ -206,11 +209,14 @@ func (l *latcher) awaitOpen(ctx context.Context) (count int, err error) {
 	if held, ok := errors.AsType[*holdfast.HeldError](err); ok && ctx.Err() == nil {
 		return held.Count, nil
 	}
+	if errors.Is(err, holdfast.ErrNotHeld) {
+		return 0, l.unsetError()
+	}
 	return 0, wait.WithFlagLimits(err, retryLimit)
 }
 
 // checkExists refuses a latch that is open only because the store has no trace of it. The name may
-// be mistyped, or the store another one.
+// be mistyped, or the store another one. Unlike the library, the command does so on every Redis.
 func (l *latcher) checkExists(ctx context.Context) error {
 	var o holdfast.LatchOptions
 	limit := retryLimit
@@ -219,10 +225,14 @@ func (l *latcher) checkExists(ctx context.Context) error {
 	}
 	exists, err := l.Store.Client.Latch(l.name, &o).Exists(ctx)
 	if !exists && err == nil {
-		return exit.Errorf(exit.NotHeld, "latch %q was never set, or opened over an hour ago; check the name, and that latch set runs first%s",
-			l.name, l.Store.LocationSuffix())
+		return l.unsetError()
 	}
 	return wait.WithFlagLimits(err, limit)
+}
+
+func (l *latcher) unsetError() error {
+	return exit.Errorf(exit.NotHeld, "latch %q was never set, or the store has forgotten it; check the name and set it first, "+
+		"with holdfast latch set NAME 0 if its events have happened%s", l.name, l.Store.LocationSuffix())
 }
 
 // pollCount reports each new count until ctx is done.

@@ -7,7 +7,7 @@
 --
 -- KEYS   1  latch
 --        2  round
---        3  a mark that the latch has opened in the last hour
+--        3  a mark that the latch has opened in the last 90 days
 --        4  stamps; see stamps.lua
 -- Reply  {"ok", count, round, a round that the call has deleted, 1 if it has stored the stamps
 --        without a TTL}, where "0" is no round

@@ -26,7 +26,7 @@ if earlier then
 end
 
 local function markOpened()
-  redis.call('SET', KEYS[3], '1', 'PX', '3600000')
+  redis.call('SET', KEYS[3], '1', 'PX', '7776000000') -- as driver.LatchRetention
 end
 
 -- Redisson's waiters wake on the message 0, and expect 1 when the latch closes.
