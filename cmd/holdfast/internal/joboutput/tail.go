@@ -13,6 +13,9 @@ const TailBytes = 2000
 // rawBytes is how much of a stream is kept before masking, which can shorten a text and needs whole lines.
 const rawBytes = 32 << 10
 
+// cutMark stands for the start of a stream that was not kept.
+const cutMark = "..."
+
 // A tail keeps the end of one stream. It is safe for concurrent use.
 type tail struct {
 	mu  sync.Mutex
@@ -36,7 +39,7 @@ func (t *tail) masked(m *masker) string {
 	if t.cut { // It may start with the rest of a secret.
 		line, rest, _ := strings.Cut(text, "\n")
 		line = m.mask(line)
-		text = lastBytes(line, max(len(line)-m.longest, 0)) + "\n" + rest
+		text = cutMark + lastBytes(line, max(len(line)-m.longest, 0)) + "\n" + rest
 	}
 	return strings.TrimRightFunc(m.mask(text), unicode.IsSpace)
 }
@@ -46,11 +49,19 @@ func (t *tail) masked(m *masker) string {
 // of the reads would not do: two pipes have none, and many programs flush their output as they exit.
 func joinEnds(stdout, stderr string) string {
 	if stdout == "" || stderr == "" {
-		return lastBytes(stdout+stderr, TailBytes)
+		return shorten(stdout+stderr, TailBytes)
 	}
 	stdout += "\n"
-	stderr = lastBytes(stderr, max(TailBytes/2, TailBytes-len(stdout)))
-	return lastBytes(stdout+stderr, TailBytes)
+	stderr = shorten(stderr, max(TailBytes/2, TailBytes-len(stdout)))
+	return shorten(stdout+stderr, TailBytes)
+}
+
+// shorten is like lastBytes, but marks a cut.
+func shorten(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	return cutMark + lastBytes(s, n-len(cutMark))
 }
 
 // lastBytes returns at most n bytes from the end of s, in whole characters.

@@ -1,6 +1,7 @@
 package joboutput
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -84,15 +85,30 @@ func TestTailEndsWithStandardErrorWhicheverStreamIsReadLast(t *testing.T) {
 
 func TestEachStreamHasHalfOfTheTailAndWhatTheOtherLeaves(t *testing.T) {
 	for _, c := range []struct{ stdout, stderr, wantStdout, wantStderr int }{
-		{5000, 5000, 999, 1000},
-		{5000, 100, 1899, 100},
-		{100, 5000, 100, 1899},
-		{5000, 0, 2000, 0},
-		{0, 5000, 0, 2000},
+		{5000, 5000, 996, 997},
+		{5000, 100, 1896, 100},
+		{100, 5000, 100, 1896},
+		{5000, 0, 1997, 0},
+		{0, 5000, 0, 1997},
 	} {
 		got := tailOf(strings.Repeat("o", c.stdout)+"\n", strings.Repeat("e", c.stderr)+" \n")
 		if o, e := strings.Count(got, "o"), strings.Count(got, "e"); o != c.wantStdout || e != c.wantStderr {
 			t.Errorf("%+v: got %d and %d bytes", c, o, e)
+		}
+	}
+}
+
+func TestTailMarksTheCutOfEachStream(t *testing.T) {
+	long := strings.Repeat("x", 2*TailBytes)
+	for _, c := range []struct{ stdout, stderr, want string }{
+		{"x", "x", "x\nx"},
+		{long, "", "...x"},
+		{"x", long, "x\n...x"},
+		{long, long, "...x\n...x"},
+		{strings.Repeat("x", 3*rawBytes), "", "...x"},
+	} {
+		if got := regexp.MustCompile("x+").ReplaceAllString(tailOf(c.stdout, c.stderr), "x"); got != c.want {
+			t.Errorf("%d and %d bytes are kept as %q, want %q", len(c.stdout), len(c.stderr), got, c.want)
 		}
 	}
 }
