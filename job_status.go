@@ -13,7 +13,7 @@ import (
 // its group. Everything that shows a job, or raises an alarm for it, follows these rules:
 //
 //   - It has failed if the run that ended last did, or if a tick could not start after that.
-//     Manual runs count like the others.
+//     Manual runs count like the others. Among runs under the job's lock, tokens outrank clocks.
 //   - Its due tick follows that of the last run, unless a new schedule, the end of a pause or its
 //     return after a removal has set another since. A paused job has none.
 //   - A schedule that all its live replicas have also replaces that of a later run.
@@ -118,8 +118,7 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 			continue
 		}
 		end := record.Rank(run.End(), now)
-		hidesOutput := run.Manual && state.Failure.Output != "" && run != state.Failure
-		supersedes := !hidesOutput && !end.Before(failedAt)
+		supersedes := !end.Before(failedAt)
 		isSameRun := run.Token != 0 && run.Token == found.LastFailure.Token
 		if isSameRun || supersedes {
 			found.LastFailure, failedAt = info, end
@@ -134,4 +133,30 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		found.Failed = false
 	}
 	found.LastSuccess = cmp.Or(clock.Later(r.LastSuccess(now), success), state.Success)
+	if len(state.Runs) > 0 {
+		found.followTokens(clock.Later(latest, success))
+	}
+}
+
+// followTokens corrects Failed and LastFailure if the runs that ended around the latest time have all
+// held the job's lock. A manual run on a replica whose clock is behind would otherwise not count.
+func (found *Record) followTokens(latest time.Time) {
+	var last RunInfo
+	for _, run := range slices.Concat(found.Runs(), found.State.Runs) {
+		recent := run.Started.Add(run.Took).Sub(latest).Abs() <= 2*record.MaxLead
+		switch {
+		case !recent || run.Outcome == RunInProgress:
+		case run.Token == 0 || run.Overlapping:
+			return
+		case run.Token > last.Token:
+			last = run
+		}
+	}
+	if last.Token == 0 {
+		return
+	}
+	found.Failed = last.Outcome != RunSucceeded
+	if found.Failed && found.LastFailure.Token != last.Token {
+		found.LastFailure = last
+	}
 }

@@ -168,7 +168,6 @@ func (s *JobState) Add(run JobRun, now time.Time) {
 		if run.End().After(Rank(s.Success, now)) {
 			s.Success = run.End()
 		}
-	case run.Manual && run.Output == "" && s.Failure.Output != "": // An operator still needs that.
 	case same && run.Output != "", !same && !run.End().Before(Rank(s.Failure.End(), now)):
 		s.Failure = run
 		s.Failure.Output = Cut(run.Output, MaxOutput)

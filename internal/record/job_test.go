@@ -112,7 +112,6 @@ func TestManualSuccessEndsFailureAndKeepsItOnRecord(t *testing.T) {
 		failure := e.wantJob(c, "failed").LastFailure
 		failure.Output = "no such table"
 		e.must(c.Job("j").Report(e.Context(), failure))
-		e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{Manual: true, Attempt: 1, Started: time.Now(), Outcome: holdfast.RunFailed}))
 		time.Sleep(time.Second)
 		manual := holdfast.RunInfo{Manual: true, Attempt: 1, Started: time.Now(), Outcome: holdfast.RunInProgress}
 		e.must(c.Job("j").Report(e.Context(), manual))
@@ -120,7 +119,7 @@ func TestManualSuccessEndsFailureAndKeepsItOnRecord(t *testing.T) {
 		time.Sleep(time.Second)
 		manual.Outcome, manual.Took = holdfast.RunSucceeded, time.Second
 		e.must(c.Job("j").Report(e.Context(), manual))
-		if r := e.wantJob(c, ""); r.LastRun.Outcome != holdfast.RunFailed || !r.LastSuccess.Equal(time.Now()) || len(r.State.Runs) != 2 {
+		if r := e.wantJob(c, ""); r.LastRun.Outcome != holdfast.RunFailed || !r.LastSuccess.Equal(time.Now()) || len(r.State.Runs) != 1 {
 			t.Errorf("the record is %+v", r)
 		}
 		for range 2 * record.MaxRuns {
