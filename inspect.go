@@ -127,15 +127,19 @@ func newHolder(h driver.Holding) Holder {
 		Host: h.Client.Host, PID: h.Client.PID, Program: h.Client.Program, Label: h.Client.Label,
 		Token: h.Token, Since: h.Since, Session: h.Session, Resting: h.Resting, Revoked: h.Revoked, Foreign: h.Foreign,
 		Detached: h.Detached, Waiters: h.Waiters, Votes: h.Votes, Unsure: h.Unsure, Permits: h.Permits, Limit: h.Capacity,
-		Unrecognized: h.Unrecognized, WaitersPending: h.WaitersPending,
-	}
-	if d := silence.Of(h); d > 0 {
-		r.SilentSince = time.Now().Add(-d)
+		Unrecognized: h.Unrecognized, WaitersPending: h.WaitersPending, SilentSince: silentSince(h),
 	}
 	if h.Left >= 0 {
 		r.Until = time.Now().Add(h.Left)
 	}
 	return r
+}
+
+func silentSince(h driver.Holding) time.Time {
+	if d := silence.Of(h); d > 0 {
+		return time.Now().Add(-d)
+	}
+	return time.Time{}
 }
 
 // A Listing is the result of [Client.List].

@@ -117,11 +117,11 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 
 // checkInterrupted is like markInterrupted, but allows for a late report.
 func (s *starter) checkInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, error) {
-	marked, err := s.lock.client.markInterrupted(ctx, r, patience)
+	marked, _, err := s.lock.client.markInterrupted(ctx, r, patience)
 	r.Age = marked.Age // The inspection may have waited for the store.
 	if pause := s.pauseForReport(r, time.Since(s.begin)); err == nil && marked.Outcome == record.Interrupted && pause > 0 {
 		backoff.Sleep(ctx, pause)
-		return s.lock.client.markInterrupted(ctx, r, patience)
+		marked, _, err = s.lock.client.markInterrupted(ctx, r, patience)
 	}
 	return marked, err
 }

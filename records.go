@@ -49,6 +49,9 @@ type Record struct {
 	// is not Removed. It still becomes Overdue, because its line may have been lost by accident.
 	Orphaned bool
 
+	// SilentSince is that of the [Holder] under whose lock LastRun is in progress, or else zero.
+	SilentSince time.Time
+
 	// Waiting is zero unless "holdfast cron" is still trying to start a tick, or to repeat it.
 	Waiting WaitingTick
 
@@ -164,8 +167,10 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record, state *rec
 		r, _, err = c.confirmLeader(ctx, r)
 		found.Leader = c.newLeader(r)
 	case record.Once:
-		r, err = c.markInterrupted(ctx, r, 0)
+		var hold driver.Holding
+		r, hold, err = c.markInterrupted(ctx, r, 0)
 		found.describeJob(r, state, time.Now())
+		found.SilentSince = silentSince(hold)
 	}
 	if err != nil || r.Token == 0 && r.Count == 0 && found.State == nil {
 		return Record{}, err
@@ -174,20 +179,21 @@ func (c *Client) describeRecord(ctx context.Context, r record.Record, state *rec
 }
 
 // markInterrupted returns r or its successor. It sets the outcome of a run that has reported
-// none and no longer holds the lock.
-func (c *Client) markInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, error) {
+// none and no longer holds the lock. Of a run in progress, it also returns the hold.
+func (c *Client) markInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, driver.Holding, error) {
 	if r.Token == 0 || r.Outcome != "" {
-		return r, nil
+		return r, driver.Holding{}, nil
 	}
-	if _, held, err := c.holdOf(ctx, r, patience); held || err != nil {
-		return r, err
+	hold, held, err := c.holdOf(ctx, r, patience)
+	if held || err != nil {
+		return r, hold, err
 	}
 	// The run may have ended in order since r was read.
 	latest, err := c.records.Get(ctx, r.Name, patience)
 	if err == nil && latest.Version == r.Version {
 		latest.Outcome = record.Interrupted
 	}
-	return latest, err
+	return latest, hold, err
 }
 
 // holdOf returns the hold of the leader or the run in r, if it still exists.

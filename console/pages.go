@@ -2,10 +2,12 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"encoding/hex"
 	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
@@ -45,7 +47,9 @@ func (x *exchange) jobsPage() {
 	}
 	s := x.reader.Visit(x.r.Context())
 	content := view.NewJobs(s, q, page, x.opts.AllowRevoke)
-	content.Done, content.Forgotten = x.r.Form.Get("done"), x.r.Form.Get("name")
+	if x.opts.AllowRevoke {
+		content.Notice = view.NewJobsNotice(s, q, x.r.Form)
+	}
 	x.sendLive(s, view.Page{Template: "jobs", Title: "Jobs", Content: content})
 }
 
@@ -78,7 +82,7 @@ func (x *exchange) lockPage() {
 	}
 	content := view.Lock{Detail: d, Change: view.ParseChange(x.r.Form), AllowRevoke: x.opts.AllowRevoke, AllowRun: x.opts.AllowRun}
 	if x.opts.AllowRun && d.Job.InCron() {
-		content.Request = x.reader.Request(x.r.Context(), s, d.Name)
+		content.Request = x.reader.Request(x.r.Context(), s, d.Job)
 	}
 	x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
 }
@@ -101,10 +105,15 @@ func (x *exchange) deadlocksPage() {
 	x.sendLive(x.reader.Visit(x.r.Context()), view.Page{Template: "deadlocks", Title: "Deadlocks", Content: view.Deadlocks{AllowRevoke: x.opts.AllowRevoke}})
 }
 
+// doctorWait is below the time after which the page's script blames the console for a slow store.
+const doctorWait = 10 * time.Second
+
 func (x *exchange) doctorPage() {
-	check, status := x.reader.Diagnose(x.r.Context()), http.StatusOK
+	ctx, cancel := context.WithTimeout(x.r.Context(), doctorWait)
+	defer cancel()
+	check, status := x.reader.Diagnose(ctx), http.StatusOK
 	if check.Err != nil {
 		status = http.StatusServiceUnavailable
 	}
-	x.sendPage(status, view.Page{Template: "doctor", Title: "Doctor", Content: check, Snapshot: x.reader.Visit(x.r.Context())})
+	x.sendPage(status, view.Page{Template: "doctor", Title: "Doctor", Content: check, Snapshot: x.reader.Visit(x.r.Context()), Refresh: x.opts.Refresh})
 }

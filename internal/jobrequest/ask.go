@@ -83,7 +83,7 @@ func Ask(ctx context.Context, c *holdfast.Client, job, by string) (r Request, jo
 	case obstacle != nil:
 		return Request{}, false, obstacle
 	}
-	own := record.RunRequest{ID: rand.Text()[:16], By: record.Cut(by, maxName), State: string(Pending)}
+	own := record.RunRequest{ID: rand.Text()[:16], By: record.Cut(by, maxName), State: string(Pending), Asked: record.Stamp(time.Now())}
 	if r, err = addOrJoin(ctx, records, job, own); err != nil {
 		return Request{}, false, err // No replica looks at a request without a notice.
 	}

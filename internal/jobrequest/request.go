@@ -65,6 +65,8 @@ type Request struct {
 	Job string
 	By  string // who asked
 
+	Asked time.Time // on the requester's clock; zero if that is unknown
+
 	// The replica that has claimed it, if any.
 	Host    string
 	PID     int
@@ -84,7 +86,7 @@ type Progress struct {
 
 func newRequest(job string, r record.RunRequest) Request {
 	return Request{
-		ID: r.ID, Job: job, By: r.By, Host: r.Host, PID: r.PID, Claimed: r.Claimed,
+		ID: r.ID, Job: job, By: r.By, Asked: r.Asked, Host: r.Host, PID: r.PID, Claimed: r.Claimed,
 		Progress: Progress{State: State(r.State), Code: r.Code, Took: r.Ran, Details: r.Text, Output: r.Output},
 	}
 }

@@ -34,6 +34,8 @@ type RunRequest struct {
 	By    string `json:"by,omitempty"`
 	State string `json:"state"` // a jobrequest.State
 
+	Asked time.Time `json:"asked,omitzero"` // on the requester's clock; only for display
+
 	// The replica that has claimed it.
 	Replica string    `json:"replica,omitempty"`
 	Host    string    `json:"host,omitempty"`

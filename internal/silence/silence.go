@@ -22,8 +22,9 @@ const (
 )
 
 // Of returns the time since the last renewal of h if the next one is overdue, and otherwise 0.
+// A revocation does not end a silence, because only a holder that lives can act on it.
 func Of(h driver.Holding) time.Duration {
-	if h.Resting || h.Revoked || h.Detached || h.Foreign {
+	if h.Resting || h.Detached || h.Foreign {
 		return 0
 	}
 	ttl, left := ownerid.RenewedTTL(h.Owner), max(h.Left, h.MostLeft)

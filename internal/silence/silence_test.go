@@ -32,7 +32,8 @@ func TestOnlyAnOverdueRenewalIsSilence(t *testing.T) {
 		"not renewed":            {driver.Holding{Owner: ownerid.New(client), Left: 30 * s}, 0},
 		"session":                {driver.Holding{Owner: owner(80 * s), Left: -1, Since: now.Add(-time.Hour)}, 0},
 		"resting":                {driver.Holding{Owner: owner(80 * s), Left: 30 * s, Resting: true}, 0},
-		"revoked":                {driver.Holding{Owner: owner(80 * s), Left: 30 * s, Revoked: true}, 0},
+		"revoked":                {driver.Holding{Owner: owner(80 * s), Left: 30 * s, Revoked: true}, 50 * s},
+		"revoked of late":        {driver.Holding{Owner: owner(80 * s), Left: 41 * s, Revoked: true}, 0},
 		"detached":               {driver.Holding{Owner: owner(80 * s), Left: 30 * s, Detached: true}, 0},
 		"foreign":                {driver.Holding{Owner: owner(80 * s), Left: 30 * s, Foreign: true}, 0},
 	} {

@@ -120,7 +120,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One hold of {{ $labels.name }} keeps its callers waiting; holdfast show NAME names the holder."
+          summary: "One hold of {{ $labels.name }} has kept callers waiting within the last three minutes; holdfast show NAME names the holder."
 
       # On a store that cannot count waiters, every long hold counts.
       - alert: HoldfastLongHold

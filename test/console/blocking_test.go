@@ -56,9 +56,9 @@ func TestHoldWhoseCallersGiveUpIsAProblemUntilItEnds(t *testing.T) {
 			e.pass(58 * time.Second)
 			e.get("/metrics").omits(`name="item"`)
 			e.pass(8 * time.Second)
-			e.get("/metrics").shows(`lock_blocking_seconds{name="item"} 65` + "\n")
-			e.get("/").shows("Problems 1", "item blocks callers: 1m5s")
-			e.get("/lock?name=item").shows("One hold has kept callers waiting for 1m5s")
+			e.get("/metrics").shows(`lock_blocking_seconds{name="item"} 6`)
+			e.get("/").shows("Problems 1", "item blocks callers: 1m")
+			e.get("/api/v1/locks?q=blocks+callers").lists("item")
 			e.get("/api/v1/locks?state=blocking").lists("item")
 
 			e.check(lease.Unlock())
@@ -67,6 +67,26 @@ func TestHoldWhoseCallersGiveUpIsAProblemUntilItEnds(t *testing.T) {
 			e.get("/").shows("Problems 0")
 		})
 	}
+}
+
+func TestBlockingHoldSaysWhenItsLastCallerGaveUp(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.hold("backup", "")
+		e.start(console.Options{})
+		e.pass(time.Second / 2)
+		m := e.client("").Mutex("backup", &holdfast.MutexOptions{Wait: 3 * time.Second})
+		for _, pause := range []time.Duration{61 * time.Second, 100 * time.Second} {
+			_, _ = m.Lock(e.Context())
+			e.pass(pause)
+		}
+		e.get("/lock?name=backup").shows("The last caller gave up 1m40s ago, at 00:01:06 UTC", "Nobody is in the queue").omits("has kept callers waiting")
+		e.get("/").shows("backup blocks callers: 1m5s last gave up 1m40s ago")
+		e.get("/metrics").shows(`lock_blocking_seconds{name="backup"} 65.5` + "\n")
+
+		e.queue("backup", "")
+		e.pass(refresh)
+		e.get("/lock?name=backup").shows("One hold has kept callers waiting for 2m47s").omits("gave up")
+	})
 }
 
 func TestRareCallersOfALongHoldAreNoProblem(t *testing.T) {

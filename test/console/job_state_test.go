@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -113,5 +114,70 @@ func TestLostReplyToPauseStillPauses(t *testing.T) {
 		e.start(console.Options{AllowRevoke: true})
 		e.network.Next(drivertest.Put, drivertest.Fault{LoseReply: true})
 		e.follow(e.post("/pause", e.get("/pause?name=job").form())).shows("State paused")
+	})
+}
+
+// runByHand reports a manual run of a second, from a replica whose clock is ahead by lead.
+func (e *env) runByHand(name string, lead time.Duration, outcome holdfast.Outcome, details string) {
+	e.Helper()
+	lease := e.hold(name, "")
+	run := holdfast.RunInfo{Manual: true, Token: lease.Token(), Attempt: 1, Started: time.Now().Add(lead), Took: time.Second, Outcome: outcome, Details: details}
+	e.pass(run.Took)
+	e.check(e.client("").Job(name).Report(e.Context(), run))
+	e.check(lease.Unlock())
+	e.pass(refresh)
+}
+
+func TestNewFailureWithoutOutputReplacesAnOldOne(t *testing.T) {
+	for _, outcome := range []holdfast.Outcome{holdfast.RunFailed, holdfast.RunInterrupted} {
+		inBubble(t, func(e *env) {
+			c, job := e.client(""), e.register("job")
+			e.endRun(e.startRun(c, "job", tickOf("@hourly")), errDiskFull)
+			r, err := c.Record(e.Context(), "job")
+			e.check(err)
+			r.LastRun.Output = "fatal: db locked"
+			e.check(job.Report(e.Context(), r.LastRun))
+			e.pass(time.Hour)
+			e.endRun(e.startRun(c, "job", tickOf("@hourly")), nil)
+			e.start(console.Options{})
+			e.runByHand("job", 0, outcome, "exit code 5")
+			e.get("/jobs").shows("job " + string(outcome) + " exit code 5").omits("db locked")
+			e.get("/lock?name=job").shows("Last failure Outcome " + string(outcome) + " Attempt manual").omits("db locked")
+			e.get("/api/v1/jobs").shows(`"last_failure":{"outcome":"` + string(outcome) + `","details":"exit code 5"`)
+
+			for range record.MaxRuns { // The failure leaves the list of runs.
+				e.runByHand("job", 0, holdfast.RunSucceeded, "")
+			}
+			e.get("/lock?name=job").shows("Details exit code 5").omits("db locked")
+		})
+	}
+}
+
+func TestLatestRunDecidesAlthoughTheReplicasClocksDiffer(t *testing.T) {
+	for _, lead := range []time.Duration{-90 * time.Second, 90 * time.Second} {
+		inBubble(t, func(e *env) {
+			e.register("job")
+			e.start(console.Options{})
+			e.endRun(e.startRun(e.client(""), "job", tickOf("@hourly")), errDiskFull)
+			for _, lead := range []time.Duration{lead, 0, lead} {
+				e.runByHand("job", lead, holdfast.RunSucceeded, "")
+				e.get("/metrics").shows(`job_failed{name="job"} 0`)
+				e.get("/lock?name=job").shows("State succeeded")
+				details := "failure at " + time.Now().Format(time.TimeOnly)
+				e.runByHand("job", -lead, holdfast.RunFailed, details)
+				e.get("/metrics").shows(`job_failed{name="job"} 1`)
+				e.get("/jobs").shows("job failed " + details)
+			}
+		})
+	}
+}
+
+func TestConfirmationOfForgetShowsAManualSuccess(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.endRun(e.startRun(e.client(""), "job", tickOf("@hourly")), errDiskFull)
+		e.start(console.Options{AllowRevoke: true})
+		e.get("/reset?name=job").shows("Last run failed")
+		e.runByHand("job", 0, holdfast.RunSucceeded, "")
+		e.follow(e.post("/reset", e.get("/reset?name=job").shows("Last run succeeded manual").form())).shows("was forgotten")
 	})
 }

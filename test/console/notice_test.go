@@ -116,3 +116,54 @@ func TestDoctorAgreesWithTheOtherPagesAroundAnOutage(t *testing.T) {
 		e.get("/doctor").status(200).omits("The store is unreachable")
 	})
 }
+
+func TestNoticeOfTheListOfJobsGoesWhenTheStateChanges(t *testing.T) {
+	inBubble(t, func(e *env) {
+		job := e.register("a")
+		e.register("b")
+		e.start(console.Options{AllowRevoke: true})
+		confirm := func(path, query string) string {
+			return e.post(path, e.get(path+query).form()).status(303).Header().Get("Location")[1:]
+		}
+		paused := confirm("/pause-jobs", "")
+		e.get(paused).shows("The confirmed jobs were paused")
+		e.check(job.Resume(e.Context(), holdfast.Tick{}))
+		e.pass(refresh)
+		e.get(paused).omits("were paused")
+
+		forgotten := confirm("/reset", "?name=a")
+		e.get(forgotten).shows("The job a was forgotten")
+		e.register("a")
+		e.pass(refresh)
+		e.get(forgotten).omits("was forgotten")
+	})
+}
+
+func TestNoNoticeOfAChangeThatNobodyHasMade(t *testing.T) {
+	inBubble(t, func(e *env) {
+		lease := e.hold("x", "")
+		e.start(console.Options{})
+		e.get("/lock?name=x&done=freed&hold=1234").omits("was revoked")
+		e.get("/lock?name=y&done=open").omits("was opened")
+		e.get("/jobs?done=reset&name=y").omits("was forgotten")
+		e.get("/jobs?done=paused").omits("were paused")
+
+		e.start(console.Options{AllowRevoke: true})
+		for _, done := range []string{"freed", "ended", "notified"} {
+			e.get("/lock?name=x&done=" + done).omits("was revoked")
+			e.get("/lock?name=x&hold=" + lease.Fingerprint() + "&done=" + done).omits("was revoked")
+		}
+	})
+}
+
+func TestDoctorUpdatesItselfAndNamesItsNextCheck(t *testing.T) {
+	inBubble(t, func(e *env) {
+		e.start(console.Options{})
+		page := e.get("/doctor").shows("Checked at 00:00:00 UTC · next check by 00:00:30 UTC")
+		if !strings.Contains(page.Body.String(), `data-refresh="2000"`) {
+			e.Error("the page does not update itself")
+		}
+		e.pass(30 * time.Second)
+		e.get("/doctor").shows("Checked at 00:00:30 UTC")
+	})
+}

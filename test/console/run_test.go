@@ -138,3 +138,16 @@ func TestRequestToRunOnAFaultyNetwork(t *testing.T) {
 		e.get(reportPage).shows("State not started")
 	})
 }
+
+func TestRequestThatNobodyTookSaysWhenAndWhyUntilAReplicaIsBack(t *testing.T) {
+	inBubble(t, func(e *env) {
+		replica := e.servingReplica()
+		e.start(console.Options{AllowRun: true})
+		e.post(runReport, nil).status(303)
+		e.pass(90 * time.Second)
+		e.get(reportPage).shows("State not started", "Requested 1m30s ago 00:00:00 UTC", "may have just died", "--max-jobs", "1 live")
+		replica.Beat()
+		e.pass(refresh)
+		e.get(reportPage).omits("not started")
+	})
+}

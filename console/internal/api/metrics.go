@@ -63,9 +63,9 @@ func (m *metrics) holds(s *snapshot.Snapshot) {
 
 	blocking := slices.DeleteFunc(slices.Clone(s.Locks), func(l *snapshot.Lock) bool { return l.BlockingSince.IsZero() })
 	slices.SortStableFunc(blocking, func(a, b *snapshot.Lock) int { return a.BlockingSince.Compare(b.BlockingSince) })
-	m.header("lock_blocking_seconds", "How long one hold has kept callers waiting. Only locks for which that is a problem have a series.")
+	m.header("lock_blocking_seconds", "The time from the first to the last wait behind one hold. Only locks for which that is a problem have a series.")
 	for _, l := range blocking[:min(len(blocking), maxBlocking)] {
-		m.sample("lock_blocking_seconds"+label("name", l.Name), *lockjson.Seconds(l.ReadAt.Sub(l.BlockingSince)))
+		m.sample("lock_blocking_seconds"+label("name", l.Name), *lockjson.Seconds(l.BlockingUntil.Sub(l.BlockingSince)))
 	}
 }
 

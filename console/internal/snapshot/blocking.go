@@ -25,7 +25,7 @@ type blockade struct {
 // blockades has a blockade for each held lock, by name. Only the goroutine that reads the store uses it.
 type blockades map[string]blockade
 
-// update sets the BlockingSince of the locks of s, and returns their blockades.
+// update sets BlockingSince and BlockingUntil of the locks of s, and returns their blockades.
 func (all blockades) update(s *Snapshot) blockades {
 	if s.RecordsErr != nil { // A leader would pass for any other holder.
 		return all
@@ -37,7 +37,7 @@ func (all blockades) update(s *Snapshot) blockades {
 		}
 		b := all[l.Name].extend(l)
 		if current[l.Name] = b; b.last.Sub(b.first) >= l.patience() {
-			l.BlockingSince = b.first
+			l.BlockingSince, l.BlockingUntil = b.first, b.last
 		}
 	}
 	return current

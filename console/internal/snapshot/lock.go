@@ -27,6 +27,7 @@ type Lock struct {
 	queueRead     bool
 	LongWaitSince time.Time // the start of the longest wait in Queue, if that is a problem
 	BlockingSince time.Time // since when one hold has kept callers waiting, if that is a problem
+	BlockingUntil time.Time // when the last of them was seen; ReadAt if one still waits
 }
 
 func newLock(name string, holds []holdfast.Holder, record *holdfast.Record, readAt time.Time) *Lock {

@@ -53,11 +53,25 @@ func (r *Reader) Lock(ctx context.Context, s *Snapshot, name string) (*Lock, err
 
 // Request returns the latest request to run the job, whose Value is nil if there is none. It writes
 // to the store if the request has passed its deadline.
-func (r *Reader) Request(ctx context.Context, s *Snapshot, job string) Result[*jobrequest.Request] {
+func (r *Reader) Request(ctx context.Context, s *Snapshot, job *Job) Result[*jobrequest.Request] {
 	if s.Err != nil {
 		return Result[*jobrequest.Request]{Err: s.Err}
 	}
-	return r.runs.get(ctx, job)
+	found := r.runs.get(ctx, job.Name)
+	if found.Err == nil && found.Value != nil && isOutdated(*found.Value, job) {
+		found.Value = nil
+	}
+	return found
+}
+
+// isOutdated reports whether nobody took the request, and a replica has given a sign of life since.
+// The visitor who asked has a minute to see the failure.
+func isOutdated(r jobrequest.Request, job *Job) bool {
+	if r.State != jobrequest.Untaken || r.Asked.IsZero() || job.ReadAt.Sub(r.Asked) < time.Minute {
+		return false
+	}
+	expired := r.Asked.Add(jobrequest.TakeLimit)
+	return slices.ContainsFunc(job.Replicas(), func(replica holdfast.Replica) bool { return replica.Live && replica.Seen.After(expired) })
 }
 
 func (r *Reader) latestRequest(ctx context.Context, job string) (*jobrequest.Request, error) {

@@ -13,6 +13,7 @@ import (
 // A matcher is the text of a search.
 type matcher struct {
 	lower   string
+	state   string            // the name of the state that the text spells, if any
 	pid     int               // 0 unless the text is a number
 	pattern func(string) bool // nil unless the text has a wildcard
 }
@@ -20,6 +21,9 @@ type matcher struct {
 func newMatcher(text string) matcher {
 	text = strings.TrimSpace(text)
 	m := matcher{lower: strings.ToLower(text)}
+	if i := slices.IndexFunc(States, func(s State) bool { return s.Title == m.lower || s.Name == m.lower }); i >= 0 {
+		m.state = States[i].Name
+	}
 	m.pid, _ = strconv.Atoi(strings.TrimPrefix(m.lower, "pid "))
 	if listing.IsPattern(text) {
 		m.pattern = listing.Matcher(text)
@@ -32,7 +36,7 @@ func (m matcher) name(name string) bool {
 }
 
 func (m matcher) lock(l *Lock) bool {
-	return m.name(l.Name) || l.hasKind(m.lower) || l.inState(strings.ReplaceAll(m.lower, " ", "-")) ||
+	return m.name(l.Name) || l.hasKind(m.lower) || l.inState(m.state) ||
 		slices.ContainsFunc(l.Holds, m.holder) || slices.ContainsFunc(l.Queue, m.waiter) || l.Record != nil && m.record(l.Record)
 }
 

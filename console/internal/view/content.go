@@ -2,6 +2,7 @@ package view
 
 import (
 	"net/url"
+	"slices"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
@@ -79,6 +80,11 @@ type Lock struct {
 
 // ShownHolds returns the holds that fit on the page.
 func (l Lock) ShownHolds() []holdfast.Holder { return l.Holds[:min(len(l.Holds), maxRows)] }
+
+// RevokedInSilence reports whether a revocation has left a silent holder its hold.
+func (l Lock) RevokedInSilence() bool {
+	return slices.ContainsFunc(l.Holds, func(h holdfast.Holder) bool { return h.Revoked && !h.SilentSince.IsZero() })
+}
 
 // ShownWorkers returns the workers of a group that fit on the page.
 func (l Lock) ShownWorkers() []shardgroup.Worker {

@@ -18,9 +18,7 @@ type Jobs struct {
 	Groups  []timeline.Group // theirs
 	Pager   Pager
 	Actions []BatchLink // for the jobs on all pages
-
-	Done      string // the result of the batch that the visitor has just confirmed, or "reset"
-	Forgotten string // the job that was reset
+	Notice  JobsNotice
 }
 
 // A BatchLink leads to the confirmation of an action.

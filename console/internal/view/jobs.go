@@ -53,7 +53,7 @@ type runRows []runRow
 
 func newRunRows(j *snapshot.Job) (rows runRows) {
 	for _, e := range j.Events() {
-		row := runRow{Event: e, Mark: markOf(e.Outcome), Host: brief(e.Host, 64), Details: brief(e.Details, maxDetails)}
+		row := runRow{Event: e, Mark: markOf(e.Outcome), Host: brief(e.Host, 64), Details: brief(timeline.Details(e.RunInfo), maxDetails)}
 		switch {
 		case e.Gap != nil && e.Gap.Paused:
 			row.Mark, row.Details = pauseMark, describeGap(*e.Gap)

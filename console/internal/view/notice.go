@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/jobbatch"
 )
 
 // A Change is what the visitor has just done to a lock.
@@ -18,9 +20,14 @@ func ParseChange(v url.Values) Change { return Change{v.Get("done"), v.Get("hold
 
 // Notice returns the case of the template "done" that is true of the lock as it is now, or "".
 func (l Lock) Notice() string {
-	if l.Err != nil { // The page may be older than the change.
+	switch {
+	case !l.AllowRevoke: // The link cannot have come from this console.
+		return ""
+	case l.Err != nil: // The page may be older than the change.
 		return l.Done
 	}
+	i := slices.IndexFunc(l.Holds, func(h holdfast.Holder) bool { return h.Fingerprint == l.Revoked })
+	ended := l.Revoked != "" && i < 0
 	switch l.Done {
 	case "pause":
 		return onlyIf(l.Job != nil && l.Job.State.Paused(), l.Done)
@@ -28,12 +35,35 @@ func (l Lock) Notice() string {
 		return onlyIf(l.Job != nil && !l.Job.State.Paused(), l.Done)
 	case "open":
 		return onlyIf(l.Kind() != "latch", l.Done)
+	case "freed":
+		return onlyIf(ended, l.Done)
 	case "revoked", "notified", "unnotified":
-		if !slices.ContainsFunc(l.Holds, func(h holdfast.Holder) bool { return h.Fingerprint == l.Revoked }) {
-			return "ended"
+		if i < 0 {
+			return onlyIf(ended, "ended")
+		}
+		return onlyIf(l.Holds[i].Revoked, l.Done)
+	}
+	return ""
+}
+
+// A JobsNotice is what the visitor has just done to jobs. It is zero once that has been undone.
+type JobsNotice struct {
+	Done      string // the result of a batch
+	Forgotten string // the name of a single job
+}
+
+// NewJobsNotice reads the parameters done and name. A batch has changed the jobs that match q.
+func NewJobsNotice(s *snapshot.Snapshot, q snapshot.JobQuery, v url.Values) JobsNotice {
+	done, name := v.Get("done"), v.Get("name")
+	if l := s.Find(name); done == "reset" && (l == nil || l.Job == nil) {
+		return JobsNotice{Forgotten: name}
+	}
+	for _, action := range []jobbatch.Action{jobbatch.Pause, jobbatch.Resume, jobbatch.Forget} {
+		if done == action.Done() && len(Changed(action, s.SearchJobs(q))) == 0 {
+			return JobsNotice{Done: done}
 		}
 	}
-	return l.Done
+	return JobsNotice{}
 }
 
 func onlyIf(condition bool, s string) string {

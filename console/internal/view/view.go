@@ -104,6 +104,8 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
 		"setting": shellquote.Setting, "silence": silence, "nonce": rand.Text, "requestMark": requestMark, "took": duration.Brief,
+		"details": timeline.Details, "unrepeated": timeline.Unrepeated,
+		"nextCheck": func(last time.Time) time.Time { return last.Add(snapshot.DiagnoseInterval) },
 	}).ParseFS(files, "templates/layout.html", "templates/parts.html", "templates/job.html", "templates/group.html", "templates/replicas.html"))
 
 	all := make(map[string]*template.Template)

@@ -52,6 +52,7 @@ type Stored struct {
 	LastFailure *Run        `json:"last_failure,omitempty"`
 	Removed     bool        `json:"removed,omitempty"`
 	Orphaned    bool        `json:"orphaned,omitempty"`
+	SilentSince time.Time   `json:"silent_since,omitzero"` // of the holder of a run in progress
 	Waiting     WaitingTick `json:"waiting,omitzero"`
 	Cron        Origin      `json:"cron,omitzero"`
 
@@ -66,7 +67,7 @@ func NewStored(r holdfast.Record) Stored {
 	s := Stored{
 		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
 		Paused: timeline.IsPaused(r), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
-		Removed: r.Removed, Orphaned: r.Orphaned, Waiting: newWaitingTick(r.Waiting),
+		Removed: r.Removed, Orphaned: r.Orphaned, SilentSince: Time(r.SilentSince), Waiting: newWaitingTick(r.Waiting),
 	}
 	if timeline.HasRun(r) {
 		s.LastRun, s.Schedule = new(NewRun(r.LastRun)), r.LastRun.Schedule

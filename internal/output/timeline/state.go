@@ -50,6 +50,25 @@ func IsFailure(run holdfast.RunInfo) bool {
 	return run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted
 }
 
+// Details returns the details of a run, also of one that has died without recording any.
+func Details(run holdfast.RunInfo) string {
+	if run.Outcome == holdfast.RunInterrupted && run.Took == 0 {
+		return cmp.Or(run.Details, "the run ended without recording an outcome")
+	}
+	return run.Details
+}
+
+// Unrepeated returns the last run if a crash or a signal has cut its tick short, and no replica is
+// known to be trying that again. Otherwise it returns nil.
+func Unrepeated(r holdfast.Record) *holdfast.RunInfo {
+	run := Current(r)
+	cutShort := r.Failed && run.Outcome == holdfast.RunInterrupted && !run.Tick.IsZero()
+	if !cutShort || IsWaiting(r) {
+		return nil
+	}
+	return &run
+}
+
 // IsLastRun reports whether run describes r.LastRun.
 func IsLastRun(r holdfast.Record, run holdfast.RunInfo) bool {
 	return HasRun(r) && !run.Manual && run.Attempt > 0 && run.Token == r.LastRun.Token

@@ -118,6 +118,8 @@ func describeState(h holdfast.Holder) string {
 		return "revoked: the holder cannot be notified and may still be running"
 	case h.Revoked && h.Detached:
 		return "revoked: detached, and its handle can no longer renew it"
+	case h.Revoked && !h.SilentSince.IsZero():
+		return "revoked: " + silenceNote(h) + "; a dead holder cannot stop, so its lock lasts until it expires or unlock --now"
 	case h.Revoked:
 		return "revoked: the holder was asked to stop and has not released the lock yet"
 	case h.Resting:

@@ -95,6 +95,7 @@ func (j job) fields() [][2]string {
 		{"paused", j.describePause()},
 		{"removed", j.describeRemoval()},
 		{"waiting", j.describeWait()},
+		{"repeated", j.describeRepeat()},
 	}, timing, j.originFields())
 }
 
@@ -124,6 +125,13 @@ func (j job) describeWait() string {
 	w := j.Waiting
 	return fmt.Sprintf("tick %s is still being tried; %s ago, %s reported: %s",
 		j.formatTime(w.Tick), duration.Brief(j.timeline.Now.Sub(w.Since)), quoteCell(w.Host), record.Cut(w.Reason, maxField))
+}
+
+func (j job) describeRepeat() string {
+	if timeline.Unrepeated(j.Record) == nil {
+		return ""
+	}
+	return "no, unless the job has --attempts left"
 }
 
 // DescribeWait returns a sentence about a job that has a waiting tick.
@@ -163,7 +171,7 @@ func (j job) describePause() string {
 func describeOutcome(run holdfast.RunInfo) string {
 	text := quoteCell(string(run.Outcome))
 	if run.Outcome == holdfast.RunInterrupted && run.Took == 0 && run.Details == "" {
-		return text + ": the run ended without recording an outcome"
+		return text + ": " + timeline.Details(run)
 	}
 	if run.Took > 0 {
 		text += " after " + duration.Brief(run.Took)
@@ -230,8 +238,12 @@ func (j job) describeLastRun() string {
 	if !run.Tick.IsZero() {
 		tick = "tick " + j.formatTime(run.Tick) + ", "
 	}
-	return fmt.Sprintf("the last run of %q (%s%s, token %d) started at %s on %s",
+	text := fmt.Sprintf("the last run of %q (%s%s, token %d) started at %s on %s",
 		j.Name, tick, quoteCell(string(run.Outcome)), run.Token, j.formatTime(run.Started), quoteCell(run.Host))
+	if current := timeline.Current(j.Record); current.Manual {
+		text += fmt.Sprintf(", before a manual run (%s)", quoteCell(string(current.Outcome)))
+	}
+	return text
 }
 
 // describeTime returns t and its distance from now, or "" for the zero time.
@@ -264,6 +276,9 @@ func jobState(r holdfast.Record) string {
 
 // jobFlags returns the words for why a job's ticks do not run.
 func jobFlags(r holdfast.Record) (flags []string) {
+	if !r.SilentSince.IsZero() {
+		flags = append(flags, "silent")
+	}
 	if r.Overdue {
 		flags = append(flags, "overdue")
 	}

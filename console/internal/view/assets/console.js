@@ -7,8 +7,8 @@
   const page = document.body.dataset.page;
   const address = new URL(location.href);
   const once = { login: ["token"], lock: ["done", "hold"], jobs: ["done", "name"] }[page] ?? [];
-  // The notice of a lock's page follows the state of the lock, so its updates keep the parameters.
-  const source = page === "lock" ? location.href : null;
+  // A notice follows the state, so updates keep its parameters until it has gone or the visitor searches.
+  let source = location.href;
   if (address.searchParams.has(once[0]) && !address.searchParams.has("fingerprint")) {
     for (const name of once) address.searchParams.delete(name);
     history.replaceState(null, "", address);
@@ -111,6 +111,7 @@
       if (fresh.body.dataset.page === page) {
         localize(fresh);
         for (const region of document.querySelectorAll("[data-live]")) update(region, fresh.getElementById(region.id));
+        if (!document.querySelector("#done .notice")) source = null;
       }
       setOffline(fresh.body.dataset.page !== page); // such as the error page of a proxy
     } catch {
@@ -136,7 +137,7 @@
     const params = new URLSearchParams([...new FormData(form)].filter(([, value]) => value));
     history.replaceState(null, "", form.action + (params.size ? "?" + params : ""));
     latest?.abort();
-    latest = null;
+    latest = source = null;
     schedule(delay);
   }
   form.addEventListener("input", () => search(250));

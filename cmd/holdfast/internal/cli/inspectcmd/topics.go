@@ -72,8 +72,9 @@ A semaphore's holds also have permits, permits_in_use and limit.
 A leader's hold has leader {value, token, host, pid}. A job has last_run
 {outcome, details, tick, attempt, started, took, period, due, token, host, pid}
 and, where they apply, schedule, registered_schedule, overdue, failed, paused,
-paused_since, removed, orphaned, waiting {tick, since, host, reason}, cron
-{group, file, line}, last_success and last_failure. A new job has no last_run.
+paused_since, removed, orphaned, silent_since, waiting {tick, since, host,
+reason}, cron {group, file, line}, last_success and last_failure. A new job has
+no last_run.
 A hold in a deadlock has deadlock, a list of {host, pid, program, label, owner,
 holds, waits_for, kind, since, nested_pid}.
 The holder of a detached lock has detached. The lines that --all adds have name,
