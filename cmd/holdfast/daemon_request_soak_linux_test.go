@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
@@ -133,5 +134,32 @@ func TestRequestNeedsOnlyTheManualsNamesInANarrowPolicy(t *testing.T) {
 			testutil.Eventually(t, "the job is on record", func() bool { return a.start("jobs g/job").awaitExit() == 0 })
 			a.run(0, "jobs --run g/job")
 		})
+	}
+}
+
+// The run goes on for longer than a request lasts without a sign of life. A service manager then stops
+// the processes that the daemon has left.
+func TestRequestedRunIsRunningUntilItEndsAfterItsDaemonIsKilled(t *testing.T) {
+	stores.SkipUnlessSelected(t, "redis")
+	t.Parallel()
+	e, url := newTestEnv(t), redistest.Start(t, redistest.Spec{}).URL()
+	e.write("job", `trap "exit 0" TERM; echo up >up; while :; do sleep 0.1; done`)
+	e.write("crontab", "# holdfast: --name job\n@yearly echo $PPID >watchdog; exec sh job")
+	replica := e.replica(url)
+	e.awaitJob(url)
+	r := e.jobs(url, "--run", "g/job")
+	e.awaitFile("up")
+	replica.signal(syscall.SIGKILL)
+	time.Sleep(jobrequest.MaxSilence + 2*jobrequest.BeatInterval)
+	running := e.jobs(url, "--state", "running")
+	if running.wantExit(0); !strings.Contains(running.out.String(), "g/job") {
+		t.Errorf("the running jobs are %q", running.out)
+	}
+	servertest.Check(t, syscall.Kill(parent(e.awaitPID("watchdog")), syscall.SIGTERM))
+	r.awaitExit()
+	r.awaitStderr("exit code 0 after SIGTERM")
+	records := awaitRecords(t, url, "the job has failed", time.Minute, func(r []holdfast.Record) bool { return r[0].Failed })
+	if runs := records[0].State.Runs; len(runs) != 1 || runs[0].Outcome != holdfast.RunInterrupted || runs[0].Took < jobrequest.MaxSilence {
+		t.Errorf("the runs are %+v", runs)
 	}
 }

@@ -75,3 +75,18 @@ func (c *Claim) Report(ctx context.Context, p Progress) error {
 		return all
 	})
 }
+
+// Continue is like [Claim.Report], for the run of a replica that has died since its claim.
+func Continue(ctx context.Context, c *holdfast.Client, job, id string, p Progress) error {
+	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	if err != nil {
+		return err
+	}
+	return records.UpdateRequests(ctx, job, 0, func(all []record.RunRequest, _ time.Duration) []record.RunRequest {
+		if indexOf(all, id) != 0 {
+			return nil
+		}
+		all[0] = p.applyTo(all[0])
+		return all
+	})
+}

@@ -38,8 +38,12 @@ type Start struct {
 	// Settles means that the success of a manual run counts for Tick.
 	Settles bool
 
-	// StartBy is 0 unless the run was requested; see cronchild.StartByFlag.
-	StartBy int64
+	// These are zero unless the run was requested.
+	Request string // the ID
+	StartBy int64  // see cronchild.StartByFlag
+
+	// Run is zero unless the job's state has such runs. It lacks the token of the job's lock.
+	Run holdfast.RunInfo
 
 	// Ended may be nil. It is called when the job has ended, before its outcome is on record.
 	Ended func(Result)

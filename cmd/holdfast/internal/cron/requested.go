@@ -33,8 +33,8 @@ func (d *Daemon) reserve(ctx context.Context, name string) (run inbox.Run, relea
 	if !d.jobs.TryAcquire() {
 		return nil, nil
 	}
-	return func(startBy time.Time) jobrequest.Progress {
-		s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true, StartBy: startBy.Unix()}
+	return func(id string, startBy time.Time) jobrequest.Progress {
+		s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true, Request: id, StartBy: startBy.Unix()}
 		return d.runManual(ctx, s).progress()
 	}, d.jobs.Release
 }

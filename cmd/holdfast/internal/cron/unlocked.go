@@ -61,9 +61,13 @@ func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, ho
 	var run holdfast.RunInfo
 	var reports sync.WaitGroup
 	ended := make(chan struct{})
+	s.Run = d.newRun(s, s.Token)
 	r := d.Attempt(s, func(token int64) {
 		started()
 		run = d.newRun(s, token)
+		if token == 0 { // Its start identifies such a run, also in the reports of package orphan.
+			run = s.Run
+		}
 		progress := run
 		reports.Go(func() {
 			for tick := time.Tick(holdfast.JobReportInterval); ; {

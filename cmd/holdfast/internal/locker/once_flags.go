@@ -43,7 +43,7 @@ func (f *Flags) resolveSchedule(c *cobra.Command) (err error) {
 
 // checkOnce validates --schedule, --every and the flags beside them.
 func (f *Flags) checkOnce(c *cobra.Command, url string) error {
-	if f.CronSettle != "" {
+	if f.FromCron() && !f.RunsOnce() { // A manual run may have --finishes-on-stop.
 		return nil
 	}
 	if !f.RunsOnce() {

@@ -53,11 +53,31 @@ type Run struct {
 
 // Start reports the start of a run in the background. The caller must call End. Each report that
 // fails is passed to warn, which may be called on another goroutine.
-func (u *URL) Start(warn func(text string)) *Run { return u.start(newTransport(), warn) }
+func (u *URL) Start(warn func(text string)) *Run { return u.start(newTransport(), newUUID(), warn) }
 
-func (u *URL) start(transport http.RoundTripper, warn func(text string)) *Run {
+// A Handover identifies a run, so that another process can report its end. It may be zero.
+type Handover struct{ URL, ID string }
+
+// NewHandover returns the Handover of a run that has not started yet.
+func (u *URL) NewHandover() Handover { return Handover{u.url.String(), newUUID()} }
+
+// StartAs is like Start, for the run of h.
+func (u *URL) StartAs(h Handover, warn func(text string)) *Run {
+	return u.start(newTransport(), h.ID, warn)
+}
+
+// End is like [Run.End], for a run whose start another process has reported.
+func (h Handover) End(result Result, warn func(text string)) {
+	if u, err := Parse(h.URL); err == nil {
+		r := &Run{url: u, id: h.ID, transport: newTransport(), warn: warn, cancelStart: func() {}, startDone: make(chan struct{})}
+		close(r.startDone)
+		r.End(result)
+	}
+}
+
+func (u *URL) start(transport http.RoundTripper, id string, warn func(text string)) *Run {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
-	r := &Run{url: u, id: newUUID(), transport: transport, warn: warn, cancelStart: cancel, startDone: make(chan struct{})}
+	r := &Run{url: u, id: id, transport: transport, warn: warn, cancelStart: cancel, startDone: make(chan struct{})}
 	go func() {
 		defer close(r.startDone)
 		defer cancel()

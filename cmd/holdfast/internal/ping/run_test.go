@@ -88,7 +88,7 @@ func TestSignalsOfARun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m, begin := c.monitor, time.Now()
-				run := mustParse(t, testURL).start(m, m.warn)
+				run := mustParse(t, testURL).start(m, newUUID(), m.warn)
 				if time.Since(begin) > 0 {
 					t.Error("the start has waited for the monitor")
 				}

@@ -19,7 +19,7 @@ func (cmd *command) childArgs(s cron.Start) []string {
 	args = append(args, job.Args("max-hold", "kill-grace")...)
 	switch {
 	case s.Manual:
-		args = append(args, "--label=manual run")
+		args = slices.Concat(args, []string{"--label=manual run"}, job.Args("finishes-on-stop"))
 	case job.Schedule == nil:
 		args = append(args, "--label=@reboot")
 	default:
@@ -32,7 +32,7 @@ func (cmd *command) childArgs(s cron.Start) []string {
 		args = append(args, fmt.Sprintf("--%s=%d", cronchild.StartByFlag, s.StartBy))
 	}
 	if s.Settles {
-		args = slices.Concat(args, []string{"--" + cronchild.SettleFlag, job.Schedule.String()}, job.Args("finishes-on-stop"))
+		args = append(args, "--"+cronchild.SettleFlag, job.Schedule.String())
 	}
 	if job.Unlocked() { // A private lock excludes nothing, and outlasts a suspend.
 		args = append(args, "--store=memory:", "--"+cronchild.TTLFlag+"=720h")

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/orphan"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -67,8 +68,12 @@ func (cs *children) attempt(s cron.Start, started func(token int64)) cron.Result
 		}
 		cs.log(e)
 	}}
-	a.log = cs.withPings(s, a.log)
-	err := cs.runChild(s, a.handle)
+	reports := orphan.Reports{Daemon: os.Getpid(), Job: s.Job.Name, Run: s.Run, Locked: !s.Job.Unlocked(), Request: s.Request}
+	if s.Job.Ping != nil {
+		reports.Ping = s.Job.Ping.NewHandover()
+	}
+	a.log = cs.withPings(s, reports.Ping, a.log)
+	err := cs.runChild(s, reports, a.handle)
 	switch a.Code = exitCode(err); {
 	case a.Attempt > 0 && a.Outcome == "":
 		a.handle(output.Event{Event: "finished", Outcome: holdfast.RunInterrupted, Message: fmt.Sprintf("holdfast run ended with %v", err)})
@@ -93,7 +98,7 @@ func exitCode(err error) int {
 	return exited.ExitCode()
 }
 
-func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
+func (cs *children) runChild(s cron.Start, reports orphan.Reports, handle func(output.Event)) error {
 	if err := s.Job.CheckProgram(); err != nil {
 		return err
 	}
@@ -103,7 +108,7 @@ func (cs *children) runChild(s cron.Start, handle func(output.Event)) error {
 	}
 	defer events.Close()
 	child := self(cs.childArgs(s))
-	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), secretsEnv(s.Job), []string{"HOLDFAST_STORE=" + cs.config.Store})
+	child.Env = slices.Concat(os.Environ(), cronchild.WrapEnv(jobEnv(s)), secretsEnv(s.Job), []string{"HOLDFAST_STORE=" + cs.config.Store, reports.Env()})
 	child.ExtraFiles = []*os.File{childEnd}
 	err = cs.start(child, s.Job)
 	childEnd.Close()

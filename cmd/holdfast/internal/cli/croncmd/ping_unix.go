@@ -15,7 +15,7 @@ import (
 
 // withPings returns an attempt's log that also reports to the job's monitor, in the background.
 // The child does not report, because its wait for a slow monitor would hold up the next attempt.
-func (cmd *command) withPings(s cron.Start, log func(output.Event)) func(output.Event) {
+func (cmd *command) withPings(s cron.Start, h ping.Handover, log func(output.Event)) func(output.Event) {
 	if s.Job.Ping == nil {
 		return log
 	}
@@ -24,7 +24,7 @@ func (cmd *command) withPings(s cron.Start, log func(output.Event)) func(output.
 		log(e)
 		switch {
 		case e.Event == "started":
-			run = s.Job.Ping.Start(func(text string) { log(output.Event{Event: "warning", Message: text}) })
+			run = s.Job.Ping.StartAs(h, func(text string) { log(output.Event{Event: "warning", Message: text}) })
 		case e.Event == "finished" && run != nil:
 			cmd.pings.Go(func() { run.End(pingResult(s, e)) })
 		}

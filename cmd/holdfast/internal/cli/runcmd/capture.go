@@ -60,6 +60,7 @@ func (r *runner) emitFinished(j *job, spec proc.Spec, outcome holdfast.Outcome, 
 		}
 	}
 	r.Out.Emit(e)
+	r.orphan.Finish(e)
 }
 
 // closeCapture comes after the exit of the watchdog, which also has the pipes.

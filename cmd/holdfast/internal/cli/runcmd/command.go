@@ -40,6 +40,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if r.Flags.FromCron() {
 				out.Redirect(cronchild.Events())
+				r.orphan.Load(out)
 				r.StoreFlags.Private = true // for a job that needs no lock
 			}
 			if err := r.parse(c, args); err != nil {

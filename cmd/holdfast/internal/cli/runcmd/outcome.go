@@ -61,6 +61,15 @@ func (r *runner) settleTick(l *holdfast.Lease, started time.Time) (expired bool)
 	return held && hasExpired(l)
 }
 
+// reportAsOrphan makes the last reports for a cron daemon that has died. A signal ends the wait for the store.
+func (r *runner) reportAsOrphan(err error) {
+	ctx, stop := proc.CancelOnSignal(r.sigs)
+	defer stop()
+	r.orphan.Close(ctx, exit.Code(err), r.hasAttemptLeft())
+}
+
+func (r *runner) hasAttemptLeft() bool { return r.Run != nil && r.Run.Attempt() < r.Flags.Attempts }
+
 // undoRun keeps a command that never started from using up its tick, period or attempt.
 func (r *runner) undoRun() {
 	if r.Run == nil {
@@ -102,7 +111,7 @@ func (r *runner) awaitRecord(write func() error) error {
 // exit with 0 then, wherever their work was.
 func (r *runner) judge(j *job) (_ holdfast.Outcome, details string) {
 	outcome, details := outcomeOf(j)
-	reported := r.Run != nil || r.ping.url != nil
+	reported := r.Run != nil || r.ping.url != nil || r.orphan.Run.Manual
 	if !reported || outcome != holdfast.RunSucceeded || j.stopSignal == nil {
 		return outcome, details
 	}
@@ -121,6 +130,7 @@ func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
 	} else if proc.Signaled(j.code) {
 		details += fmt.Sprintf(" (%s)", proc.SignalName(syscall.Signal(j.code-exit.SignalBase)))
 	}
+	endedByItself := j.finishesOnStop && !proc.Signaled(j.code)
 	switch cause := j.leases[0].Check(); {
 	case errors.Is(cause, holdfast.ErrMaxHold), j.terminated && j.warnOnly:
 		return holdfast.RunFailed, details + " after --max-hold"
@@ -128,6 +138,8 @@ func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
 		return holdfast.RunFailed, details + " after the lock was revoked"
 	case j.terminated, cause != nil && !j.warnOnly:
 		return holdfast.RunFailed, details + " after the lock was lost"
+	case j.code != 0 && j.stopSignal != nil && !endedByItself:
+		return holdfast.RunInterrupted, details
 	case j.code != 0:
 		return holdfast.RunFailed, details
 	}

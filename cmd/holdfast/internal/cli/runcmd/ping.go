@@ -47,6 +47,6 @@ func (r *runner) pingEnd(err error) {
 	r.ping.run.End(ping.Result{
 		Succeeded: code == 0 && r.outcome != holdfast.RunInterrupted,
 		Code:      code,
-		Retried:   r.Run != nil && r.Run.Attempt() < r.Flags.Attempts,
+		Retried:   r.hasAttemptLeft(),
 	})
 }

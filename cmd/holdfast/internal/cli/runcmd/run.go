@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/orphan"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
@@ -45,6 +46,7 @@ type runner struct {
 	lockFlags     []string // the given flags that a nested run of the same lock ignores
 	output        jobOutput
 	ping          jobPing
+	orphan        orphan.Reporter
 
 	argv []string
 	path string // the command's executable
@@ -73,6 +75,7 @@ func (r *runner) run() error {
 	}
 	r.awaitWatchdog()
 	r.pingEnd(err)
+	r.reportAsOrphan(err)
 	return err
 }
 
@@ -127,7 +130,10 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 func (r *runner) runCommand(g locker.Grant) error {
 	j := &job{out: r.Out, sigs: r.sigs, grace: g.Leases[0].Margin(), warnOnly: r.onLost == "warn", once: r.Run}
 	j.finishesOnStop, j.leads = r.Flags.FinishesOnStop, r.Flags.Elect
-	j.onStart = r.pingStart
+	j.onStart = func() {
+		r.pingStart()
+		r.orphan.Start(g.Leases[0].Token())
+	}
 	var own []nesting.Lock
 	var fingerprints []string
 	for _, l := range g.Leases {

@@ -102,7 +102,7 @@ fails or its machine dies, and skips if it succeeds. If --wait, the next tick or
 the end of the period comes first, it exits with 74. With --no-wait, it exits
 with 75 after three seconds.
 
-An exit with 0 after a forwarded SIGTERM or SIGINT counts as interrupted. Add
+Any exit after a forwarded SIGTERM or SIGINT counts as interrupted, even 0. Add
 --finishes-on-stop if COMMAND completes its work first.
 
 A run that finds the attempts used up exits with 73. A COMMAND that could not be

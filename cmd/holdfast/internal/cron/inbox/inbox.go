@@ -31,8 +31,8 @@ const (
 	notServed = "holdfast jobs --run cannot reach this replica"
 )
 
-// A Run makes a manual run whose job must start by the given time, and returns its end.
-type Run func(startBy time.Time) jobrequest.Progress
+// A Run makes the manual run of a request, whose job must start by the given time, and returns its end.
+type Run func(id string, startBy time.Time) jobrequest.Progress
 
 // A Server serves the requests of one group.
 type Server struct {
@@ -137,7 +137,7 @@ func (s *Server) take(ctx context.Context, job string, claim *jobrequest.Claim) 
 	s.Log(output.Event{Event: "requested", Name: job, Manual: true, Message: fmt.Sprintf("%.100q has asked for a manual run", r.By)})
 	startBy := claim.StartBy()
 	stopBeating := keepClaim(context.WithoutCancel(ctx), claim)
-	end := run(startBy)
+	end := run(r.ID, startBy)
 	stopBeating()
 	if err := report(ctx, claim, end); err != nil {
 		s.Log(output.Event{Event: "warning", Name: job, Manual: true, Message: "the requester may not learn the outcome: " + err.Error()})
