@@ -236,7 +236,7 @@ components:
         every: { type: number, minimum: 1, maximum: 31622400, description: The period of the kind once }
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
         label: { type: string, maxLength: 256, description: Describes the caller to operators. It needs the feature label. The limit is in bytes. }
-        release_at_exit: { type: boolean, description: A private agent releases the lease once its program has exited. Other agents ignore it. }
+        release_at_exit: { type: boolean, description: A private agent releases the lease once its program or worker thread has exited. Other agents ignore it. }
     Adoption:
       type: object
       required: [handle]

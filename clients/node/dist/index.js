@@ -182,6 +182,15 @@ var require_node_path = __commonJS({
   }
 });
 
+// builtin:node:worker_threads
+var require_node_worker_threads = __commonJS({
+  "builtin:node:worker_threads"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
+    module2.exports = process.getBuiltinModule("node:worker_threads");
+  }
+});
+
 // builtin:node:net
 var require_node_net = __commonJS({
   "builtin:node:net"(exports2, module2) {
@@ -200,15 +209,6 @@ var require_node_tls = __commonJS({
   }
 });
 
-// builtin:node:child_process
-var require_node_child_process = __commonJS({
-  "builtin:node:child_process"(exports2, module2) {
-    init_define_FENCE_STATEMENTS();
-    init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule("node:child_process");
-  }
-});
-
 // builtin:node:module
 var require_node_module = __commonJS({
   "builtin:node:module"(exports2, module2) {
@@ -218,12 +218,30 @@ var require_node_module = __commonJS({
   }
 });
 
-// builtin:node:worker_threads
-var require_node_worker_threads = __commonJS({
-  "builtin:node:worker_threads"(exports2, module2) {
+// builtin:node:events
+var require_node_events = __commonJS({
+  "builtin:node:events"(exports2, module2) {
     init_define_FENCE_STATEMENTS();
     init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule("node:worker_threads");
+    module2.exports = process.getBuiltinModule("node:events");
+  }
+});
+
+// builtin:node:readline
+var require_node_readline = __commonJS({
+  "builtin:node:readline"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
+    module2.exports = process.getBuiltinModule("node:readline");
+  }
+});
+
+// builtin:node:child_process
+var require_node_child_process = __commonJS({
+  "builtin:node:child_process"(exports2, module2) {
+    init_define_FENCE_STATEMENTS();
+    init_define_REDIS_GUARD();
+    module2.exports = process.getBuiltinModule("node:child_process");
   }
 });
 
@@ -254,15 +272,6 @@ var require_node_stream = __commonJS({
   }
 });
 
-// builtin:node:events
-var require_node_events = __commonJS({
-  "builtin:node:events"(exports2, module2) {
-    init_define_FENCE_STATEMENTS();
-    init_define_REDIS_GUARD();
-    module2.exports = process.getBuiltinModule("node:events");
-  }
-});
-
 // builtin:node:timers/promises
 var require_promises = __commonJS({
   "builtin:node:timers/promises"(exports2, module2) {
@@ -283,7 +292,7 @@ __export(index_exports, {
   UnavailableError: () => UnavailableError,
   acquire: () => acquire2,
   adopt: () => adopt,
-  connect: () => connect2,
+  connect: () => connect3,
   election: () => election,
   fenceRedis: () => fenceRedis,
   fenceSchema: () => fenceSchema,
@@ -425,7 +434,7 @@ function classOf(value) {
 // src/private.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_fs4 = __toESM(require_node_fs());
+var import_node_fs6 = __toESM(require_node_fs());
 
 // src/abort.ts
 init_define_FENCE_STATEMENTS();
@@ -541,9 +550,29 @@ var import_node_crypto = __toESM(require_node_crypto());
 // src/program.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
+var import_node_fs2 = __toESM(require_node_fs());
 var import_node_path = __toESM(require_node_path());
+var import_node_worker_threads = __toESM(require_node_worker_threads());
+
+// src/attempt.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+function attempt(action) {
+  try {
+    return action();
+  } catch {
+    return void 0;
+  }
+}
+
+// src/program.ts
 function program() {
   return { program: (0, import_node_path.basename)(process.argv[1] ?? process.argv0), pid: process.pid };
+}
+function workerId() {
+  if (import_node_worker_threads.isMainThread) return void 0;
+  const [pid, , thread2] = attempt(() => (0, import_node_fs2.readlinkSync)("/proc/thread-self").split("/").map(Number)) ?? [];
+  return pid === process.pid ? thread2 : void 0;
 }
 function labelInEnvironment() {
   return process.env.HOLDFAST_LABEL ?? "";
@@ -686,9 +715,9 @@ var Batcher = class {
   /** Repeats an operation until it has a result, and returns that reply. */
   async perform(operation, limits) {
     const json = JSON.stringify(operation);
-    const { timeout: timeout2, once, patient } = limits;
+    const { timeout: timeout2, once: once2, patient } = limits;
     const { promise: result, resolve, reject } = Promise.withResolvers();
-    const entry = { timeout: timeout2, once, patient, operation, json, resolve, reject, reported: false };
+    const entry = { timeout: timeout2, once: once2, patient, operation, json, resolve, reject, reported: false };
     if (this.#entries.size === 0) this.#stayAlive();
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);
@@ -896,9 +925,9 @@ var Connection = class {
     this.#received = Buffer.alloc(0);
   }
 };
-function unmocked(connect3) {
+function unmocked(connect4) {
   const mocks = globalThis;
-  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect3) ?? connect3();
+  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect4) ?? connect4();
 }
 function open(url) {
   const host = url.hostname.replace(/^\[|\]$/g, "");
@@ -1120,19 +1149,19 @@ var Agent = class {
 // src/child.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_child_process = __toESM(require_node_child_process());
+var import_node_worker_threads2 = __toESM(require_node_worker_threads());
 
 // src/command.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_fs3 = __toESM(require_node_fs());
+var import_node_fs4 = __toESM(require_node_fs());
 var import_node_module = __toESM(require_node_module());
 var import_node_path2 = __toESM(require_node_path());
 
 // src/next.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_fs2 = __toESM(require_node_fs());
+var import_node_fs3 = __toESM(require_node_fs());
 var pathsInNextBuild = [besideTheClient, abovePnpmsFolder, inTheProject, inWebpacksOutput, inPnpmsFolder];
 function besideTheClient(system2, extension2) {
   return require("path").join(__dirname, `../../holdfast-${system2}/bin/holdfast${extension2}`);
@@ -1148,7 +1177,7 @@ function inWebpacksOutput(system2, extension2) {
 }
 function inPnpmsFolder(system2, extension2) {
   const folder = [process.cwd(), "node_modules", ".pnpm"].join("/");
-  const id = (0, import_node_fs2.readdirSync)(folder).find((name) => name.startsWith(`holdfast-${system2}@`));
+  const id = (0, import_node_fs3.readdirSync)(folder).find((name) => name.startsWith(`holdfast-${system2}@`));
   return [folder, id, "node_modules", `holdfast-${system2}`, "bin", `holdfast${extension2}`].join("/");
 }
 
@@ -1166,21 +1195,14 @@ function findCommand() {
     "no_agent"
   );
 }
-function attempt(find) {
-  try {
-    return find();
-  } catch {
-    return void 0;
-  }
-}
 function besideThisFile() {
   return installedFor(__filename);
 }
 function besideTheProgram() {
-  return installedFor((0, import_node_fs3.realpathSync)(process.argv[1]));
+  return installedFor((0, import_node_fs4.realpathSync)(process.argv[1]));
 }
 function besideTheInstalledClient() {
-  return installedFor((0, import_node_module.createRequire)((0, import_node_fs3.realpathSync)(process.argv[1])).resolve("holdfast"));
+  return installedFor((0, import_node_module.createRequire)((0, import_node_fs4.realpathSync)(process.argv[1])).resolve("holdfast"));
 }
 function installedFor(importer) {
   return runnable((0, import_node_module.createRequire)(importer).resolve(`${systemPackage}/bin/${fileName}`));
@@ -1190,7 +1212,7 @@ function inNextBuild() {
   return pathsInNextBuild.map((path) => attempt(() => runnable(path(system, extension)))).find((found) => found);
 }
 function runnable(path) {
-  if (!attempt(() => executable(path))) (0, import_node_fs3.chmodSync)(path, 493);
+  if (!attempt(() => executable(path))) (0, import_node_fs4.chmodSync)(path, 493);
   return executable(path);
 }
 function onPath() {
@@ -1199,10 +1221,23 @@ function onPath() {
   return others.map((folder) => (0, import_node_path2.join)(folder, fileName)).find((path) => attempt(() => executable(path)));
 }
 function executable(path) {
-  (0, import_node_fs3.accessSync)(path, import_node_fs3.constants.X_OK);
-  if (!(0, import_node_fs3.statSync)(path).isFile()) throw new Error(`${path} is not a file`);
+  (0, import_node_fs4.accessSync)(path, import_node_fs4.constants.X_OK);
+  if (!(0, import_node_fs4.statSync)(path).isFile()) throw new Error(`${path} is not a file`);
   return path;
 }
+
+// src/reaper.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var import_node_events = __toESM(require_node_events());
+var import_node_fs5 = __toESM(require_node_fs());
+var import_node_net2 = __toESM(require_node_net());
+var import_node_readline = __toESM(require_node_readline());
+
+// src/spawn.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var import_node_child_process = __toESM(require_node_child_process());
 
 // src/crash.ts
 init_define_FENCE_STATEMENTS();
@@ -1217,18 +1252,16 @@ function reasonIn(errorOutput, store) {
   return line.replace(word, (each) => secrets.has(each) ? "***" : each).slice(0, maxReason);
 }
 
-// src/child.ts
+// src/spawn.ts
 var startLimit = 30;
-var stopLimit = 10;
 var maxLine = 1 << 20;
-async function startChild(store, label, cwd) {
-  const command = findCommand();
-  const child = (0, import_node_child_process.spawn)(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
+async function spawnAgent(command, flag, cwd, order) {
+  const child = (0, import_node_child_process.spawn)(command, ["agent", flag], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
   const exited = new Promise((resolve) => child.on("exit", () => resolve()));
   const kill = () => void child.kill("SIGKILL");
   let stopTimer;
   try {
-    const line = await new Promise((resolve, reject) => {
+    const answer = await new Promise((resolve, reject) => {
       const fail = (cause) => reject(new UnavailableError(`the agent ${command} did not start: ${cause}`, "no_agent"));
       child.on("error", (error) => fail(`${error.code ?? error.message}; check that file, or set HOLDFAST_COMMAND`));
       if (child.pid === void 0) return;
@@ -1237,7 +1270,7 @@ async function startChild(store, label, cwd) {
         if (errorOutput.length < maxLine) errorOutput += chunk;
       });
       child.on("close", (code, signal) => {
-        const reason = reasonIn(errorOutput, store);
+        const reason = reasonIn(errorOutput, order.store ?? "");
         fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
       });
       stopTimer = timeLimit(startLimit, () => fail(`it did not answer within ${startLimit} s`));
@@ -1249,22 +1282,88 @@ async function startChild(store, label, cwd) {
       for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.on("error", () => {
       }).unref?.();
       child.unref();
-      child.stdin.write(`${JSON.stringify({ store, label, ...program() })}
+      child.stdin.write(`${JSON.stringify(order)}
 `);
     });
-    const dismiss = () => void child.stdin.destroy();
-    const stop = () => {
-      child.ref();
-      dismiss();
-      return exited.finally(timeLimit(stopLimit, kill));
-    };
-    return { address: addressIn(line, command), exited, dismiss, stop };
+    return { answer, exited, kill, dismiss: () => void child.stdin.destroy() };
   } catch (error) {
     if (child.pid !== void 0) kill();
     throw error;
   } finally {
     stopTimer?.();
     child.stderr?.destroy();
+  }
+}
+
+// src/reaper.ts
+async function spawnThroughReaper(command, cwd, order) {
+  const socket = await connectToReaper(command, cwd).catch(() => void 0);
+  if (!socket) return void 0;
+  const exited = new Promise((resolve) => socket.on("error", () => {
+  }).on("close", () => resolve()));
+  const lines = (0, import_node_readline.createInterface)(socket)[Symbol.asyncIterator]();
+  const ask = (message) => {
+    socket.write(`${JSON.stringify(message)}
+`);
+    return Promise.race([lines.next(), exited]).then((line) => line?.value, () => void 0);
+  };
+  let pid = 0;
+  const kill = () => {
+    if (pid > 0 && !socket.destroyed) attempt(() => process.kill(pid, "SIGKILL"));
+    socket.destroy();
+  };
+  const stopTimer = timeLimit(startLimit, kill);
+  const env = Object.entries(process.env).map(([name, value]) => `${name}=${value}`);
+  pid = Number(await ask({ command, dir: cwd, env }));
+  const answer = await ask(order);
+  stopTimer();
+  return answer === void 0 ? void 0 : { answer, exited, kill, dismiss: () => void socket.end() };
+}
+async function connectToReaper(command, cwd) {
+  const path = attempt(() => socketIn("/tmp")) ?? attempt(() => socketIn("/dev/shm"));
+  if (!path) return void 0;
+  try {
+    return await connect2(path);
+  } catch (error) {
+    if (error.code === "ECONNREFUSED") (0, import_node_fs5.rmSync)(path, { force: true });
+    await spawnAgent(command, "--reaper", cwd, { socket: path, pid: process.pid }).then((reaper) => reaper.dismiss(), () => {
+    });
+    return connect2(path);
+  }
+}
+async function connect2(path) {
+  const socket = (0, import_node_net2.createConnection)(path);
+  await (0, import_node_events.once)(socket, "connect");
+  return socket.unref();
+}
+function socketIn(parent) {
+  const user = process.geteuid?.();
+  if (user === void 0) return void 0;
+  const folder = `${parent}/holdfast-agents-${user}`;
+  (0, import_node_fs5.mkdirSync)(folder, { mode: 448, recursive: true });
+  (0, import_node_fs5.accessSync)(folder, import_node_fs5.constants.W_OK);
+  const { uid, mode } = (0, import_node_fs5.lstatSync)(folder);
+  if (uid !== user || mode !== 16832) return void 0;
+  const namespace = attempt(() => (0, import_node_fs5.statSync)("/proc/self/ns/pid").ino) ?? 0;
+  return `${folder}/${namespace}-${process.pid}`;
+}
+
+// src/child.ts
+var stopLimit = 10;
+async function startChild(store, label, cwd) {
+  const command = findCommand();
+  const order = { store, label, ...program(), thread: workerId() };
+  const reaped = import_node_worker_threads2.isMainThread || cwd === void 0 ? void 0 : await spawnThroughReaper(command, cwd, order);
+  const { answer, exited, dismiss, kill } = reaped ?? await spawnAgent(command, "--private", cwd, order);
+  const stop = () => {
+    dismiss();
+    return awaitShared(exited).finally(timeLimit(stopLimit, kill));
+  };
+  try {
+    return { address: addressIn(answer, command), exited, dismiss, stop };
+  } catch (error) {
+    kill();
+    throw error;
   }
 }
 function addressIn(line, command) {
@@ -1282,7 +1381,7 @@ function addressIn(line, command) {
 // src/renewal.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_worker_threads = __toESM(require_node_worker_threads());
+var import_node_worker_threads3 = __toESM(require_node_worker_threads());
 
 // src/renewer.ts
 init_define_FENCE_STATEMENTS();
@@ -1471,11 +1570,11 @@ function deliver(loss) {
 }
 function startWorker() {
   if (thread || process.uptime() < nextStart) return;
-  const { port1: port, port2 } = new import_node_worker_threads.MessageChannel();
+  const { port1: port, port2 } = new import_node_worker_threads3.MessageChannel();
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.#cells, ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.#cells, ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads3.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.#cells, ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.#cells, ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1523,7 +1622,7 @@ function forgetRenewal(id) {
   leases.delete(id);
 }
 function collectLosses() {
-  for (let received; thread && (received = (0, import_node_worker_threads.receiveMessageOnPort)(thread.port)); ) deliver(received.message);
+  for (let received; thread && (received = (0, import_node_worker_threads3.receiveMessageOnPort)(thread.port)); ) deliver(received.message);
 }
 
 // src/private.ts
@@ -1601,7 +1700,7 @@ var PrivateStore = class _PrivateStore {
       } catch {
       }
     }
-    return this.#cwd !== void 0 && (0, import_node_fs4.existsSync)(this.#cwd) ? this.#cwd : void 0;
+    return this.#cwd !== void 0 && (0, import_node_fs6.existsSync)(this.#cwd) ? this.#cwd : void 0;
   }
   /** Ends the agent, whoever still uses it. */
   async stop() {
@@ -3067,7 +3166,7 @@ function refuseAwait() {
   const error = new TypeError(awaited);
   return (onValue, onError) => Promise.reject(error).then(onValue, onError);
 }
-function connect2(url, options2) {
+function connect3(url, options2) {
   const given = optionsFrom(options2, ["label", "releaseAtExit"]);
   const releaseAtExit = flagFrom("releaseAtExit", given.releaseAtExit ?? false);
   const label = given.label ?? void 0;
@@ -3148,7 +3247,7 @@ init_define_REDIS_GUARD();
 // src/nest_runner.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var import_node_events = __toESM(require_node_events());
+var import_node_events2 = __toESM(require_node_events());
 var import_promises = __toESM(require_promises());
 
 // src/nest_ticks.ts
@@ -3197,7 +3296,7 @@ var Runner = class {
   #intervals = /* @__PURE__ */ new Map();
   constructor(locks2, registry) {
     [this.#locks, this.#registry] = [locks2, registry];
-    (0, import_node_events.setMaxListeners)(0, this.#stop.signal);
+    (0, import_node_events2.setMaxListeners)(0, this.#stop.signal);
   }
   /** NestJS calls this at shutdown. A run that the exit cut short would block its job for a TTL. */
   async onModuleDestroy() {

@@ -1,19 +1,18 @@
-// The process of a private agent. It ends with its input, and so with this program.
+// The process of a private agent. It ends with its input, and so with the thread that has started it.
 
-import { spawn } from "node:child_process";
-import type { Socket } from "node:net";
+import { isMainThread } from "node:worker_threads";
 
+import { awaitShared } from "./abort";
 import { timeLimit } from "./clock";
 import { findCommand } from "./command";
 import type { Address } from "./connections";
-import { reasonIn } from "./crash";
 import { HoldfastError, UnavailableError } from "./errors";
-import { program } from "./program";
+import { program, workerId } from "./program";
 import type { Problem } from "./protocol";
+import { spawnThroughReaper } from "./reaper";
+import { spawnAgent } from "./spawn";
 
-const startLimit = 30;
 const stopLimit = 10;
-const maxLine = 1 << 20;
 
 export interface Child {
   address: Address;
@@ -27,48 +26,18 @@ export interface Child {
 /** Starts an agent for a store. Neither its start nor its process keeps the program alive. */
 export async function startChild(store: string, label: string, cwd: string | undefined): Promise<Child> {
   const command = findCommand();
-  // In a session of its own, the agent gets none of the signals for the program's group.
-  const child = spawn(command, ["agent", "--private"], { cwd, detached: true, windowsHide: true, stdio: ["pipe", "pipe", "pipe"] });
-  const exited = new Promise<void>((resolve) => child.on("exit", () => resolve()));
-  const kill = (): void => void child.kill("SIGKILL");
-  let stopTimer: (() => void) | undefined;
+  const order = { store, label, ...program(), thread: workerId() };
+  const reaped = isMainThread || cwd === undefined ? undefined : await spawnThroughReaper(command, cwd, order);
+  const { answer, exited, dismiss, kill } = reaped ?? (await spawnAgent(command, "--private", cwd, order));
+  const stop = (): Promise<void> => {
+    dismiss();
+    return awaitShared(exited).finally(timeLimit(stopLimit, kill));
+  };
   try {
-    const line = await new Promise<string>((resolve, reject) => {
-      const fail = (cause: string): void => reject(new UnavailableError(`the agent ${command} did not start: ${cause}`, "no_agent"));
-      child.on("error", (error: NodeJS.ErrnoException) => fail(`${error.code ?? error.message}; check that file, or set HOLDFAST_COMMAND`));
-      if (child.pid === undefined) return;
-      let errorOutput = "";
-      child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
-        if (errorOutput.length < maxLine) errorOutput += chunk;
-      });
-      child.on("close", (code, signal) => {
-        const reason = reasonIn(errorOutput, store);
-        fail(`it ended with ${signal ?? `code ${code}`}${reason && `: ${reason}`}`);
-      });
-      stopTimer = timeLimit(startLimit, () => fail(`it did not answer within ${startLimit} s`));
-      let text = "";
-      child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
-        if (text.length < maxLine) text += chunk;
-        if (text.includes("\n")) resolve(text);
-      });
-      for (const pipe of [child.stdin, child.stdout, child.stderr] as Socket[]) pipe.on("error", () => {}).unref?.(); // Bun lacks unref.
-      child.unref();
-      // Other users can read a process's arguments, so the URL goes through the pipe.
-      child.stdin.write(`${JSON.stringify({ store, label, ...program() })}\n`);
-    });
-    const dismiss = (): void => void child.stdin.destroy();
-    const stop = (): Promise<void> => {
-      child.ref();
-      dismiss();
-      return exited.finally(timeLimit(stopLimit, kill));
-    };
-    return { address: addressIn(line, command), exited, dismiss, stop };
+    return { address: addressIn(answer, command), exited, dismiss, stop };
   } catch (error) {
-    if (child.pid !== undefined) kill();
+    kill();
     throw error;
-  } finally {
-    stopTimer?.();
-    child.stderr?.destroy(); // A blocked program would not drain it, and the agent ignores a closed pipe.
   }
 }
 

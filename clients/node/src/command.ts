@@ -4,6 +4,7 @@ import { accessSync, chmodSync, constants, realpathSync, statSync } from "node:f
 import { createRequire } from "node:module";
 import { delimiter, isAbsolute, join } from "node:path";
 
+import { attempt } from "./attempt";
 import { UnavailableError } from "./errors";
 import { pathsInNextBuild } from "./next";
 
@@ -21,14 +22,6 @@ export function findCommand(): string {
       `and keep node_modules/${systemPackage} beside a bundle, or set HOLDFAST_COMMAND to the command's path`,
     "no_agent",
   );
-}
-
-function attempt(find: () => string | undefined): string | undefined {
-  try {
-    return find();
-  } catch {
-    return undefined;
-  }
 }
 
 // In a bundle, __filename is missing or names a file of the program.

@@ -134,9 +134,10 @@ export interface ConnectOptions {
   /** What operators see with this client's locks. The default is HOLDFAST_LABEL. */
   label?: string;
   /**
-   * Frees this client's locks once the process has exited, also after a signal or a crash. By default they
-   * expire, because a child process may still work. `sqlite:` frees them without the option. Neither way
-   * works if the agent is killed too, for example with its container.
+   * Frees this client's locks once the process has exited, also after a signal or a crash, or on Linux once
+   * its worker thread has ended. By default they expire, because a child process may still work. At the exit
+   * of the process, `sqlite:` frees them without the option. Neither way works if the agent is killed too,
+   * for example with its container.
    */
   releaseAtExit?: boolean;
 }

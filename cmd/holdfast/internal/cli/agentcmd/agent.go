@@ -38,6 +38,7 @@ type agentServer struct {
 	connect.Command
 	config         serve.Config
 	private        bool
+	reaper         bool
 	token, version string
 	program        proc.Spec // without Args for --listen
 
@@ -68,6 +69,9 @@ func NewAgent(out *output.Printer) *cobra.Command {
 			if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
 				debug.SetGCPercent(50)
 			}
+			if s.reaper {
+				return runReaper()
+			}
 			if s.private {
 				if len(args) > 0 || c.Flags().NFlag() > 1 {
 					return exit.Usagef("--private cannot be used with other arguments")
@@ -85,6 +89,8 @@ func NewAgent(out *output.Printer) *cobra.Command {
 	f.StringVar(&s.config.Addr, "listen", "", "listen on `HOST:PORT` instead of running a command")
 	s.config.RegisterTLS(f)
 	f.BoolVar(&s.private, "private", false, "serve only the parent process; the Python and Node clients use this")
+	f.BoolVar(&s.reaper, "reaper", false, "start the agents of the parent process's worker threads")
+	f.Lookup("reaper").Hidden = true
 	return c
 }
 

@@ -2,9 +2,11 @@ package agentcmd
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -39,6 +41,7 @@ type order struct {
 	Program string `json:"program"`
 	PID     int    `json:"pid"`
 	Label   string `json:"label"`
+	Thread  int    `json:"thread"` // Linux's ID of the worker thread that alone uses the agent, or 0
 }
 
 // runPrivate implements --private. It answers the order with one line, and serves until the end
@@ -62,12 +65,12 @@ func (s *agentServer) runPrivate() error {
 		_ = out.Encode(map[string]string{"code": code, "error": err.Error()})
 		return exit.Silent(exit.Code(err))
 	}
-	runs := watchProcess(o.PID)
+	program := watchProgram(o)
 	_ = out.Encode(map[string]string{"url": url, "token": s.token}) // After an error, the input ends too.
 
-	awaitEnd(in, runs)
+	awaitEnd(in, program.runs)
 	s.agent.Stop()
-	s.releaseAtExit(runs)
+	s.releaseAtExit(program)
 	for s.agent.Outcomes() > 0 {
 		time.Sleep(endPoll)
 	}
@@ -79,16 +82,42 @@ func (s *agentServer) runPrivate() error {
 
 // releaseAtExit leaves most leases to expire, because a child of the program may still work. SQLite
 // is the exception, since it frees a dead Go program's locks at once too.
-func (s *agentServer) releaseAtExit(runs func() bool) {
-	// The input also ends with a worker thread of Node, which its process may outlive.
-	for runs() && slices.ContainsFunc(s.agent.Promised(), func(l agent.Lease) bool { return l.ReleaseAtExit }) {
+func (s *agentServer) releaseAtExit(program watchedProgram) {
+	// The end of the input does not prove that the work has stopped. Node, for example, closes a
+	// terminated worker's sockets before it waits for that worker's writes to files.
+	asked := func(l agent.Lease) bool { return l.ReleaseAtExit }
+	for program.works() && slices.ContainsFunc(s.agent.Promised(), asked) {
 		time.Sleep(drainPoll)
 	}
+	ended := !program.works()
+	s.agent.Release(func(l agent.Lease) bool { return ended && asked(l) })
 	embedded := storeurl.Lookup(s.URL()).Embedded
-	wanted := func(l agent.Lease) bool { return l.ReleaseAtExit || embedded }
-	// The end of the input does not prove that the work has stopped.
-	exited := slices.ContainsFunc(s.agent.Promised(), wanted) && becomes(exitDelay, func() bool { return !runs() })
-	s.agent.Release(func(l agent.Lease) bool { return exited && wanted(l) })
+	if embedded && len(s.agent.Promised()) > 0 && becomes(exitDelay, func() bool { return !program.runs() }) {
+		s.agent.Release(func(agent.Lease) bool { return true })
+	}
+}
+
+// A watchedProgram has functions that are false only after a proven end.
+type watchedProgram struct {
+	runs  func() bool // the process
+	works func() bool // the thread that uses the agent, if there is only one, or else the process
+}
+
+func watchProgram(o order) watchedProgram {
+	process := watchProcess(o.PID)
+	if o.Thread <= 0 {
+		return watchedProgram{runs: process, works: process}
+	}
+	thread := watchProcess(o.Thread) // For kill, Linux takes the ID of a thread too.
+	// A reaper's child is not told by its parent's ID that the program has died and is not reaped yet.
+	zombie := func() bool {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", o.PID))
+		return !thread() && bytes.Contains(stat, []byte(") Z "))
+	}
+	return watchedProgram{
+		runs:  func() bool { return process() && !zombie() },
+		works: func() bool { return process() && thread() },
+	}
 }
 
 func readOrder(in io.Reader) (o order, err error) {
