@@ -171,7 +171,7 @@ class CanceledWaits(unittest.IsolatedAsyncioTestCase):
                 pass
 
         # A TTL of 30 s has passed as soon as the block has ended.
-        self.stack.enter_context(mock.patch("holdfast._block.now", lambda: holdfast._clock.now() - 31))
+        self.stack.enter_context(mock.patch("holdfast._block.now", lambda: holdfast._clock.now() - 40))
         other_permit = await holdfast.semaphore("some", 2).acquire_async()
         logs = self.stack.enter_context(self.assertLogs("holdfast"))
         with self.assertRaises(TimeoutError):

@@ -12,6 +12,7 @@ from ._green import Job
 from ._threads import Mutex, locking
 
 PERIOD = 1.0  # between renewals, which also bring the news of a revocation
+_VALID_SHARE = 0.88  # of the TTL, for a fresh grant; the rest is the margin and the allowance for drift
 
 
 class Hold:
@@ -30,7 +31,7 @@ class Hold:
         self._mutex = Mutex()  # guards the fields below
         self._end: tuple[str, str] | None = None  # the message and the code
         self.deadline = self.renew_at = 0.0
-        self.ttl = 0.0  # A grant does not state it, so this is the longest that one was valid.
+        self.ttl = 0.0  # an estimate, because no grant states it
         self._stalls_at = self.began + self._progress_timeout
         self._final = False
         self._accept(grant, sent)
@@ -88,7 +89,7 @@ class Hold:
 
     def _accept(self, grant: dict[str, Any], sent: float) -> None:
         self.deadline = max(self.deadline, sent + grant["valid"])
-        self.ttl = max(self.ttl, grant["valid"])
+        self.ttl = max(self.ttl, grant["valid"] / _VALID_SHARE)
         self._final = self._final or bool(grant.get("final"))
         pause = PERIOD if self._final else min(grant["valid"] / 3, PERIOD)
         self.renew_at = max(sent + pause, now() + min(RETRY_DELAY, grant["valid"] / 3), now() + 0.005)
