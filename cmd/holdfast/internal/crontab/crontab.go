@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab/lint"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
@@ -99,14 +100,14 @@ func Read(path string) (string, error) {
 type parser struct {
 	File
 	Config
-	lines       []string
-	undecodable int // the first such line, or 0
-	line        int // from 1
-	skipTo      int // the last line of a value that spans lines
-	env         []string
-	values      map[string]string // of env
-	zone        string            // the value of CRON_TZ
-	directive   *directive        // for the next job; may be nil
+	lines     []string
+	isUTF8    bool // the whole file
+	line      int  // from 1
+	skipTo    int  // the last line of a value that spans lines
+	env       []string
+	values    map[string]string // of env
+	zone      string            // the value of CRON_TZ
+	directive *directive        // for the next job; may be nil
 
 	errors, warnings []Problem
 	lint             *lint.Checker
@@ -125,7 +126,7 @@ func Parse(content string, c Config) *File {
 		schedules: map[string]*schedule.Schedule{}, zones: map[string]*time.Location{},
 	}
 	p.lint = lint.New(p.lookupEnv)
-	p.undecodable = firstUndecodable(content, p.lines)
+	p.isUTF8 = utf8.ValidString(content)
 	for p.line = 1; p.line <= len(p.lines) && len(p.errors) <= maxProblems; p.line = max(p.line, p.skipTo) + 1 {
 		line, err := p.readLine(p.lines[p.line-1])
 		if err != nil { // The next lines may be the rest of a secret, and the remedy covers them.

@@ -143,7 +143,7 @@ func (p *parser) parseComment(text string) error {
 	if m == nil {
 		switch times, _ := splitTimes(text); {
 		case p.directive == nil:
-		case isReboot(times): // v0.9.0 gives the flags to the next job, whose name must not change.
+		case isReboot(times): // v0.10.0 gives the flags to the next job, whose name must not change.
 			p.warnf("the flags before this line apply to the next job; if they were meant for this line, remove them")
 		case isSchedule(times):
 			p.directive = nil // Its job is commented out, and the next must not get its name.
