@@ -269,8 +269,8 @@ func (r *Run) replace(ctx context.Context, l *Lease, next record.Record, started
 const minRestore = time.Second
 
 // isReplaced reports whether a later run is on record. After a restored backup, its version can be
-// the lower one, if its clock is behind or it is of v0.9.0. The read is not repeated, and its
-// failure is ignored, because a report that comes too late lets the tick run again.
+// the lower one, if its clock is behind. The read is not repeated, and its failure is
+// ignored, because a report that comes too late lets the tick run again.
 func (r *Run) isReplaced() bool {
 	stored, _ := r.client.records.Get(context.Background(), r.Name(), 0)
 	laterTick := !r.tick.IsZero() && stored.Tick.After(r.tick)

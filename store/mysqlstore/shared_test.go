@@ -64,7 +64,7 @@ func TestSharedFormat(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
 		}
 	}
-	const client = "host=&label=&pid=7&program=&started=5&notes=1"
+	const client = "host=&label=&pid=7&program=&started=5"
 	want("SELECT client FROM holdfast_locks", "kind=write&"+client)
 	check(t, f.Downgrade(t.Context(), g.Hold))
 	want("SELECT CONCAT_WS(' ', state, owner, shared_from, expires_at) FROM holdfast_locks", "shared readers 2000000000000001 1700000001000000")

@@ -36,7 +36,7 @@ func TestStoredFormat(t *testing.T) {
 	g, err := s.Try(t.Context(), r)
 	check(t, err)
 	const want = `{"name": "\\x27225c2cc3a9", "owner": "c:1", "state": "held", "token": 4503599627370497, ` +
-		`"client": "host=h&label=%C3%A9+%26&pid=7&program=job&started=5&notes=1", "permits": null, "waiters": null, "shared_from": null} 1 day 01:01:01.000001 ` +
+		`"client": "host=h&label=%C3%A9+%26&pid=7&program=job&started=5", "permits": null, "waiters": null, "shared_from": null} 1 day 01:01:01.000001 ` +
 		`{"id": 1, "version": 2, "token_floor": 0}`
 	got := p.exec(`SELECT concat_ws(' ', to_jsonb(l) - 'granted_at' - 'expires_at', expires_at - granted_at, to_jsonb(m) - 'swept_at')
 		FROM holdfast_locks l, holdfast_locks_meta m`)

@@ -9,7 +9,7 @@ import (
 )
 
 // Read, write and permit holds are shares. The lock's row in the holds table is then their
-// cover, which is all that a request for a mutex looks at, also in v0.9.0. See schema_shares.sql.
+// cover, which is all that a request for a mutex looks at, also in v0.10.0. See schema_shares.sql.
 
 // The owners of covers.
 const (

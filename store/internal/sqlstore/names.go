@@ -16,10 +16,6 @@ func TicketID(name, owner string) int64 {
 // can have that name, so the notes are not taken for tickets, and need no table of their own.
 func NotesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
 
-// NotesField is in the description of every client. Without it, v0.9.0 would not count the waiters
-// for that client's holds on MySQL.
-const NotesField = "&notes=1"
-
 // PinName returns the name of a lock's pin. No lock can have that name.
 func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
 

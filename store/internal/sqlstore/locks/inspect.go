@@ -19,7 +19,7 @@ func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
 	s.sender.Client = url.Values{
 		"host": {info.Host}, "pid": {strconv.Itoa(info.PID)}, "program": {info.Program},
 		"label": {info.Label}, "started": {strconv.FormatInt(info.Started.UnixMilli(), 10)},
-	}.Encode() + sqlstore.NotesField
+	}.Encode()
 }
 
 // clientInfo returns as much of a stored description as is readable.

@@ -31,7 +31,7 @@ func seenBefore(r Request) *Seen {
 }
 
 // follows reports whether the record can be a later version of s. It needs no field of its own,
-// which v0.9.0 would drop.
+// which v0.10.0 would drop.
 func (tx *Tx) follows(s *Seen) bool {
 	since := tx.Serial - s.serial
 	return len(s.writes) == 0 || since >= int64(len(tx.Writes)) || since >= 0 && tx.Writes[since] == s.writes[0]

@@ -20,7 +20,7 @@ func (s *snapshot) lossRisk() string {
 	if s.noPause || len(s.shards) > 1 {
 		return records + secondHolderRisk
 	}
-	return records + "A lock can get a second holder if the first is paused or cut off for the next 2 s, or if a client uses v0.9.0 or another library."
+	return records + "A lock can get a second holder if the first is paused or cut off for the next 2 s, or if a client uses another library."
 }
 
 // checkPause checks that the store pauses after a restart.
@@ -82,7 +82,7 @@ const evictedRisk = "When its memory is full, Redis deletes locks that are held.
 func (s *snapshot) evictionRisk(policy string) string {
 	switch {
 	case !strings.HasPrefix(policy, "allkeys-"):
-		return evictedRisk + "Their leases end. Clients of v0.9.0 and of other libraries can then become second holders."
+		return evictedRisk + "Their leases end. Clients of other libraries can then become second holders."
 	case s.acceptEviction:
 		return evictedRisk + secondHolderRisk
 	}

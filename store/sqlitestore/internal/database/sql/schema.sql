@@ -14,7 +14,7 @@ CREATE TABLE clients (
     started INTEGER NOT NULL  -- wall clock, Unix milliseconds; 0 if unknown
 ) STRICT, WITHOUT ROWID;
 
--- The counters of v0.1.0. A grant moves them into the floor. The statements of v0.9.0 name this table.
+-- The counters of v0.1.0. A grant moves them into the floor. The statements of v0.10.0 name this table.
 CREATE TABLE names (
     name  TEXT PRIMARY KEY,
     token INTEGER NOT NULL,   -- the latest token granted for the name

@@ -10,13 +10,13 @@ CREATE TABLE IF NOT EXISTS tickets (
     block   INTEGER NOT NULL, -- number of tokens to reserve
     boot    TEXT NOT NULL,
     expires INTEGER NOT NULL, -- instant from which the ticket is skipped
-    yields  INTEGER NOT NULL, -- 0; only the statements of v0.9.0 use it
+    yields  INTEGER NOT NULL, -- 0; nothing reads it, but the statements of v0.10.0 name it
     PRIMARY KEY (name, seq),
     UNIQUE (client, name, owner)
 ) STRICT, WITHOUT ROWID;
 
--- A ticket also has a row in waiters, which the statements of v0.9.0 need too. Without
--- the prefix, they would take it for a waiter that has no ticket.
+-- A ticket also has a row in waiters, which the statements of v0.10.0 need too. They
+-- find it by the prefix.
 CREATE TRIGGER IF NOT EXISTS tickets_delete AFTER DELETE ON tickets BEGIN
     DELETE FROM waiters WHERE name = old.name AND owner = '~' || old.owner;
 END;

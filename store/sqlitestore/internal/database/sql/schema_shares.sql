@@ -1,7 +1,7 @@
 -- Read-write locks are an optional part of format 1. This file runs once, after
 -- schema_queue.sql.
 --
--- A request for a mutex looks only at holds, also in v0.9.0. Read and write holds are
+-- A request for a mutex looks only at holds, also in v0.10.0. Read and write holds are
 -- therefore rows in shares, and one row in holds, the cover, stands for all of a name's
 -- shares. It looks like a mutex of the owner 'readers' or 'writer'. Its token is the latest
 -- one, and it does not expire before any share. A share without a cover has ended.

@@ -2,7 +2,7 @@
 --
 -- The token mark is one key per server, without a TTL. Every token exceeds the mark that
 -- its call found, so a counter that is at most the mark may expire early, whatever the clock
--- does afterwards. Clients, also those of v0.9.0, read the counter to tell a release from a
+-- does afterwards. Clients, also those of v0.10.0, read the counter to tell a release from a
 -- loss of data, and sharded servers have no mark. So it stays while the lock is held, and until
 -- the clock has passed it by a minute. Other counters stay for a day.
 
