@@ -3244,6 +3244,10 @@ function sourceInEnvironment() {
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
 
+// src/nest_apps.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+
 // src/nest_runner.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
@@ -3288,29 +3292,31 @@ var Multiples = class {
 
 // src/nest_runner.ts
 var Runner = class {
+  constructor(locks2, registry, onApplicationShutdown) {
+    this.onApplicationShutdown = onApplicationShutdown;
+    [this.#locks, this.#registry] = [locks2, registry];
+    (0, import_node_events2.setMaxListeners)(0, this.#stop.signal);
+  }
+  onApplicationShutdown;
   #locks;
   #registry;
   #stop = new AbortController();
   #calls = /* @__PURE__ */ new Set();
-  #firings = /* @__PURE__ */ new WeakSet();
   #intervals = /* @__PURE__ */ new Map();
-  constructor(locks2, registry) {
-    [this.#locks, this.#registry] = [locks2, registry];
-    (0, import_node_events2.setMaxListeners)(0, this.#stop.signal);
-  }
   /** NestJS calls this at shutdown. A run that the exit cut short would block its job for a TTL. */
   async onModuleDestroy() {
     this.#stop.abort();
     await Promise.allSettled(this.#calls);
   }
+  hasTimer(name) {
+    return this.#registry.doesExist("cron", name) || this.#registry.doesExist("interval", name);
+  }
+  /** Every call names the latest tick, also one by fireOnTick or by the timer of a second ScheduleModule.forRoot(). */
   async fireCron(job, localZone) {
     const timer = this.#registry.getCronJob(job.name);
-    const fired = timer.lastDate();
-    if (!fired || this.#firings.has(fired)) return this.#runByHand(job);
-    this.#firings.add(fired);
     const zoned = timer.nextDate();
     const next = (time2) => timer.cronTime.getNextDateFrom(zoned.plus(time2 - zoned.toMillis())).toMillis();
-    const time = latestTick(next, fired.getTime());
+    const time = latestTick(next, Date.now());
     await this.#runTick(job, { time, next: next(time), schedule: `${zoned.zoneName} ${String(timer.cronTime.source)}`, localZone });
   }
   async fireInterval(job, every) {
@@ -3332,25 +3338,18 @@ var Runner = class {
   #isActive(name) {
     return this.#registry.doesExist("interval", name) && !this.#registry.getInterval(name)._destroyed;
   }
-  /** A call of fireOnTick belongs to no tick, but must not overlap one. */
-  #runByHand(job) {
-    const { ttlMs, maxHoldMs } = job.options;
-    return this.#call(job, (work, signal) => this.#locks.withLock(job.name, work, { ttlMs, maxHoldMs, waitMs: 0, signal }));
-  }
-  #runTick(job, { time, next, schedule, localZone = false }) {
+  async #runTick(job, { time, next, schedule, localZone = false }) {
+    const { signal } = this.#stop;
+    if (signal.aborted) return;
     const iso = (ms) => new Date(ms).toISOString();
     const tick = new NamedTick({ tick: iso(time), next: iso(next), schedule, local_zone: localZone, job: job.origin });
     const waitMs = Math.max(next - Date.now() - Math.min((next - time) / 10, 1e3), 1);
-    return this.#call(job, (work, signal) => this.#locks.withTick(job.name, tick, work, { ...job.options, waitMs, signal }));
-  }
-  async #call(job, hold2) {
-    const { signal } = this.#stop;
-    if (signal.aborted) return;
     let started = false;
-    const call = hold2((lease) => {
+    const work = (lease) => {
       started = true;
       return job.work(lease);
-    }, signal);
+    };
+    const call = this.#locks.withTick(job.name, tick, work, { ...job.options, waitMs, signal });
     this.#calls.add(call);
     try {
       await call;
@@ -3368,14 +3367,35 @@ function notRun(job, error) {
   return new HoldfastError(`${job.origin} was not run here: ${cause}`, error.code);
 }
 
+// src/nest_apps.ts
+var Applications = class {
+  /** The runner of each open application, with the instances of its jobs by the job's name. */
+  #open = /* @__PURE__ */ new Map();
+  add(locks2, registry) {
+    const runner = new Runner(locks2, registry, () => this.#open.delete(runner));
+    this.#open.set(runner, /* @__PURE__ */ new Map());
+    return runner;
+  }
+  /** A job's first call comes just after its application has started, which is then the first without an instance for it. */
+  find({ name, instance }) {
+    if (this.#open.size === 0) throw invalid("scheduled methods cannot run; add tickProvider() to the providers of the root module");
+    const candidates = [...this.#open].filter(([runner2]) => runner2.hasTimer(name));
+    const having = (wanted) => candidates.find(([, instances2]) => instances2.get(name) === wanted);
+    const [runner, instances] = having(instance) ?? having(void 0) ?? candidates.at(-1) ?? [];
+    instances?.set(name, instance);
+    return runner;
+  }
+  get(job) {
+    const runner = this.find(job);
+    if (!runner) throw invalid(`${job.origin} was not run here: its timer is unknown; import ScheduleModule.forRoot() only in the root module`);
+    return runner;
+  }
+};
+
 // src/nest.ts
 var longestTimer = 2 ** 31 - 1;
 function forNest(schedule) {
-  let current;
-  const runner = () => {
-    if (!current) throw invalid("scheduled methods cannot run; add tickProvider() to the providers of the root module");
-    return current;
-  };
+  const apps = new Applications();
   return {
     Cron(expression, given) {
       const { ttlMs, maxHoldMs, attempts, ...options2 } = given ?? {};
@@ -3383,16 +3403,15 @@ function forNest(schedule) {
       const { timeZone, utcOffset } = options2;
       const localZone = (timeZone ?? utcOffset ?? void 0) === void 0;
       return decorator(options2.name, { ttlMs, maxHoldMs, attempts }, [
-        [schedule.Cron(expression, options2), (job) => runner().fireCron(job, localZone)],
-        [schedule.Timeout(0), () => void runner()]
+        [schedule.Cron(expression, options2), (job) => apps.get(job).fireCron(job, localZone)],
+        [schedule.Timeout(0), (job) => void apps.find(job)]
         // A missing provider must show long before a nightly tick.
       ]);
     },
     Interval(name, ms, options2 = {}) {
-      const fire = (job) => runner().fireInterval(job, ms);
       const decorate = decorator(name, options2, [
-        [schedule.Interval(name, ms), fire],
-        [schedule.Timeout(0), fire]
+        [schedule.Interval(name, ms), (job) => apps.get(job).fireInterval(job, ms)],
+        [schedule.Timeout(0), (job) => apps.find(job)?.fireInterval(job, ms)]
         // The first multiple comes before the interval's first call.
       ]);
       if (!Number.isInteger(ms) || ms < 1 || ms > longestTimer) throw invalid("an interval must be whole milliseconds, up to 24 days");
@@ -3401,10 +3420,7 @@ function forNest(schedule) {
     tickProvider: ({ inject = [], useFactory } = { useFactory: defaultLocks }) => ({
       provide: /* @__PURE__ */ Symbol("holdfast"),
       inject: [schedule.SchedulerRegistry, ...inject],
-      useFactory: async (registry, ...dependencies) => {
-        current = new Runner(await useFactory(...dependencies), registry);
-        return current;
-      }
+      useFactory: async (registry, ...dependencies) => apps.add(await useFactory(...dependencies), registry)
     })
   };
 }
@@ -3421,17 +3437,24 @@ function decorator(name, options2, triggers) {
   return (prototype, key) => {
     if (typeof prototype === "function") throw invalid(`NestJS does not schedule the static method ${String(key)}; remove static`);
     const origin = `${prototype.constructor.name}.${String(key)}`;
+    hideInheritedTriggers(prototype, key);
     for (const [i, [decorate, fire]] of triggers.entries()) {
       const added = `${String(key)} (${name} ${i})`;
       const descriptor = {
         value() {
-          return fire({ name, origin, options: options2, work: (lease) => this[key](lease) });
+          return fire({ name, origin, instance: this, options: options2, work: (lease) => this[key](lease) });
         }
       };
       decorate(prototype, added, descriptor);
       Object.defineProperty(prototype, added, descriptor);
     }
   };
+}
+function hideInheritedTriggers(prototype, key) {
+  for (let base = Reflect.getPrototypeOf(prototype); base; base = Reflect.getPrototypeOf(base)) {
+    const inherited = Object.getOwnPropertyNames(base).filter((added) => added.startsWith(`${String(key)} (`));
+    for (const added of inherited) Reflect.defineProperty(prototype, added, { configurable: true });
+  }
 }
 
 // src/testing.ts

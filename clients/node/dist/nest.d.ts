@@ -16,8 +16,9 @@ type Factory<T> = {
 };
 /**
  * A decorated method gets the lease as its argument. The order of its decorators does not matter, and a direct
- * call of it takes no lock. A tick waits for an earlier run or for the store until shortly before the next tick.
- * NestJS logs a tick that fails or cannot start. Shutdown waits for the runs in progress.
+ * call of it takes no lock. fireOnTick runs the latest tick, unless that has run. A tick waits for an earlier run
+ * or for the store until shortly before the next tick. NestJS logs a tick that fails or cannot start.
+ * Shutdown waits for the runs in progress.
  */
 export interface NestSchedule<CronOptions> {
     /** Like NestJS's Cron. The name is required, because it is also the job's name in the store. */

@@ -2,7 +2,8 @@
 
 import { invalid } from "./arguments";
 import { locksOn, standIns } from "./locks";
-import { type Job, type Registry, Runner } from "./nest_runner";
+import { Applications } from "./nest_apps";
+import type { Job, Registry } from "./nest_runner";
 import { parseOptions } from "./options";
 import { type Source, sourceInEnvironment } from "./source";
 import type { Lease, Locks, TickOptions } from "./types";
@@ -28,8 +29,9 @@ type Factory<T> = {
 
 /**
  * A decorated method gets the lease as its argument. The order of its decorators does not matter, and a direct
- * call of it takes no lock. A tick waits for an earlier run or for the store until shortly before the next tick.
- * NestJS logs a tick that fails or cannot start. Shutdown waits for the runs in progress.
+ * call of it takes no lock. fireOnTick runs the latest tick, unless that has run. A tick waits for an earlier run
+ * or for the store until shortly before the next tick. NestJS logs a tick that fails or cannot start.
+ * Shutdown waits for the runs in progress.
  */
 export interface NestSchedule<CronOptions> {
   /** Like NestJS's Cron. The name is required, because it is also the job's name in the store. */
@@ -49,12 +51,7 @@ const longestTimer = 2 ** 31 - 1;
 
 /** Takes the module `@nestjs/schedule`, and returns decorators that run each tick on one replica. */
 export function forNest<CronOptions>(schedule: ScheduleModule<CronOptions>): NestSchedule<CronOptions> {
-  let current: Runner | undefined;
-  const runner = (): Runner => {
-    if (!current) throw invalid("scheduled methods cannot run; add tickProvider() to the providers of the root module");
-    return current;
-  };
-
+  const apps = new Applications();
   return {
     Cron(expression, given) {
       const { ttlMs, maxHoldMs, attempts, ...options } = given ?? {};
@@ -62,16 +59,15 @@ export function forNest<CronOptions>(schedule: ScheduleModule<CronOptions>): Nes
       const { timeZone, utcOffset } = options as { timeZone?: unknown; utcOffset?: unknown };
       const localZone = (timeZone ?? utcOffset ?? undefined) === undefined;
       return decorator(options.name, { ttlMs, maxHoldMs, attempts }, [
-        [schedule.Cron(expression, options as CronOptions), (job) => runner().fireCron(job, localZone)],
-        [schedule.Timeout(0), () => void runner()], // A missing provider must show long before a nightly tick.
+        [schedule.Cron(expression, options as CronOptions), (job) => apps.get(job).fireCron(job, localZone)],
+        [schedule.Timeout(0), (job) => void apps.find(job)], // A missing provider must show long before a nightly tick.
       ]);
     },
 
     Interval(name, ms, options = {}) {
-      const fire = (job: Job): Promise<void> => runner().fireInterval(job, ms);
       const decorate = decorator(name, options, [
-        [schedule.Interval(name, ms), fire],
-        [schedule.Timeout(0), fire], // The first multiple comes before the interval's first call.
+        [schedule.Interval(name, ms), (job) => apps.get(job).fireInterval(job, ms)],
+        [schedule.Timeout(0), (job) => apps.find(job)?.fireInterval(job, ms)], // The first multiple comes before the interval's first call.
       ]);
       if (!Number.isInteger(ms) || ms < 1 || ms > longestTimer) throw invalid("an interval must be whole milliseconds, up to 24 days");
       return decorate;
@@ -80,10 +76,7 @@ export function forNest<CronOptions>(schedule: ScheduleModule<CronOptions>): Nes
     tickProvider: ({ inject = [], useFactory } = { useFactory: defaultLocks }) => ({
       provide: Symbol("holdfast"),
       inject: [schedule.SchedulerRegistry, ...(inject as unknown[])],
-      useFactory: async (registry: Registry, ...dependencies: unknown[]) => {
-        current = new Runner(await useFactory(...dependencies), registry);
-        return current;
-      },
+      useFactory: async (registry: Registry, ...dependencies: unknown[]) => apps.add(await useFactory(...dependencies), registry),
     }),
   };
 }
@@ -105,15 +98,24 @@ function decorator(name: unknown, options: NestTickOptions, triggers: Trigger[])
   return (prototype, key) => {
     if (typeof prototype === "function") throw invalid(`NestJS does not schedule the static method ${String(key)}; remove static`);
     const origin = `${prototype.constructor.name}.${String(key)}`;
+    hideInheritedTriggers(prototype, key);
     for (const [i, [decorate, fire]] of triggers.entries()) {
       const added = `${String(key)} (${name} ${i})`;
       const descriptor = {
         value(this: Record<typeof key, (lease: Lease) => unknown>): unknown {
-          return fire({ name, origin, options, work: (lease) => this[key](lease) });
+          return fire({ name, origin, instance: this, options, work: (lease) => this[key](lease) });
         },
       };
       decorate(prototype, added, descriptor);
       Object.defineProperty(prototype, added, descriptor);
     }
   };
+}
+
+/** An overriding method with a schedule of its own would otherwise also run on that of its base class. */
+function hideInheritedTriggers(prototype: object, key: string | symbol): void {
+  for (let base = Reflect.getPrototypeOf(prototype); base; base = Reflect.getPrototypeOf(base)) {
+    const inherited = Object.getOwnPropertyNames(base).filter((added) => added.startsWith(`${String(key)} (`));
+    for (const added of inherited) Reflect.defineProperty(prototype, added, { configurable: true });
+  }
 }

@@ -17,13 +17,12 @@ interface ZonedTime {
 
 interface CronJob {
   cronTime: { source: unknown; getNextDateFrom(start: ZonedTime): ZonedTime };
-  lastDate(): Date | null;
   nextDate(): ZonedTime;
 }
 
 /** @internal NestJS's SchedulerRegistry. */
 export interface Registry {
-  doesExist(type: "interval", name: string): boolean;
+  doesExist(type: "cron" | "interval", name: string): boolean;
   getCronJob(name: string): CronJob;
   getInterval(name: string): { _destroyed?: boolean };
 }
@@ -33,6 +32,8 @@ export interface Job {
   name: string;
   /** The class and the method, which tell two jobs of one name apart. */
   origin: string;
+  /** The object that has the method. Each application of a process has its own. */
+  instance: object;
   options: TickOptions;
   work: (lease: Lease) => unknown;
 }
@@ -46,14 +47,13 @@ interface Tick {
 
 /** @internal */
 export class Runner {
-  readonly #locks: Pick<Locks, "withLock" | "withTick">;
+  readonly #locks: Pick<Locks, "withTick">;
   readonly #registry: Registry;
   readonly #stop = new AbortController();
   readonly #calls = new Set<Promise<unknown>>();
-  readonly #firings = new WeakSet<Date>();
   readonly #intervals = new Map<string, Multiples>();
 
-  constructor(locks: Pick<Locks, "withLock" | "withTick">, registry: Registry) {
+  constructor(locks: Pick<Locks, "withTick">, registry: Registry, readonly onApplicationShutdown: () => void) {
     [this.#locks, this.#registry] = [locks, registry];
     setMaxListeners(0, this.#stop.signal);
   }
@@ -64,16 +64,17 @@ export class Runner {
     await Promise.allSettled(this.#calls);
   }
 
+  hasTimer(name: string): boolean {
+    return this.#registry.doesExist("cron", name) || this.#registry.doesExist("interval", name);
+  }
+
+  /** Every call names the latest tick, also one by fireOnTick or by the timer of a second ScheduleModule.forRoot(). */
   async fireCron(job: Job, localZone: boolean): Promise<void> {
     const timer = this.#registry.getCronJob(job.name);
-    const fired = timer.lastDate();
-    if (!fired || this.#firings.has(fired)) return this.#runByHand(job);
-    this.#firings.add(fired);
-
     // The timer's own arithmetic has its dialect, its zone, and any change by setTime.
     const zoned = timer.nextDate();
     const next = (time: number): number => timer.cronTime.getNextDateFrom(zoned.plus(time - zoned.toMillis())).toMillis();
-    const time = latestTick(next, fired.getTime());
+    const time = latestTick(next, Date.now());
     await this.#runTick(job, { time, next: next(time), schedule: `${zoned.zoneName} ${String(timer.cronTime.source)}`, localZone });
   }
 
@@ -99,28 +100,19 @@ export class Runner {
     return this.#registry.doesExist("interval", name) && !this.#registry.getInterval(name)._destroyed;
   }
 
-  /** A call of fireOnTick belongs to no tick, but must not overlap one. */
-  #runByHand(job: Job): Promise<void> {
-    const { ttlMs, maxHoldMs } = job.options;
-    return this.#call(job, (work, signal) => this.#locks.withLock(job.name, work, { ttlMs, maxHoldMs, waitMs: 0, signal }));
-  }
-
-  #runTick(job: Job, { time, next, schedule, localZone = false }: Tick): Promise<void> {
+  async #runTick(job: Job, { time, next, schedule, localZone = false }: Tick): Promise<void> {
+    const { signal } = this.#stop;
+    if (signal.aborted) return;
     const iso = (ms: number): string => new Date(ms).toISOString();
     const tick = new NamedTick({ tick: iso(time), next: iso(next), schedule, local_zone: localZone, job: job.origin });
     // With waitForCompletion, a wait until the next tick would make this replica skip that one too.
     const waitMs = Math.max(next - Date.now() - Math.min((next - time) / 10, 1000), 1);
-    return this.#call(job, (work, signal) => this.#locks.withTick(job.name, tick as never, work, { ...job.options, waitMs, signal }));
-  }
-
-  async #call(job: Job, hold: (work: Job["work"], signal: AbortSignal) => Promise<unknown>): Promise<void> {
-    const { signal } = this.#stop;
-    if (signal.aborted) return;
     let started = false; // The work may be refused another lock.
-    const call = hold((lease) => {
+    const work: Job["work"] = (lease) => {
       started = true;
       return job.work(lease);
-    }, signal);
+    };
+    const call = this.#locks.withTick(job.name, tick as never, work, { ...job.options, waitMs, signal });
     this.#calls.add(call);
     try {
       await call;

@@ -1,7 +1,7 @@
 // The ticks that the adapter for NestJS names. The soak has the tests with NestJS itself.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import timers from "node:timers/promises";
 
 import holdfast from "../dist/index.js";
@@ -19,14 +19,16 @@ async function replica(choose, registry) {
   choose(decorators)(jobs, "work");
   const withTick = async (_, { fields }) => named.push([Date.parse(fields.tick), Date.parse(fields.next)]);
   await tickProvider({ useFactory: () => ({ withTick }) }).useFactory(registry);
-  return { fire: jobs[Object.getOwnPropertyNames(jobs)[0]], named };
+  return { fire: () => jobs[Object.getOwnPropertyNames(jobs)[0]](), named };
 }
 
 async function tickOfCron(next, fired) {
   const at = (time) => ({ toMillis: () => time, plus: (ms) => at(time + ms) });
-  const timer = { lastDate: () => new Date(fired), nextDate: () => at(0), cronTime: { getNextDateFrom: (start) => at(next(start.toMillis())) } };
-  const { fire, named } = await replica(({ Cron }) => Cron("", { name: "job" }), { getCronJob: () => timer });
+  const timer = { nextDate: () => at(0), cronTime: { getNextDateFrom: (start) => at(next(start.toMillis())) } };
+  const { fire, named } = await replica(({ Cron }) => Cron("", { name: "job" }), { doesExist: () => true, getCronJob: () => timer });
+  const now = mock.method(Date, "now", () => fired);
   await fire();
+  now.mock.restore();
   return named[0];
 }
 

@@ -18,17 +18,33 @@ afterEach(async () => {
 });
 
 // start runs a program with one method, which has the decorators that choose returns.
-async function start(choose, work, providers = (tickProvider) => [tickProvider()]) {
+function start(choose, work, providers) {
+  return launch(declare(choose, work, providers));
+}
+
+function declare(choose, work, providers = (tickProvider) => [tickProvider()], imports = [schedule.ScheduleModule.forRoot()]) {
   const { tickProvider, ...decorators } = holdfast.forNest(schedule);
   class Jobs {
     work(lease) {
-      return work(lease);
+      return work(lease, this);
     }
   }
-  const descriptor = Object.getOwnPropertyDescriptor(Jobs.prototype, "work");
-  Object.defineProperty(Jobs.prototype, "work", Reflect.decorate(choose(decorators), Jobs.prototype, "work", descriptor));
-  class Root {}
-  Module({ imports: [schedule.ScheduleModule.forRoot()], providers: [Jobs, ...providers(tickProvider)] })(Root);
+  decorateWork(Jobs, choose(decorators));
+  return { Root: moduleOf({ imports, providers: [Jobs, ...providers(tickProvider)] }), Jobs };
+}
+
+function decorateWork({ prototype }, decorators) {
+  const descriptor = Object.getOwnPropertyDescriptor(prototype, "work");
+  Object.defineProperty(prototype, "work", Reflect.decorate(decorators, prototype, "work", descriptor));
+}
+
+function moduleOf(metadata) {
+  class Some {}
+  Module(metadata)(Some);
+  return Some;
+}
+
+async function launch({ Root, Jobs }) {
   const errors = [];
   const logger = { log() {}, warn() {}, error: (error) => errors.push(String(error)) };
   const app = await NestFactory.createApplicationContext(Root, { logger, abortOnError: false });
@@ -43,7 +59,6 @@ const never = ({ Cron }) => [Cron("0 3 * * *", { name: "job", disabled: true })]
 async function fire(t, { registry }, time) {
   const job = registry.getCronJob("job");
   const now = t.mock.method(Date, "now", () => time);
-  job.lastExecution = new Date(time);
   job.waitForCompletion = true;
   const done = job.fireOnTick();
   now.mock.restore();
@@ -109,14 +124,99 @@ test("other decorators apply in either order", async () => {
   }
 });
 
-test("a direct call and fireOnTick run each time", async (t) => {
+test("a direct call runs each time, and fireOnTick only if the latest tick has not run", async (t) => {
   opened.push(holdfast.testStore());
-  const leases = [];
+  const [now, leases] = [Date.now(), []];
   const program = await start(never, (lease) => leases.push(lease));
-  await fire(t, program, Date.now());
-  await program.jobs.work();
-  for (let i = 0; i < 2; i++) await program.registry.getCronJob("job").fireOnTick();
-  assert.deepEqual(leases.map((lease) => lease?.name), ["job", undefined, "job", "job"]);
+  for (let i = 0; i < 2; i++) {
+    await fire(t, program, now);
+    await program.jobs.work();
+  }
+  assert.deepEqual(leases.map((lease) => lease?.name), ["job", undefined, undefined]);
+});
+
+const eachKind = [eachSecond, ({ Interval }) => [Interval("job", 1000)]];
+
+function assertEachTickOnce(ticks) {
+  assert.ok(ticks.every((tick) => tick instanceof Date), "a run had no tick");
+  assert.equal(new Set(ticks.map(Number)).size, ticks.length);
+}
+
+test("a second ScheduleModule.forRoot adds no run", async () => {
+  for (const choose of eachKind) {
+    opened.push(holdfast.testStore());
+    const ticks = [];
+    const imports = [schedule.ScheduleModule.forRoot(), moduleOf({ imports: [schedule.ScheduleModule.forRoot()] })];
+    const { app } = await launch(declare(choose, (lease) => ticks.push(lease.tick), undefined, imports));
+    await until(() => ticks.length >= 5);
+    await app.close();
+    assertEachTickOnce(ticks);
+  }
+});
+
+test("a job that only a second ScheduleModule.forRoot has is reported", async () => {
+  opened.push(holdfast.testStore());
+  for (const choose of eachKind) {
+    const { ScheduleModule } = schedule;
+    const imports = [ScheduleModule.forRoot({ cronJobs: false, intervals: false }), moduleOf({ imports: [ScheduleModule.forRoot()] })];
+    const { app, errors } = await launch(declare(choose, assert.fail, undefined, imports));
+    await until(() => errors.length > 0);
+    assert.match(errors[0], /only in the root module/);
+    await app.close();
+  }
+});
+
+test("two applications in one process share the ticks, and either goes on alone", async () => {
+  for (const choose of eachKind) {
+    for (const order of ["slice", "reverse"]) {
+      opened.push(holdfast.testStore());
+      const runs = [];
+      const declared = declare(choose, (lease, jobs) => runs.push({ tick: lease.tick, jobs }));
+      const [closed, left] = (await Promise.all([launch(declared), launch(declared)]))[order]();
+      await until(() => runs.length >= 2);
+      await closed.app.close();
+      const before = runs.length;
+      await until(() => runs.length >= before + 2);
+      await left.app.close();
+      assert.ok(runs.slice(before).every(({ jobs }) => jobs === left.jobs), "a closed application ran the job");
+      assertEachTickOnce(runs.map(({ tick }) => tick));
+    }
+  }
+});
+
+test("each application in a process uses its own client", async (t) => {
+  const used = [];
+  let clients = 0;
+  const useFactory = (number = ++clients) => ({ withTick: async () => used.push(number) });
+  const declared = declare(never, assert.fail, (tickProvider) => [tickProvider({ useFactory })]);
+  const programs = [await launch(declared), await launch(declared)];
+  await sleep(0); // NestJS calls the timeouts.
+  for (const program of programs.toReversed()) await fire(t, program, Date.now());
+  assert.deepEqual(used, [2, 1]);
+});
+
+test("the schedule of an overriding method replaces the inherited one", async () => {
+  opened.push(holdfast.testStore());
+  const { Cron, Interval, tickProvider } = holdfast.forNest(schedule);
+  class Base {
+    work() {}
+  }
+  class Jobs extends Base {
+    work() {}
+  }
+  decorateWork(Base, [Interval("inherited", 60_000)]);
+  decorateWork(Jobs, [Cron("0 3 * * *", { name: "early" }), Cron("0 23 * * *", { name: "late" })]);
+  const Root = moduleOf({ imports: [schedule.ScheduleModule.forRoot()], providers: [Jobs, tickProvider()] });
+  const { registry } = await launch({ Root, Jobs });
+  assert.deepEqual([...registry.getCronJobs().keys(), ...registry.getIntervals()].sort(), ["early", "late"]);
+});
+
+test("a job that the program deletes at its start causes no error", async () => {
+  opened.push(holdfast.testStore());
+  const { registry, errors } = await start(never, assert.fail);
+  registry.deleteCronJob("job");
+  await sleep(0); // NestJS calls the timeouts.
+  assert.deepEqual(errors, []);
 });
 
 test("a failure is logged, and another replica makes the next attempt", async (t) => {
