@@ -192,6 +192,40 @@ func TestCeleryBeatsSendATickThatAnOutageHasDelayed(t *testing.T) {
 	}
 }
 
+func TestCeleryBeatsSendToTheSecondBrokerWhileTheFirstIsDown(t *testing.T) {
+	s := newSchedulerSite(t)
+	first, second := redistest.Start(t, redistest.Spec{}), redistest.Start(t, redistest.Spec{})
+	f := newBeats(s, second)
+	s.env = append(s.env, "BROKER="+first.URL()+";"+second.URL())
+	for range 2 {
+		f.add(beatReady)
+	}
+	testutil.Eventually(t, "the first broker has a task", func() bool { return first.Do("LLEN", "celery") != int64(0) })
+	first.Stop()
+	f.awaitPolls(4)
+	f.checkGaps("poll", 2)
+}
+
+func TestSentryHearsOfEachTickOfCeleryBeatsOnce(t *testing.T) {
+	s := newSchedulerSite(t)
+	f := newBeats(s, redistest.Start(t, redistest.Spec{}))
+	f.command = "celery -A monitored beat -l info -s schedule-NUMBER"
+	for range 2 {
+		f.add(beatReady)
+	}
+	f.awaitPolls(1)
+	servertest.WriteFile(t, s.dir, "a minute later")
+	f.awaitPolls(2)
+
+	count := func(status string) int { return strings.Count(s.run("cat check-ins || true"), " "+status) }
+	testutil.Eventually(t, "each report has one check-in", func() bool {
+		reports := len(f.ticks("report"))
+		return reports > 0 && count("in_progress") == reports
+	})
+	s.startHost("worker.log", "env SKEW=0 celery -A monitored worker --pool solo")
+	testutil.Eventually(t, "the worker closes each check-in", func() bool { return count("ok") == count("in_progress") })
+}
+
 func TestThreeNestJSProgramsRunEachTickOnce(t *testing.T) {
 	t.Parallel()
 	for _, store := range []string{"redis", "postgres"} {

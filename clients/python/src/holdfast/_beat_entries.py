@@ -1,6 +1,8 @@
-"""Reads the schedule of an entry of Celery beat."""
+"""Reads the name and the schedule of an entry of Celery beat."""
 
 import dataclasses
+import hashlib
+import re
 import time
 from datetime import datetime, timedelta
 from typing import Any
@@ -21,12 +23,23 @@ class Plan:
     deadline: float | None = None  # how many seconds late a tick may be sent
 
 
+def name_of(entry: Any) -> str:
+    """Return the name for the store. Celery's default name has the arguments, which may be secrets."""
+    name: str = entry.name
+    names_call = name.startswith(f"{entry.task}(")
+    names_canvas = entry.task.startswith("celery.") and re.search(r"\w\(", name)  # such as a chord or a map
+    if not (entry.args or entry.kwargs) or not (names_call or names_canvas):
+        return name
+    call = re.sub(r" at 0x[0-9a-fA-F]+>", ">", name)  # An object has another address in each beat.
+    return f"{entry.task}:{hashlib.sha256(call.encode()).hexdigest()[:16]}"
+
+
 def plan_of(entry: Any, app: Any) -> Plan:
     """Refuse a schedule whose ticks could differ between machines."""
     schedule, kind = entry.schedule, type(entry.schedule)
     if kind not in (schedules.schedule, schedules.crontab, schedules.solar) or schedule.nowfun:
         raise Error(
-            f"the entry {entry.name!r} has a custom schedule or a nowfun, so its ticks are unknown; "
+            f"the entry {name_of(entry)!r} has a custom schedule or a nowfun, so its ticks are unknown; "
             "use an interval, crontab or solar, and check further conditions in the task",
             "invalid",
         )
@@ -44,7 +57,7 @@ def plan_of(entry: Any, app: Any) -> Plan:
 
     every = schedule.run_every
     if not every or every < timedelta(0):
-        raise Error(f"the entry {entry.name!r} has no ticks; give it an interval above 0", "invalid")
+        raise Error(f"the entry {name_of(entry)!r} has no ticks; give it an interval above 0", "invalid")
     text = f"every {every.total_seconds():.15g}s"
     if schedule.relative:
         return Plan(rounded_interval(every, zone), f"{zone_name} {text}", local)

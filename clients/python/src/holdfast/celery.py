@@ -12,6 +12,7 @@
 * While the store or the broker is down, a beat retries a tick until the entry's next one.
 * If a beat dies or its send fails after it has taken a tick, nobody knows whether the broker has the task.
   It is not sent again. The other beats log an error, and ``holdfast jobs`` shows it.
+* An entry with arguments and no name is stored under its task and a hash, as ``beat:shop:shop.sync:HASH``.
 """
 
 import contextlib
@@ -26,7 +27,7 @@ from typing import Any
 from celery import beat  # type: ignore[import-untyped]
 
 from . import _default
-from ._beat_entries import Plan, plan_of
+from ._beat_entries import Plan, name_of, plan_of
 from ._client import Client
 from ._errors import Error, HeldError, NotDueError, UnavailableError
 
@@ -55,34 +56,6 @@ class _Progress:
     postponed: bool = False
 
 
-class _Broker:
-    """A new connection for the entries that are due together.
-
-    An old one might be broken, and a send that fails cannot be repeated, because it may have arrived.
-    """
-
-    def __init__(self, app: Any) -> None:
-        self._app = app
-        self._connection: Any = None
-        self._failure = ""
-
-    def connect(self) -> Any:
-        if not self._connection:
-            self._connection = self._app.connection_for_write()
-            try:
-                self._connection.ensure_connection(max_retries=0)
-            except Exception as error:
-                self._failure = f"cannot connect to the broker: {error}"
-        if self._failure:
-            raise _Postponed(self._failure)
-        return self._connection
-
-    def close(self) -> None:
-        if self._connection:
-            with contextlib.suppress(Exception):  # Each send has reported its own result.
-                self._connection.release()
-
-
 class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
     """Celery's default scheduler, for several machines. Each beat needs a schedule file of its own.
 
@@ -90,6 +63,8 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
 
     locks: a client from holdfast.connect. The default uses HOLDFAST_AGENT or HOLDFAST_STORE.
     prefix: what precedes an entry's name in the store. The default is "beat:APP:", with the app's name.
+
+    An override of is_due, here or in the Entry, can hold a tick back until the next one, but cannot add one.
     """
 
     locks: Client = _default
@@ -104,13 +79,19 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
         self.locks._store()  # It fails if the environment names none.
         self._progress: dict[str, _Progress] = {}
         super().setup_schedule()
+        names = [name_of(entry) for entry in self.schedule.values()]
         for entry in self.schedule.values():
             plan_of(entry, self.app)
+            if names.count(name_of(entry)) > 1:
+                raise Error(f"two entries of {entry.task} look the same; give each a name=", "invalid")
 
     def tick(self, *args: object, **kwargs: object) -> float:
         """Send the entries that are due, and return the seconds until the next call."""
-        with contextlib.closing(_Broker(self.app)) as broker:
-            wakes = [self._serve(entry, broker) for entry in list(self.schedule.values())]
+        self._broker_failure = ""
+        wakes = [self._serve(entry) for entry in list(self.schedule.values())]
+        # An idle connection might break, and a send that fails cannot be repeated: it may have arrived.
+        with contextlib.suppress(Exception):  # Each send has reported its own result.
+            self.connection.release()
         now = self._now()
         return float(max(0, min([self.max_interval, *((wake - now).total_seconds() for wake in wakes)])))
 
@@ -118,7 +99,18 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
         now: datetime = self.app.now()
         return now.astimezone(UTC)
 
-    def _serve(self, entry: Any, broker: _Broker) -> datetime:
+    def _connect(self) -> None:
+        """Try each broker once for the entries that are due together, beginning with the last that worked."""
+        if not self._broker_failure:
+            try:
+                self.connection.ensure_connection(max_retries=max(len(self.connection.alt) - 1, 0))
+            except Exception as error:
+                self._broker_failure = f"cannot connect to the broker: {error}"
+        if self._broker_failure:
+            raise _Postponed(self._broker_failure)
+        self.__dict__.pop("producer", None)  # Celery caches it, with a channel that may be closed by now.
+
+    def _serve(self, entry: Any) -> datetime:
         """Send the entry's latest tick if that is due, and return when to look at it again."""
         now = self._now()
         progress = self._follow(entry, now)
@@ -126,14 +118,16 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
             return progress.wake
         try:
             if _is_due(entry, progress, now):
-                producer = self.Producer(broker.connect(), auto_declare=False)
+                if delay := self._held_back_for(entry):
+                    return min(now + delay, progress.next)
+                self._connect()
                 with _signals_deferred():
-                    self._send_once(entry, progress, producer)
-                    self.schedule[entry.name] = entry.next(progress.tick)
+                    self._send_once(entry, progress)
+                    self.reserve(entry).last_run_at = progress.tick
         except _Postponed as cause:
             if not progress.postponed:
                 _log.error(
-                    "beat: Retrying tick %s of %s until the next: %s", progress.tick, entry.name, cause
+                    "beat: Retrying tick %s of %s until the next: %s", progress.tick, name_of(entry), cause
                 )
             progress.postponed, progress.wake = True, min(self._now() + _RETRY, progress.next)
         else:
@@ -146,8 +140,19 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
             progress = self._progress[entry.name] = _Progress(plan, *plan.ticks.around(now), wake=now)
         return progress
 
-    def _send_once(self, entry: Any, progress: _Progress, producer: Any) -> None:
-        queue, host = self.app.conf.task_default_queue, producer.connection.virtual_host
+    def _held_back_for(self, entry: Any) -> timedelta | None:
+        """Ask an override of is_due. Celery's own would count an interval from this beat's start."""
+        if type(self).is_due is beat.Scheduler.is_due and type(entry).is_due is beat.ScheduleEntry.is_due:
+            return None
+        try:
+            due, seconds = self.is_due(entry)
+        except Exception as error:
+            raise _Postponed(f"is_due has failed: {error!r}") from error
+        return None if due else max(timedelta(seconds=seconds or 0), _RETRY)
+
+    def _send_once(self, entry: Any, progress: _Progress) -> None:
+        name, queue = name_of(entry), self.app.conf.task_default_queue
+        host = self.app.connection_for_write().virtual_host  # the first broker's, also after a failover
         spec = {
             "kind": "once",
             "tick": progress.tick.isoformat(),
@@ -158,20 +163,39 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
             "attempts": 2,  # The second one sends nothing. It makes the others watch the first.
             "release_at_exit": True,
         }
-        lock = self.locks._lock(self.prefix + entry.name, spec, {"wait": _WAIT, "max_hold": _MAX_HOLD})
+        lock = self.locks._lock(self.prefix + name, spec, {"wait": _WAIT, "max_hold": _MAX_HOLD})
         lease = None
         try:
             with lock as lease:
                 if lease.attempt != 1:
                     raise Error(_UNCONFIRMED)
-                _log.info("Scheduler: Sending due task %s (%s)", entry.name, entry.task)
-                self.apply_async(entry, producer=producer, advance=False)
+                self._send(entry)
         except NotDueError as skip:
-            _log.debug("beat: Skipping %s: %s", entry.name, skip)
+            _log.debug("beat: Skipping %s: %s", name, skip)
         except Exception as error:
             if lease is None and _may_pass(error):
                 raise _Postponed(error) from error
-            _log.error("beat: Tick %s of %s may not have been sent: %s", progress.tick, entry.name, error)
+            _log.error("beat: Tick %s of %s may not have been sent: %s", progress.tick, name, error)
+
+    def _send(self, entry: Any) -> None:
+        """Send through apply_entry, which monitors wrap. Raise the error of apply_async that it only logs."""
+        apply_async: Any = self.apply_async  # type: ignore[has-type]
+        failures: list[Exception] = []
+
+        def watched(*args: object, **kwargs: object) -> object:
+            try:
+                return apply_async(*args, **kwargs)
+            except Exception as error:
+                failures.append(error)
+                raise
+
+        self.apply_async = watched  # An override would miss the errors of a subclass's override.
+        try:
+            self.apply_entry(entry, producer=self.producer)
+        finally:
+            self.apply_async = apply_async
+        if failures:
+            raise failures[0]
 
 
 def _is_due(entry: Any, progress: _Progress, now: datetime) -> bool:

@@ -4,14 +4,18 @@ import itertools
 import os
 import random
 import signal
+import socket
+import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from unittest import mock
 
-from celery import Celery
+from celery import Celery, chord
+from celery.beat import BeatLazyFunc, ScheduleEntry
 from celery.schedules import crontab, schedule, solar
 
 import holdfast
@@ -26,6 +30,15 @@ class Custom(crontab):
     pass
 
 
+def not_at_one(now: datetime) -> tuple[bool, float]:
+    return now.hour != 13 or now.minute >= 30, 600
+
+
+class ChoosyEntry(ScheduleEntry):
+    def is_due(self) -> tuple[bool, float]:
+        return not_at_one(self.default_now())
+
+
 class Beats(unittest.TestCase):
     def setUp(self) -> None:
         self.enterContext(holdfast.testing.store())
@@ -37,11 +50,30 @@ class Beats(unittest.TestCase):
     def start(self, when: object, main: str | None = "shop", file: str = "", **conf: object) -> Any:
         app = Celery(main, broker="memory://")
         app.conf.update(conf, beat_schedule={"job": {"task": "job", "schedule": when}})
+        return self.start_app(app, file=file)
+
+    def start_with(self, add: Callable[[Any], object], kind: type[Scheduler] = Scheduler) -> Any:
+        app = Celery("shop", broker="memory://")
+        add(app)
+        return self.start_app(app, kind)
+
+    def start_app(self, app: Any, kind: type[Scheduler] = Scheduler, file: str = "") -> Any:
         app.now = lambda: self.now.astimezone(app.timezone)
-        beat = Scheduler(app, schedule_filename=f"{self.folder}/{file or next(self.files)}")
+        beat = kind(app, schedule_filename=f"{self.folder}/{file or next(self.files)}")
         beat.apply_async = lambda entry, **_: self.sent.append(f"{entry.name} {self.now:%d %H:%M}")
         self.addCleanup(beat._store.close)
         return beat
+
+    def start_subclass(self, **members: object) -> Any:
+        kind = type("Subclass", (Scheduler,), members)
+        return self.start_with(
+            lambda app: app.add_periodic_task(3600, app.signature("job"), name="job"), kind
+        )
+
+    def closed_port(self) -> int:
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        return int(reserved.getsockname()[1])
 
     def advance(self, time: timedelta, *beats: Any) -> None:
         self.now += time
@@ -116,12 +148,90 @@ class Beats(unittest.TestCase):
         self.assertEqual(self.jobs(), ["25 13:00"])
 
     def test_beat_without_a_broker_leaves_the_tick_to_others(self) -> None:
-        cut_off, other = self.start(3600), self.start(3600)
-        cut_off.app.connection_for_write = lambda: mock.Mock(**{"ensure_connection.side_effect": OSError()})
+        dead = [f"redis://127.0.0.1:{self.closed_port()}" for _ in range(2)]
+        cut_off, other = self.start(3600, broker_write_url=dead), self.start(3600)
         with self.assertLogs("celery.beat", "ERROR"):
             self.advance(HOUR, cut_off)
         self.advance(HOUR / 2, other)
         self.assertEqual(self.jobs(), ["25 13:30"])
+
+    def test_beat_stays_with_the_broker_that_it_has_failed_over_to(self) -> None:
+        dead = f"redis://127.0.0.1:{self.closed_port()}"
+        beat = self.start(3600, broker_write_url=[dead, dead, "memory://"])
+        self.advance(HOUR, beat)
+        with mock.patch("kombu.transport.redis.Transport.establish_connection") as connect_to_dead:
+            self.advance(HOUR, beat)
+        connect_to_dead.assert_not_called()
+        self.assertEqual(self.jobs(), ["25 13:00", "25 14:00"])
+
+    def test_beats_on_different_brokers_of_one_list_are_one_app(self) -> None:
+        dead = f"redis://127.0.0.1:{self.closed_port()}/1"
+        failed_over = self.start(3600, broker_write_url=f"{dead};memory:///2")
+        on_the_first = self.start(3600, broker_write_url="memory:///1")
+        with self.assertNoLogs("celery.beat", "ERROR"):
+            self.advance(HOUR, failed_over, on_the_first)
+        self.assertEqual(self.jobs(), ["25 13:00"])
+
+    def test_subclass_sees_the_entry_that_its_beat_sends(self) -> None:
+        applied = mock.Mock()
+        self.advance(HOUR, *(self.start_subclass(apply_entry=applied, producer="own") for _ in range(2)))
+        applied.assert_called_once_with(mock.ANY, producer="own")
+
+    def test_subclass_sees_each_tick_pass(self) -> None:
+        reserved = []
+        beat = self.start_subclass(
+            reserve=lambda beat, entry: reserved.append(entry.name) or Scheduler.reserve(beat, entry)
+        )
+        self.advance(1.5 * HOUR, beat)
+        self.assertEqual(reserved, ["job"])
+        self.assertEqual(beat.schedule["job"].last_run_at, datetime(2025, 10, 25, 13, tzinfo=UTC))
+
+    def test_subclass_or_its_entry_can_hold_a_tick_back(self) -> None:
+        beats = [
+            self.start_subclass(is_due=lambda _, entry: not_at_one(self.now)),
+            self.start_subclass(Entry=ChoosyEntry),
+        ]
+        for _ in range(8):
+            self.advance(HOUR / 4, *beats)
+        self.assertEqual(self.jobs(), ["25 13:30", "25 14:00"])
+
+    def test_subclass_that_cannot_decide_is_asked_again(self) -> None:
+        beat = self.start_subclass(is_due=mock.Mock(side_effect=[OSError("no calendar"), (True, 1)]))
+        with self.assertLogs("celery.beat", "ERROR"):
+            self.advance(HOUR, beat)
+        self.advance(HOUR / 2, beat)
+        self.assertEqual(self.jobs(), ["25 13:30"])
+
+    def test_arguments_of_an_unnamed_entry_stay_out_of_the_store(self) -> None:
+        def add(app: Any) -> None:
+            @app.task(name="shop.sync", shared=False)
+            def sync(*args: object, **kwargs: object) -> None:
+                pass
+
+            canvases = sync.s("secret") | sync.s(), chord([sync.s("secret")], sync.s()), sync.map(["secret"])
+            for signature in sync.s("secret 1"), sync.s("secret 2"), sync.s(key="secret"), *canvases:
+                app.add_periodic_task(3600, signature)
+            app.add_periodic_task(3600, sync.s())
+            app.add_periodic_task(3600, sync.map(["secret"]), name="sync (all)")
+
+        url = f"sqlite:{self.folder}/locks"
+        kind = type("OnFile", (Scheduler,), {"locks": self.enterContext(holdfast.connect(url))})
+        with mock.patch("holdfast._client.stand_ins", []):
+            self.advance(HOUR, self.start_with(add, kind), self.start_with(add, kind))
+        self.assertEqual(len(self.sent), 8)
+        listed = subprocess.check_output(["holdfast", "jobs", "--json", "--store", url], text=True)
+        self.assertNotIn("secret", listed)
+        # Later releases must keep these names, or their beats would repeat the ticks of this one.
+        for name in "shop.sync:659798ad338cd652", "shop.sync()", "sync (all)":
+            self.assertIn(f'"beat:shop:{name}"', listed)
+
+    def test_unnamed_entry_with_a_lazy_argument_is_sent_once(self) -> None:
+        def add(app: Any) -> None:
+            app.add_periodic_task(3600, app.signature("job", [BeatLazyFunc(datetime.now)]))
+
+        self.advance(HOUR, self.start_with(add), self.start_with(add))
+        self.assertEqual(len(self.sent), 1)
+        self.assertRaisesRegex(holdfast.Error, "name=", self.start_with, lambda app: (add(app), add(app)))
 
     def test_solar_event_is_sent_once_by_beats_that_start_at_different_times(self) -> None:
         beats = []
