@@ -56,8 +56,8 @@ func NewJobs(s gocron.Scheduler, locks *holdfast.Client) *Jobs {
 
 // Add adds a job that calls fn and records its outcome. The context is canceled if the run's
 // lease ends or gocron stops the job. Package [github.com/holdfast-go/holdfast/schedule] describes
-// spec, whose default zone is the scheduler's. The options cannot change the job's name, locker
-// or cron implementation.
+// spec, whose default zone is the scheduler's. The options cannot change the job's name, locker,
+// cron implementation or policy for daylight saving time.
 //
 // Add sends no request, and reports an invalid argument or a repeated name as [holdfast.ErrInvalid].
 // For a tick that does not run here, an AfterLockError listener gets the error of
