@@ -103,6 +103,13 @@ class PrivateAgents(unittest.TestCase):
             str(caught.exception), r"code 2 before it was ready: fatal error: out of memory[ .]*$"
         )
 
+    def test_start_ends_although_a_child_of_the_command_hangs(self):
+        survived = self.folder / "survived"
+        with self.command(f"(sleep 10; touch {survived}); true"), holdfast.connect(self.url) as locks:
+            with mock.patch("holdfast._private._START_LIMIT", 0.2):
+                self.assertRaises(holdfast.UnavailableError, locks.lock("k").acquire)
+        self.assertFalse(survived.exists())
+
     def test_agent_that_writes_to_its_standard_error_starts(self):
         noise = "seq 50000 >&2; echo '{}' >&2; printf unfinished >&2"
         with self.command(f'{noise}; exec holdfast "$@"'), holdfast.connect(self.url) as locks:

@@ -6,6 +6,7 @@ import math
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import urllib.parse
@@ -90,7 +91,7 @@ class PrivateAgent:
     def _greet(self, command: str, url: str, label: str) -> Agent:
         answered = Latch()
         with contextlib.suppress(RuntimeError):  # No thread is left.
-            in_background(lambda: None if answered.wait(_START_LIMIT) else self._process.kill())
+            in_background(lambda: None if answered.wait(_START_LIMIT) else self._kill())
         try:
             with contextlib.suppress(OSError):  # If it has exited, its output or its code says why.
                 os.write(self._input, encode({"store": url, "label": label, **program()}) + b"\n")
@@ -109,6 +110,13 @@ class PrivateAgent:
         else:
             problem = f"has exited with code {code} before it was ready{_reason(other, url)}"
         raise UnavailableError(f"{command} {problem}", "no_agent")
+
+    def _kill(self) -> None:
+        """Kill the whole group. If the command is a script, its child would keep the output open."""
+        if sys.platform != "win32":
+            with contextlib.suppress(OSError):
+                os.killpg(self._process.pid, signal.SIGKILL)
+        self._process.kill()
 
     def _read_answer(self) -> tuple[dict[str, Any], bytearray]:
         """Return the agent's answer, which is empty if there is none, and what it has written before.
