@@ -38,6 +38,14 @@ func TestDoubleClickShowsANoticeThatGoesWithItsState(t *testing.T) {
 	b.click("button.destroy")
 	b.awaitText("The job report was forgotten.")
 	b.shoot("job-forgotten")
+	s.record(pastJob{"report", "@yearly", "worker-1", "", "s"})
+	b.await(`!document.body.innerText.includes("forgotten")`)
+
+	b.click(`a[data-key="pause"]`)
+	b.click("button.primary")
+	b.awaitText("The confirmed jobs were paused.")
+	b.do(chromedp.SendKeys(searchBox, "other"))
+	b.await(`!document.body.innerText.includes("were paused")`)
 }
 
 // silentLabel marks a client whose holds the console sees as if they had missed a renewal.
@@ -64,17 +72,26 @@ func TestScreenshotsOfASilentHolderAndAnOutage(t *testing.T) {
 	b.shoot("list-silent")
 	b.click("tbody a.name")
 	b.awaitText("A holder has been silent")
+	b.do(chromedp.EmulateViewport(320, 560))
+	b.want(`(document.querySelector('[data-label="Token"] code').textContent = "1799436000000000", `+spilledCell+`)`, "") // as on Redis
 	b.shoot("lock-silent")
 	b.click("a.danger")
 	b.shoot("revoke-silent")
+	b.click("button.destroy")
+	b.awaitText("A silent holder cannot stop")
+	b.shoot("lock-silent-revoked")
+	b.click("a.danger")
 	b.do(chromedp.Click(chromedp.CSS("input[name=now]")))
 	b.click("button.destroy")
 	b.awaitText("An earlier hold was revoked.")
 	b.shoot("lock-next-holder")
 
+	b.open(s.url + "doctor")
+	b.awaitText("next check by")
+	b.shoot("doctor-live")
 	s.network.Partition(driver.ErrUnavailable)
 	b.awaitText("The store is unreachable")
-	b.open(s.url + "doctor")
-	b.awaitText("The store is unreachable")
 	b.shoot("doctor-outage")
+	s.network.Heal()
+	b.await(`!document.body.innerText.includes("unreachable")`)
 }

@@ -22,13 +22,20 @@ import (
 
 var screenshots = flag.String("screenshots", "", "write a screenshot of each page to this `directory`")
 
+// spilledCell is the text of a cell whose content reaches beyond it or beyond its card, or "".
+const spilledCell = `[...document.querySelectorAll(".card td")].find(cell => cell.checkVisibility() &&
+	(cell.scrollWidth > cell.clientWidth + 1 || cell.getBoundingClientRect().right > cell.closest(".card").getBoundingClientRect().right))?.innerText ?? ""`
+
 // shoot checks that the page fits each width, and saves it in light and dark.
 func (b *tab) shoot(name string) {
 	b.t.Helper()
-	for size, width := range map[string]int64{"wide": 1100, "narrow": 360} {
+	for size, width := range map[string]int64{"wide": 1100, "narrow": 320} {
 		b.do(chromedp.EmulateViewport(width, 560, chromedp.EmulateScale(1.5)))
 		if b.eval("document.documentElement.scrollWidth > innerWidth") == "true" {
 			b.t.Errorf("%s is wider than %d pixels", name, width)
+		}
+		if cell := b.eval(spilledCell); cell != "" {
+			b.t.Errorf("at %d pixels, %q spills out of its place in %s", width, cell, name)
 		}
 		if *screenshots == "" {
 			continue
