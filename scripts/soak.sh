@@ -23,7 +23,7 @@ selected() {
   return 1
 }
 
-areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:1000 cli:660 cron:600 clients:2050 console:290 schedulers:60 examples:30)
+areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 drill:1000 cli:660 cron:600 clients:2050 console:360 schedulers:60 examples:30)
 ! selected kubernetes s3 mongodb || areas+=(kvstore:260)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)

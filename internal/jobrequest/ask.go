@@ -57,7 +57,7 @@ func findGroup(ctx context.Context, records *record.Store, job string) (string, 
 	case g.HasLiveReplica(now):
 		cause = "no live replica has it; put it into their crontab, or use holdfast cron --run"
 	default:
-		cause = "its group has no live replica; start one, or use holdfast cron --run"
+		cause = "its group has no live replica, or none whose clock is within two minutes of this machine's; start one, or use holdfast cron --run"
 	}
 	return state.Group, lockerr.Matching(errors.New(cause), ErrNoReplica)
 }
