@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -82,6 +83,7 @@ func (x *exchange) runBatch() {
 		x.refresh("")
 		next := q.Values()
 		next.Set("done", b.Action.Done())
+		next.Set("left", strconv.Itoa(len(view.Changed(b.Action, x.reader.Latest(x.r.Context()).SearchJobs(q)))))
 		x.redirect(&url.URL{Path: "jobs", RawQuery: next.Encode()})
 		return
 	}

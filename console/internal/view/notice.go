@@ -3,6 +3,7 @@ package view
 import (
 	"net/url"
 	"slices"
+	"strconv"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
@@ -52,14 +53,16 @@ type JobsNotice struct {
 	Forgotten string // the name of a single job
 }
 
-// NewJobsNotice reads the parameters done and name. A batch has changed the jobs that match q.
+// NewJobsNotice reads the parameters done, name and left. A batch has changed the jobs that match q,
+// apart from as many as left says, which the visitor had not confirmed.
 func NewJobsNotice(s *snapshot.Snapshot, q snapshot.JobQuery, v url.Values) JobsNotice {
 	done, name := v.Get("done"), v.Get("name")
 	if l := s.Find(name); done == "reset" && (l == nil || l.Job == nil) {
 		return JobsNotice{Forgotten: name}
 	}
+	left, _ := strconv.Atoi(v.Get("left"))
 	for _, action := range []jobbatch.Action{jobbatch.Pause, jobbatch.Resume, jobbatch.Forget} {
-		if done == action.Done() && len(Changed(action, s.SearchJobs(q))) == 0 {
+		if done == action.Done() && len(Changed(action, s.SearchJobs(q))) <= left {
 			return JobsNotice{Done: done}
 		}
 	}

@@ -6,7 +6,7 @@
   // A wrong token must leave the address bar too, and a reload must not repeat a notice.
   const page = document.body.dataset.page;
   const address = new URL(location.href);
-  const once = { login: ["token"], lock: ["done", "hold"], jobs: ["done", "name"] }[page] ?? [];
+  const once = { login: ["token"], lock: ["done", "hold"], jobs: ["done", "name", "left"] }[page] ?? [];
   // A notice follows the state, so updates keep its parameters until it has gone or the visitor searches.
   let source = location.href;
   if (address.searchParams.has(once[0]) && !address.searchParams.has("fingerprint")) {
