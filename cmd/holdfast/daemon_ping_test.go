@@ -62,8 +62,8 @@ func TestManualRunPingsItsFailureAndKeepsTheURLSecret(t *testing.T) {
 func TestDaemonPingsAFailureForAKilledRun(t *testing.T) {
 	t.Parallel()
 	e, m := newTestEnv(t), startPingMonitor(t, nil)
-	e.write("crontab", "# holdfast: --ping "+m.url+"\n@reboot echo $PPID >watchdog; hold up stop")
-	e.cron().start()
+	e.write("crontab", "# holdfast: --ping "+m.url+" --name job\n@yearly echo $PPID >watchdog; hold up stop")
+	e.cron("--run", "job").start()
 	m.await("URL/start")
 	if err := syscall.Kill(parent(e.awaitPID("watchdog")), syscall.SIGKILL); err != nil {
 		t.Fatal(err)

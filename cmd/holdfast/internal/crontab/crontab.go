@@ -195,6 +195,9 @@ func (p *parser) parseJob(line string) (err error) {
 		job.Options, job.Ping, name = d.Options, d.ping, d.name
 		p.directive = nil
 		p.warnAboutIdleFlags(d, reboot)
+		if d.has("ping") && (d.Each || reboot) {
+			return errPingOnEach
+		}
 	}
 	list := &p.Jobs
 	if reboot {

@@ -194,6 +194,10 @@ func (d *directive) parse(line int, words []string, parsePing func(string) (*pin
 	return cmp.Or(invalid, d.Check())
 }
 
+func (d *directive) has(flag string) bool {
+	return slices.ContainsFunc(d.given, func(f givenFlag) bool { return f.name == flag })
+}
+
 func invalidValue(f *pflag.Flag, value string, err error) error {
 	if f.Value.Type() == "bool" { // Its error repeats the whole value.
 		err = errors.New("expected true or false")

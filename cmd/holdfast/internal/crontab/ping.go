@@ -10,6 +10,8 @@ import (
 
 var errUnsetInPing = errors.New("a variable in --ping is empty; set it in the environment of holdfast cron, or before this line")
 
+var errPingOnEach = errors.New("with --each or @reboot, one replica's success would hide another's failure from the monitor; use --on-failure in place of --ping")
+
 // parsePing expands the variables in the value of --ping, which keep the URL out of the file.
 func (p *parser) parsePing(text string) (*ping.URL, error) {
 	var unset, hasDefault bool

@@ -61,3 +61,24 @@ func TestMistakeWithPingIsReportedWithoutTheURL(t *testing.T) {
 		}
 	}
 }
+
+func TestPingIsRefusedForAJobOfEveryReplica(t *testing.T) {
+	for name, c := range map[string]struct {
+		text     string
+		defaults Options
+	}{
+		"--each":           {text: "# holdfast: --each --ping URL\n@daily true"},
+		"two comments":     {text: "# holdfast: --ping URL\n# holdfast: --each\n@daily true"},
+		"the command line": {text: "# holdfast: --ping URL\n@daily true", defaults: Options{Each: true}},
+		"@reboot":          {text: "# holdfast: --ping URL\n@reboot true"},
+		"unset variable":   {text: "# holdfast: --each --ping URL/$NO_SUCH_KEY\n@daily true"},
+	} {
+		f := Parse(strings.ReplaceAll(c.text, "URL", pingURL), Config{Group: "g", Defaults: c.defaults})
+		if got := fmt.Sprint(f.Problems); f.Valid() || !strings.Contains(got, "hide another's failure") || strings.Contains(got, "hunter2") {
+			t.Errorf("%s: the problems are %s", name, got)
+		}
+	}
+	if f := Parse("# holdfast: --each=false --ping "+pingURL+"\n@daily true", Config{Group: "g", Defaults: Options{Each: true}}); !f.Valid() {
+		t.Errorf("a job that turns --each off has the problems %v", f.Problems)
+	}
+}

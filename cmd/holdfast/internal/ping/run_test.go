@@ -163,3 +163,22 @@ func TestInvalidURLIsNotQuoted(t *testing.T) {
 		}
 	}
 }
+
+func TestSuccessIsSentWithoutATrailingSlash(t *testing.T) {
+	for text, want := range map[string]string{
+		"/key/slug/": "/key/slug?rid=1", "/key/slug//?create=1": "/key/slug?create=1&rid=1", "/key/a%2Fb/": "/key/a%2Fb?rid=1",
+	} {
+		if got := mustParse(t, testURL+text).endpoint("", "1"); got != testURL+want {
+			t.Errorf("%s reports a success to %s", text, got)
+		}
+	}
+}
+
+func TestURLWithAnOutcomeInItsQueryIsRefused(t *testing.T) {
+	for _, query := range []string{"?state=complete", "?status=up&msg=OK&ping=", "/?env=prod&status"} {
+		if _, err := Parse(testURL + query); err == nil || strings.Contains(err.Error(), secret) {
+			t.Errorf("%s has the error %v", query, err)
+		}
+	}
+	mustParse(t, testURL+"/status?estate=status")
+}

@@ -26,6 +26,12 @@ func Parse(text string) (*URL, error) {
 	if err != nil || !isHTTP(u) || strings.Contains(text, " ") {
 		return nil, errors.New("invalid --ping: expected a URL such as https://hc-ping.com/UUID")
 	}
+	// A monitor that takes the outcome from the query would count a failure as a success.
+	if query := u.Query(); query.Has("state") || query.Has("status") {
+		return nil, errors.New("the URL of --ping would report the same outcome for every run; remove state and status from its query")
+	}
+	// Healthchecks answers KEY/SLUG/start, but not the success at KEY/SLUG/.
+	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), strings.TrimRight(u.RawPath, "/")
 	return &URL{u}, nil
 }
 

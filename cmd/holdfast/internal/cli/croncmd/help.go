@@ -75,7 +75,8 @@ another replica still has the old line, the file is refused, and the error
 prints the comment that keeps the old name.
 
 --ping URL reports each run to a monitor such as Healthchecks, from the replica
-that runs it. In URL, $NAME is a variable of the file or of the daemon.
+that runs it. In URL, $NAME is a variable of the file or of the daemon. It does
+not work with --each or @reboot.
 
 --check, the start and a reload warn about a job that this machine cannot start,
 a command that its shell would misread, a misspelled variable, and a comment or
