@@ -34,15 +34,89 @@ func TestBackgroundWorkKeepsTheLock(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := newTestEnv(t)
-			r := e.command("holdfast", append(strings.Fields(c.words), "--", "sh", "-c", "echo $$ >shell; "+c.work+" exit 4")...).start()
+			r := e.command("holdfast", append(strings.Fields(c.words), "--", "sh", "-c", "echo $$ >shell; "+c.work)...).start()
 			worker := e.awaitOrphan()
 			r.awaitStderr(`lock "job" ` + waitNotice + ", such as ")
 			e.command("holdfast", "show", "job").start().wantExit(0)
 			e.write("stop", "now")
-			if r.wantExit(4); alive(worker) {
+			if r.wantExit(0); alive(worker) {
 				t.Error("the worker has outlived the run")
 			}
 			e.command("holdfast", "show", "job").start().wantExit(exit.NotHeld)
+		})
+	}
+}
+
+func TestFailedJobsHelperIsStoppedUnderTheLock(t *testing.T) {
+	t.Parallel()
+	for name, words := range map[string]string{
+		"run":          "run job",
+		"quiet":        "run --quiet job",
+		"max-hold":     "run --max-hold 1h job",
+		"nested":       "run job -- holdfast run job",
+		"another lock": "run outer -- holdfast run job",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			const script = "set -e; setsid hold daemon never & hold up daemon; beat beats & echo $! >worker; hold up fail; (exit 4); kill $!"
+			r := e.command("holdfast", append(strings.Fields(words), "--", "sh", "-c", script)...).start()
+			worker := e.awaitWorker()
+			e.write("fail", "now")
+			e.wantHandOver(worker)
+			if r.wantExit(4); !alive(e.awaitPID("daemon")) {
+				t.Error("the daemon was killed")
+			}
+			if !strings.Contains(e.read("beats"), "term") {
+				t.Error("the helper got no SIGTERM before it was killed")
+			}
+		})
+	}
+}
+
+func TestLoneSleepNeitherDelaysNorFailsARun(t *testing.T) {
+	t.Parallel()
+	const timer = `sh -c 'sleep 1h & echo $! >sleeper; wait' & hold up sleeper; until grep -q sleep /proc/$(cat sleeper)/comm; do :; done; kill $!; wait; `
+	for name, c := range map[string]struct {
+		script string
+		code   int
+	}{
+		"success":    {"sh timer", 0},
+		"failure":    {"sh timer; exit 4", 4},
+		"nested run": {"holdfast run job -- sh timer; holdfast run --no-wait job -- true", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			e.write("timer", timer)
+			r := e.holdfast("job", "--", "sh", "-c", c.script).start()
+			sleeper := e.awaitPID("sleeper")
+			if c.code == 0 {
+				defer e.kill(sleeper, syscall.SIGKILL)
+			} else {
+				defer e.awaitDeath(sleeper)
+			}
+			if r.wantExit(c.code); strings.Contains(r.err.String(), "background processes") {
+				t.Errorf("stderr = %q", r.err.String())
+			}
+		})
+	}
+}
+
+func TestCronGoesOnAfterAJobFailsBeforeItKillsItsHelper(t *testing.T) {
+	t.Parallel()
+	for _, flag := range []string{"--attempts=1", "--overlap", "--each"} {
+		t.Run(flag, func(t *testing.T) {
+			t.Parallel()
+			e := newTestEnv(t)
+			e.write("crontab", everySecond+"hold up never & exit 4")
+			r := e.cron(flag, "--on-failure", "echo $HOLDFAST_DETAILS >>failures").start()
+			e.awaitFile("failures")
+			testutil.Eventually(t, "another tick fails", func() bool { return strings.Count(r.err.String(), "(exit code 4)") >= 2 })
+			r.signal(syscall.SIGTERM)
+			if r.wantExit(0); !strings.HasPrefix(e.read("failures"), "exit code 4\n") {
+				t.Errorf("--on-failure got %q", e.read("failures"))
+			}
 		})
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -52,10 +51,8 @@ func TestDaemonOfACronJobCanStillPrint(t *testing.T) {
 func TestCronJobEndsWithItsBackgroundWork(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t)
-	r, events := e.cronChild(`(hold up stop; printf late) & exit 3`, "--cron-keep-output")
+	r, events := e.cronChild(`(trap 'printf late; exit' TERM; hold up never & wait) & hold ready up; exit 3`, "--cron-keep-output")
 	r.start()
-	testutil.Eventually(t, "the run says what it waits for", func() bool { return strings.Contains(events.String(), waitNotice) })
-	e.write("stop", "now")
 	if r.wantExit(3); !strings.Contains(events.String(), `"output":"late"`) {
 		t.Errorf("the events are %s", events)
 	}

@@ -143,15 +143,15 @@ func TestNestedSameLockExecsCommand(t *testing.T) {
 func TestBorrowedLockOutlastsTheOuterCommand(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testEnv, *process){
-		"exit":   func(e *testEnv, r *process) { e.write("stop", "now"); r.wantExit(4) },
+		"exit":   func(e *testEnv, r *process) { e.write("stop", "now"); r.wantExit(0) },
 		"loss":   func(e *testEnv, r *process) { e.revoke("job"); r.wantExit(exit.Lost) },
-		"signal": func(_ *testEnv, r *process) { r.signal(syscall.SIGTERM); r.wantExit(4) },
+		"signal": func(_ *testEnv, r *process) { r.signal(syscall.SIGTERM); r.wantExit(143) },
 	} {
 		for _, prefix := range []string{"env", "setsid"} {
 			t.Run(name+" "+prefix, func(t *testing.T) {
 				t.Parallel()
 				e := newTestEnv(t)
-				script := "echo $$ >shell; " + prefix + " holdfast run job -- hold inner stop & hold up inner; exit 4"
+				script := "echo $$ >shell; " + prefix + " holdfast run job -- hold inner stop & hold up inner"
 				r := e.revocable("job", "--", "sh", "-c", script).start()
 				inner := e.awaitPID("inner")
 				e.awaitDeath(e.awaitPID("shell"))
@@ -163,6 +163,18 @@ func TestBorrowedLockOutlastsTheOuterCommand(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestFailedJobWaitsOnlyForANestedRunThatIsADaemon(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	const script = "setsid holdfast run -s job -- hold daemon stop & holdfast run -s job -- hold inner never & hold up daemon; hold up inner; exit 4"
+	r := e.holdfast("job", "--", "sh", "-c", script).start()
+	e.awaitDeath(e.awaitPID("inner"))
+	r.awaitStderr("stays held until a nested run ends")
+	e.holdfast("--no-wait", "job", "--", "true").start().wantExit(exit.Held)
+	e.write("stop", "now")
+	r.wantExit(4)
 }
 
 // A nested run that starts as the outer command exits either borrows the lock or

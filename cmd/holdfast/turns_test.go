@@ -40,6 +40,28 @@ func TestParallelNestedRunsTakeTurns(t *testing.T) {
 	}
 }
 
+// The pipes cannot take all lines, so no stage ends before the last one has begun.
+func TestNestedRunsOfOnePipelineShareATurn(t *testing.T) {
+	t.Parallel()
+	for name, script := range map[string]string{
+		"two stages":    "RUN seq 50000 | RUN wc -l",
+		"reader first":  "{ hold ready up; RUN seq 50000; } | RUN sh -c 'touch up; wc -l'",
+		"middle last":   "RUN sh -c 'touch up; seq 50000' | { hold ready up; RUN cat; } | RUN wc -l",
+		"four stages":   "RUN seq 50000 | RUN cat | RUN cat | RUN wc -l",
+		"two pipelines": "RUN seq 50000 | RUN wc -l >other & RUN seq 50000 | RUN wc -l; wait",
+		"named pipe":    "mkfifo pipe; RUN seq 50000 >pipe & RUN wc -l <pipe",
+		"deeper":        `RUN sh -c 'hold ready up; seq $(RUN echo 50000)' | RUN sh -c 'touch up; wc -l'`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newTestEnv(t).holdfast("job", "--", "sh", "-c", strings.ReplaceAll(script, "RUN", "holdfast run job --")).start()
+			if r.wantExit(0); r.out.String() != "50000\n" {
+				t.Errorf("the last stage printed %q", r.out.String())
+			}
+		})
+	}
+}
+
 func TestNestedRunAgainstAnother(t *testing.T) {
 	t.Parallel()
 	const second = "; hold ready up; holdfast run "
@@ -59,6 +81,11 @@ func TestNestedRunAgainstAnother(t *testing.T) {
 		"killed with a child": {"holdfast run job -- sh -c 'hold up stop & kill -9 $$'" + second + "-n job -- true", exit.Held},
 		"daemon":              {"holdfast run job -- sh -c 'setsid hold up stop &'" + second + "job -- true", 0},
 		"child of the exec":   {"sh -c '(: " + second + "-n job -- true; echo $? >code; touch stop) & exec holdfast run job -- hold up stop'; (exit $(cat code))", exit.Held},
+		"both write a pipe":   {"{ holdfast run job -- hold up stop & :" + second + "-n job -- true; echo $? >code; touch stop; } | cat; (exit $(cat code))", exit.Held},
+		"both read a pipe":    {"echo | { exec 3<&0; holdfast run job -- hold up stop <&3 & :" + second + "-n job -- true; }", exit.Held},
+		"both feed a run":     {"{ holdfast run job -- hold up stop & :" + second + "-n job -- true; echo $? >code; touch stop; } | holdfast run job -- cat; (exit $(cat code))", exit.Held},
+		"both ends of a pipe": {"mkfifo pipe; holdfast run job -- hold up stop <>pipe >&0 & :" + second + "-n job -- true <>pipe >&0", exit.Held},
+		"filter between":      {"holdfast run job -- hold up stop | cat | { :" + second + "-n job -- true; echo $? >code; touch stop; }; (exit $(cat code))", exit.Held},
 		"older variable":      {`old=$HOLDFAST_HELD holdfast run job -- sh -c 'HOLDFAST_HELD=$old holdfast run -n job -- true; exit $?'`, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -22,7 +22,7 @@ const (
 	Exhausted     = 73  // the attempts of the tick or period are used up without a success
 	Timeout       = 74  // --wait expired while the lock was held, or a stand-by ended
 	Held          = 75  // held with --no-wait; unlock: holder changed or user declined; latch set: closed
-	Lost          = 76  // the lock was lost, was revoked or reached --max-hold
+	Lost          = 76  // the lock was lost, was revoked or reached --max-hold; background work was stopped
 	Refused       = 77  // the store refused the request
 	NotExecutable = 126 // the command cannot be executed
 	NotFound      = 127 // the command was not found

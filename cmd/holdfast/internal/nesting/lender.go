@@ -11,13 +11,13 @@ type Job interface {
 	Contains(pid int) bool
 	// Offspring returns a test for the processes that parent starts from now on, and their descendants.
 	Offspring(parent int) func(pid int) bool
-	// FindByEnv finds one that is not a daemon and was started with text in its environment.
+	// FindByEnv finds one that was started with text in its environment, except a daemon or a sleep.
 	// It tries the process likely first.
 	FindByEnv(text string, likely int) (pid int, found bool)
 }
 
 // A Lender is the outer run's record of its nested runs. It admits one line of descendants
-// at a time, except that readers share. It is not safe for concurrent use.
+// at a time, except that readers share, and so do the runs of one pipeline. It is not safe for concurrent use.
 type Lender struct {
 	job       Job
 	borrowers []int
@@ -45,7 +45,7 @@ func (l *Lender) Answer(r Request) {
 		return
 	}
 	l.turns = slices.DeleteFunc(l.turns, func(t *turn) bool { return t.turn == r.turn || l.isOver(t) })
-	switch i := slices.IndexFunc(l.turns, func(t *turn) bool { return t.blocks(r) }); {
+	switch i := slices.IndexFunc(l.turns, func(t *turn) bool { return t.blocks(r) && !l.inOnePipeline(t, r) }); {
 	case i < 0:
 		l.turns = append(l.turns, &turn{Request: r, inJob: l.job.Contains(r.pid), started: l.job.Offspring(r.pid)})
 		r.reply <- []any{true, 0, false}
@@ -89,15 +89,35 @@ func (l *Lender) isOver(t *turn) bool {
 	return !found
 }
 
-// blocks reports whether r must wait for t.
-func (t *turn) blocks(r Request) bool {
-	switch {
-	case t.fingerprint != r.fingerprint, t.shared && r.shared:
-		return false
-	case strings.HasPrefix(r.turn, t.turn+"."):
-		return false
-	case t.inJob && !t.exited: // A program in between may have passed on an older HOLDFAST_HELD.
-		return r.pid != t.pid && !t.started(r.pid)
+// inOnePipeline reports whether data flows between t and r, or between t and a run that encloses r.
+// All stages in between must have turns of the lock.
+func (l *Lender) inOnePipeline(t *turn, r Request) bool {
+	var stages []pipes
+	own := []pipes{r.pipes}
+	for _, other := range l.turns {
+		if other.fingerprint != r.fingerprint {
+			continue
+		}
+		stages = append(stages, other.pipes)
+		if other.encloses(r) {
+			own = append(own, other.pipes)
+		}
 	}
-	return true
+	connected := func(p pipes) bool { return p.feeds(t.pipes, stages) || t.pipes.feeds(p, stages) }
+	return !t.pipes.parallelTo(r.pipes) && slices.ContainsFunc(own, connected)
+}
+
+// blocks reports whether r must wait for t, unless they are in one pipeline.
+func (t *turn) blocks(r Request) bool {
+	bothRead := t.shared && r.shared
+	return t.fingerprint == r.fingerprint && !bothRead && !t.encloses(r)
+}
+
+// encloses reports whether r comes from the command of t.
+func (t *turn) encloses(r Request) bool {
+	if strings.HasPrefix(r.turn, t.turn+".") {
+		return true
+	}
+	// A program in between may have passed on an older HOLDFAST_HELD.
+	return t.inJob && !t.exited && (r.pid == t.pid || t.started(r.pid))
 }

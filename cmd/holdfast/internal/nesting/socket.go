@@ -22,8 +22,10 @@ import (
 //
 // A connection has one request and one reply, each a line:
 //
-//	FINGERPRINT PID              LENT
-//	FINGERPRINT PID TURN SHARED  GRANTED PID LEFTOVER
+//	FINGERPRINT PID                           LENT
+//	FINGERPRINT PID TURN SHARED STDIN STDOUT  GRANTED PID LEFTOVER
+//
+// A run of v0.10.0 sends no STDIN and STDOUT, and ignores them.
 
 // exchangeTimeout limits an exchange, because the other process may be stopped.
 const exchangeTimeout = 5 * time.Second
@@ -82,6 +84,7 @@ type Request struct {
 	pid         int
 	turn        string // see Lock.Turn; "" for a call of askOuter
 	shared      bool
+	pipes       pipes
 	hungUp      <-chan struct{} // closed when the nested run has closed the connection
 	reply       chan<- []any    // does not block
 }
@@ -150,8 +153,9 @@ func (r *Request) read(conn net.Conn) bool {
 		return false
 	}
 	var given string
-	n, _ := fmt.Sscanln(line, &given, &r.pid, &r.turn, &r.shared)
-	return given == r.fingerprint && (n == 2 || n == 4)
+	r.pipes = pipes{noPipe, noPipe}
+	n, _ := fmt.Sscanln(line, &given, &r.pid, &r.turn, &r.shared, &r.pipes.in, &r.pipes.out)
+	return given == r.fingerprint && (n == 2 || n >= 4)
 }
 
 func awaitHangUp(ctx context.Context, conn net.Conn) {

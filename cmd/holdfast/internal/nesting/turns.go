@@ -32,8 +32,8 @@ func (e *BusyError) Error() string {
 	return fmt.Sprintf("lock %q is held by another nested run (pid %d)", e.Name, e.PID)
 }
 
-// Turns keeps a nested run apart from the other nested runs of its locks, except its ancestors and
-// descendants. It is not safe for concurrent use.
+// Turns keeps a nested run apart from the other nested runs of its locks, except its ancestors, its
+// descendants and the runs of its pipeline. It is not safe for concurrent use.
 type Turns struct {
 	loans   []Loan
 	shared  bool
@@ -81,7 +81,8 @@ func (t *Turns) Take(ctx context.Context, client *holdfast.Client) error {
 func (c *claim) ask(ctx context.Context, shared bool) error {
 	var granted bool
 	busy := &BusyError{Name: c.loan.Name}
-	conn, err := exchange(ctx, c.loan.fingerprint(), []any{c.id, shared}, &granted, &busy.PID, &busy.Leftover)
+	request := []any{c.id, shared, pipeID(os.Stdin), pipeID(os.Stdout)}
+	conn, err := exchange(ctx, c.loan.fingerprint(), request, &granted, &busy.PID, &busy.Leftover)
 	switch {
 	case errors.Is(err, errNoLender) && c.waited:
 		return lostInWait(c.loan.Name)

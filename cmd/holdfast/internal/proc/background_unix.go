@@ -4,37 +4,44 @@ package proc
 
 import (
 	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 )
 
-// Background finds a process that has outlived the command and is not a daemon. It lists the
-// machine's processes only if the watchdog has children and its last result is gone.
-// It ignores the processes of the program except, which may be "".
-func (c *Child) Background(except string) (_ Process, found bool) {
+// Background returns the processes that have outlived the command, are not daemons, and match.
+// It lists the machine's processes only if the watchdog has children.
+func (c *Child) Background(match func(Process) bool) []Process {
 	if c.childless.Load() {
-		return Process{}, false
+		return nil
 	}
-	t := c.ownProcesses()
-	ignored := except != "" && tree.Name(c.background) == except
-	if ignored || !t.Contains(c.background) {
-		c.background, found = t.AnyBut(except)
-		if !found {
-			return Process{}, false
+	found := c.tree(ExceptDaemons).List(match)
+	if len(found) > 0 && !tree.CanList() {
+		if group := listGroup(c.pid); len(group) > 0 {
+			return slices.DeleteFunc(group, func(p Process) bool { return !match(p) })
 		}
 	}
-	return Process{PID: c.background, Name: tree.Name(c.background)}, true
+	return found
 }
 
-// ownProcesses omits daemons, and the orphans of a program that ran holdfast with exec. One
-// of those may be reading this process's output, so a wait for it would never end.
-func (c *Child) ownProcesses() tree.Tree {
-	t := c.tree(ExceptDaemons)
-	if c.adopts.Load() {
-		t.Root = c.watchdog.PID
+// listGroup asks ps for the members of a process group, on a system without Linux's /proc.
+func listGroup(id int) (group []Process) {
+	table, err := exec.Command("/bin/ps", "-A", "-o", "pgid=", "-o", "pid=", "-o", "comm=").Output()
+	if err != nil {
+		return nil
 	}
-	return t
+	for row := range strings.Lines(string(table)) {
+		if f := strings.Fields(row); len(f) >= 3 && f[0] == strconv.Itoa(id) {
+			pid, _ := strconv.Atoi(f[1])
+			group = append(group, Process{PID: pid, Name: filepath.Base(strings.Join(f[2:], " "))})
+		}
+	}
+	return group
 }
 
 // ForwardToBackground is like Forward, for the processes that have outlived the command.
@@ -42,18 +49,18 @@ func (c *Child) ForwardToBackground(sig os.Signal) {
 	switch n, _ := sig.(syscall.Signal); {
 	case n == syscall.SIGTERM:
 		clear(c.told) // The sender has chosen to repeat it.
-		c.ownProcesses().Terminate(c.told, false)
+		c.tree(ExceptDaemons).Terminate(c.told, false)
 	case !c.nested:
 		c.forwardToGroup(n)
 	case !isTerminalSignal(n):
-		c.ownProcesses().Signal(n)
+		c.tree(ExceptDaemons).Signal(n)
 	}
 }
 
-// FindByEnv finds a process that is not a daemon and was started with text in its environment.
+// FindByEnv finds a process that was started with text in its environment, except a daemon or a sleep.
 // It tries the process likely first. It is implemented only on Linux.
 func (c *Child) FindByEnv(text string, likely int) (pid int, found bool) {
-	return c.ownProcesses().FindByEnv(text, likely)
+	return c.tree(ExceptDaemons).FindByEnv(text, likely)
 }
 
 // Offspring returns a test for the processes that parent starts from now on, and their descendants.

@@ -2,6 +2,7 @@ package proc
 
 import (
 	"os"
+	"path/filepath"
 	"time"
 	"unsafe"
 
@@ -11,23 +12,41 @@ import (
 // attachTime is how long a new process may take to attach to its parent's console.
 const attachTime = time.Second / 2
 
-// Background finds a process that has outlived the command and is not a daemon. The console
-// takes the place of the session, so a daemon is a process that does not share it. Programs
-// have no names here, so none is ignored.
-func (c *Child) Background(string) (_ Process, found bool) {
+// Background returns the processes that have outlived the command, are not daemons, and match. The
+// console takes the place of the session, so a daemon is a process that does not share it.
+func (c *Child) Background(match func(Process) bool) (found []Process) {
 	if c.Gone(All) {
-		return Process{}, false
+		return nil
 	}
 	for _, pid := range consoleProcesses() {
-		if int(pid) != c.pid && c.IsDescendant(int(pid)) {
-			c.detached = time.Time{}
-			return Process{PID: int(pid)}, true
+		if p := (Process{PID: int(pid), Name: programOf(pid)}); p.PID != c.pid && c.IsDescendant(p.PID) && match(p) {
+			found = append(found, p)
 		}
 	}
-	if c.detached.IsZero() {
+	switch {
+	case len(found) > 0:
+		c.detached = time.Time{}
+		return found
+	case c.detached.IsZero():
 		c.detached = time.Now()
+	case time.Since(c.detached) >= attachTime:
+		return nil
 	}
-	return Process{}, time.Since(c.detached) < attachTime
+	return []Process{{}}
+}
+
+// programOf returns the name of a process's program, or "" if it is unknown.
+func programOf(pid uint32) string {
+	process, err := windows.OpenProcess(windows.PROCESS_QUERY_LIMITED_INFORMATION, false, pid)
+	if err != nil {
+		return ""
+	}
+	defer windows.CloseHandle(process)
+	var path [windows.MAX_PATH]uint16
+	if windows.QueryFullProcessImageName(process, 0, &path[0], new(uint32(len(path)))) != nil {
+		return ""
+	}
+	return filepath.Base(windows.UTF16ToString(path[:]))
 }
 
 var getConsoleProcessList = windows.NewLazySystemDLL("kernel32.dll").NewProc("GetConsoleProcessList")

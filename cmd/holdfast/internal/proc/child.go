@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 )
 
 // ErrMayHaveRun marks an error of [Start] after which the command may have run for a moment.
@@ -39,11 +40,8 @@ type Status struct {
 	Term Receivers
 }
 
-// A Process is one of a command's processes. A field is zero if the system does not reveal it.
-type Process struct {
-	PID  int
-	Name string
-}
+// A Process is one of a command's processes.
+type Process = tree.Process
 
 // Scope selects among the command and its descendants.
 type Scope int

@@ -29,7 +29,6 @@ type Child struct {
 	adopts      atomic.Bool // the watchdog runs and adopts orphans
 	childless   atomic.Bool // it has reported that it has no child
 	reaped      atomic.Bool // it has reported the command's exit
-	background  int         // the last result of Background
 	told        tree.Told
 	exited      bool // set by WatchTerminal
 	watchdog    *watchdog.Watchdog
@@ -276,6 +275,11 @@ func (c *Child) tree(s Scope) tree.Tree {
 	t := tree.Tree{
 		Command: c.pid, OwnGroup: !c.nested, SkipDaemons: s == ExceptDaemons,
 		Helpers: []int{c.watchdog.PID, c.relay.pid}, Unrelated: c.preexisting,
+	}
+	// This omits the orphans of a program that ran holdfast with exec. One of those may be reading
+	// this process's output, so a wait for it would never end.
+	if s == ExceptDaemons && c.adopts.Load() {
+		t.Root = c.watchdog.PID
 	}
 	if c.reaped.Load() {
 		return t.AfterExit()

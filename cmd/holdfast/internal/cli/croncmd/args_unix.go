@@ -17,6 +17,10 @@ func (cmd *command) childArgs(s cron.Start) []string {
 	job := s.Job
 	args := []string{"run", "--json", "--no-wait", fmt.Sprintf("--%s=%d", cronchild.TickFlag, s.Tick.Time.Unix())}
 	args = append(args, job.Args("max-hold", "kill-grace")...)
+	if job.Schedule == nil && job.Run.MaxHold == 0 {
+		// A server that an @reboot line leaves in the background blocks no lock and no tick, so it may stay.
+		args = append(args, "--max-hold=5200w")
+	}
 	switch {
 	case s.Manual:
 		args = slices.Concat(args, []string{"--label=manual run"}, job.Args("finishes-on-stop"))

@@ -23,7 +23,7 @@ const runNotes = `Run exits with the code of COMMAND (128+n if signal n killed i
    73  all attempts of this tick or period have failed; COMMAND did not start
    74  the lock is held and --wait expired, or a stand-by ended
    75  the lock is held and --no-wait was given
-   76  the lock was lost or --max-hold expired; COMMAND may be incomplete
+   76  the lock was lost, --max-hold expired, or background work was stopped
    77  the store refused, a clock is wrong, or NAME has another kind or --limit
   126  COMMAND cannot be executed
   127  COMMAND was not found
@@ -56,7 +56,7 @@ const electNotes = `Elect exits with the code of COMMAND (128+n if signal n kill
    64  invalid flag, value or name, or an outer run holds NAME
    69  the store is unreachable at the start, or when --wait expires
    74  --wait expired while another candidate was the leader
-   76  the lock was lost while COMMAND was exiting or being stopped
+   76  the lock was lost as COMMAND ended, or background work was stopped
    77  the store refused the request, or NAME has another kind
   126  COMMAND cannot be executed
   127  COMMAND was not found

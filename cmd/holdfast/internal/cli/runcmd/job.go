@@ -79,7 +79,7 @@ func (j *job) run(s proc.Spec) (err error) {
 
 // exitCode returns the exit code of the run.
 func (j *job) exitCode() int {
-	if j.terminated {
+	if j.terminated || j.rest.overdue != "" {
 		return exit.Lost
 	}
 	return j.code

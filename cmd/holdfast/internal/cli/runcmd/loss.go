@@ -31,8 +31,25 @@ func (j *job) handleLoss(l lease, cause error) {
 		return
 	}
 	j.reportLoss(l, cause, "terminating the command")
-	j.terminate()
+	if errors.Is(cause, holdfast.ErrMaxHold) && j.rest.waiting() {
+		j.endRemainderAtMaxHold()
+	} else {
+		j.terminate(proc.All)
+	}
 	j.terminated = true
+}
+
+// endRemainderAtMaxHold spares daemons as the limit of a minute does, unless one uses the lock.
+func (j *job) endRemainderAtMaxHold() {
+	if work := j.backgroundWork(); len(work) > 0 {
+		j.reportStop(work, "--max-hold")
+	}
+	if len(j.lender.Borrowers()) == 0 {
+		j.terminate(proc.ExceptDaemons)
+	}
+	if len(j.lender.Borrowers()) > 0 { // A daemon may have become one meanwhile.
+		j.terminate(proc.All)
+	}
 }
 
 func (j *job) reportLoss(l lease, cause error, action string) {
@@ -66,17 +83,17 @@ func lossReason(err error) string {
 // terminate sends SIGTERM and later SIGKILL to the command and its descendants, and
 // waits for them to exit. It aims to finish before the store can grant the lock
 // again.
-func (j *job) terminate() {
+func (j *job) terminate(scope proc.Scope) {
 	j.followRenewals()
 	if left := time.Until(j.killAt()); left > 0 { // Otherwise a stopped command would run without the lock.
 		j.emitSignal(syscall.SIGTERM)
-		j.child.Terminate(proc.All)
-		if j.awaitGone(proc.All, left) {
+		j.child.Terminate(scope)
+		if j.awaitGone(scope, left) {
 			return
 		}
 	}
 	j.emitSignal(syscall.SIGKILL)
-	j.kill(proc.All)
+	j.kill(scope)
 }
 
 // kill kills the processes and waits for them to exit.

@@ -22,6 +22,7 @@ import (
 
 const (
 	stuckAfter = 10 * time.Second // as for the report of a deadlock
+	slowAfter  = time.Minute      // replaces stuckAfter if nothing suggests that the turn may never come
 
 	// leftoverWait is how long even --no-wait waits for the processes of a command that has exited.
 	// A helper such as tee exits just after it.
@@ -104,21 +105,21 @@ func (r *runner) pollTurns(ctx context.Context, turns *nesting.Turns) error {
 		if busy.PID != holder || holderSince.IsZero() {
 			holder, holderSince = busy.PID, time.Now()
 		}
-		if time.Since(holderSince) >= stuckAfter && !warned {
-			warned = r.warnIfStuck(busy)
+		if !warned {
+			warned = r.warnIfStuck(busy, time.Since(holderSince))
 		}
 		backoff.Sleep(ctx, pollDelayAfter(waited))
 	}
 	return ctx.Err()
 }
 
-// warnIfStuck reports whether it has found a reason why the turn may never come.
-func (r *runner) warnIfStuck(busy *nesting.BusyError) bool {
+// warnIfStuck warns, even with --quiet, if one run has kept its turn for long. It reports whether it did.
+func (r *runner) warnIfStuck(busy *nesting.BusyError, kept time.Duration) bool {
 	switch {
-	case busy.Leftover:
-		r.Out.Warnf("still waiting, because %v; start a helper outside the nested run", busy)
-	case inPipeline():
-		r.Out.Warnf("still waiting, because %v; if the two share a pipeline, put one run around it", busy)
+	case kept >= stuckAfter && busy.Leftover:
+		r.Out.WarnOnce(fmt.Sprintf("still waiting, because %v; start a helper outside the nested run", busy))
+	case kept >= stuckAfter && inPipeline(), kept >= slowAfter:
+		r.Out.WarnOnce(fmt.Sprintf("still waiting, because %v; if one needs the other, as with a filter between them in a pipeline, remove the inner runs", busy))
 	default:
 		return false
 	}

@@ -132,6 +132,8 @@ func outcomeOf(j *job) (_ holdfast.Outcome, details string) {
 	}
 	endedByItself := j.finishesOnStop && !proc.Signaled(j.code)
 	switch cause := j.leases[0].Check(); {
+	case j.rest.overdue != "":
+		return holdfast.RunFailed, details + ", but its background processes had to be stopped: " + j.rest.overdue
 	case errors.Is(cause, holdfast.ErrMaxHold), j.terminated && j.warnOnly:
 		return holdfast.RunFailed, details + " after --max-hold"
 	case errors.Is(cause, holdfast.ErrRevoked) && !j.warnOnly:

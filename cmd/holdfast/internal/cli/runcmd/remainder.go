@@ -1,8 +1,11 @@
 package runcmd
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -17,9 +20,11 @@ const (
 	announceAfter = time.Second
 	maxTermDelay  = 2 * time.Second
 
-	// maxSleepWait limits the wait for processes that only sleep. A script that kills its own timer or
-	// heartbeat leaves one behind, which may last for hours and can start no work.
-	maxSleepWait = 10 * time.Second
+	// maxBackgroundWait is how long the processes of a command that has succeeded may go on without
+	// --max-hold. A forgotten helper looks like work, and would keep the lock forever.
+	maxBackgroundWait = time.Minute
+
+	maxNamedProcesses = 5
 )
 
 // remainder is what keeps a job running after its command has exited: its other processes
@@ -27,6 +32,8 @@ const (
 type remainder struct {
 	since     time.Time // when the wait for the remainder began
 	announced bool
+	stoppedAt time.Time // when its processes got SIGTERM, without a signal to the job
+	overdue   string    // the processes that were stopped although the command had succeeded
 
 	signaled   bool           // the job has had a signal that normally terminates
 	lateSignal syscall.Signal // the last such signal during the wait
@@ -94,40 +101,97 @@ func (j *job) wasCutShort() bool {
 	return j.isEnding() || time.Since(j.rest.signaledAt) < j.grace
 }
 
-// awaitRemainder is pollRemainder for a job that may take its time.
+// backgroundWork returns the remainder's processes, except daemons and a lone sleep.
+func (j *job) backgroundWork() []proc.Process {
+	borrowers := j.lender.Borrowers()
+	return j.child.Background(func(p proc.Process) bool { return !p.OnlySleeps() || slices.Contains(borrowers, p.PID) })
+}
+
+// awaitRemainder is pollRemainder for a job whose command has ended by itself.
 func (j *job) awaitRemainder() (over bool) {
-	var idle string
-	if time.Since(j.rest.since) >= maxSleepWait {
-		idle = "sleep"
+	work, waited := j.backgroundWork(), time.Since(j.rest.since)
+	if len(work) == 0 {
+		return j.awaitDaemons(waited)
 	}
-	p, found := j.child.Background(idle)
-	if !found {
-		borrowers := j.lender.Borrowers()
-		if len(borrowers) == 0 {
-			return true
-		}
-		p = proc.Process{PID: borrowers[0], Name: "a nested run"}
-	}
-	if !j.rest.announced && time.Since(j.rest.since) >= announceAfter {
+	failed := j.code != 0 && waited >= j.termDelay()
+	overdue := j.maxHold == nil && waited >= maxBackgroundWait
+	switch {
+	case failed, overdue:
+		j.stopBackgroundWork(work)
+	case j.code == 0 && waited >= announceAfter && !j.rest.announced:
 		j.rest.announced = true
-		j.out.Warnf("%s", describeWait(j.leases[0].Name(), p, found))
+		j.out.Warnf("the command has exited, but lock %q stays held until its background processes end, such as %s; %s",
+			j.leases[0].Name(), describeProcesses(work), backgroundRemedy())
 	}
 	return false
 }
 
-func describeWait(name string, p proc.Process, couldBeDaemon bool) string {
-	text := fmt.Sprintf("the command has exited, but lock %q stays held until its background processes end", name)
-	switch {
-	case p.Name != "":
-		text += fmt.Sprintf(", such as %s (pid %d)", p.Name, p.PID)
-	case p.PID != 0:
-		text += fmt.Sprintf(", such as pid %d", p.PID)
+// awaitDaemons is awaitRemainder once the background work is gone. A daemon that is a nested run
+// has asked for the lock, and keeps it without a limit like any other run.
+func (j *job) awaitDaemons(waited time.Duration) (over bool) {
+	borrowers := j.lender.Borrowers()
+	announce := waited >= announceAfter && !j.out.Quiet || waited >= maxBackgroundWait
+	if len(borrowers) > 0 && announce {
+		j.out.WarnOnce(fmt.Sprintf("the command has exited, but lock %q stays held until a nested run ends (pid %d)", j.leases[0].Name(), borrowers[0]))
 	}
-	if couldBeDaemon && runtime.GOOS != "windows" {
-		text += "; start a daemon with setsid"
+	if len(borrowers) == 0 && j.code != 0 {
+		j.child.Kill(proc.ExceptDaemons) // Only a lone sleep can be left.
 	}
-	return text
+	return len(borrowers) == 0
 }
+
+// stopBackgroundWork is called until the work is gone. It never gives up on a process, as one under
+// sudo, because that would go on beside the next holder.
+func (j *job) stopBackgroundWork(work []proc.Process) {
+	switch waited := time.Since(j.rest.stoppedAt); {
+	case j.rest.stoppedAt.IsZero():
+		j.rest.stoppedAt = time.Now()
+		j.reportStop(work, duration.Format(maxBackgroundWait))
+		j.emitSignal(syscall.SIGTERM)
+		j.child.Terminate(proc.ExceptDaemons)
+	case waited >= j.grace+killTimeout:
+		j.out.WarnOnce(fmt.Sprintf("lock %q stays held, because a background process has survived SIGKILL; end %s", j.leases[0].Name(), describeProcesses(work[:1])))
+		fallthrough
+	case waited >= j.grace:
+		j.child.Kill(proc.ExceptDaemons)
+	}
+}
+
+// reportStop says why the work is being stopped. If the command has succeeded, it makes the run fail.
+func (j *job) reportStop(work []proc.Process, limit string) {
+	if j.code != 0 {
+		j.out.Warnf("the command has failed; stopping its background processes: %s", describeProcesses(work))
+		return
+	}
+	j.rest.overdue = describeProcesses(work)
+	j.out.PrintError(exit.Errorf(exit.Lost, "stopping the processes that the command has left in the background, because they still run after %s: %s; %s",
+		limit, j.rest.overdue, backgroundRemedy()))
+}
+
+func describeProcesses(list []proc.Process) string {
+	var names []string
+	for _, p := range list[:min(len(list), maxNamedProcesses)] {
+		name := cmp.Or(p.Name, "a process")
+		if p.PID != 0 {
+			name += fmt.Sprintf(" (pid %d)", p.PID)
+		}
+		names = append(names, name)
+	}
+	if others := len(list) - len(names); others > 0 {
+		names = append(names, fmt.Sprintf("and %d more", others))
+	}
+	return strings.Join(names, ", ")
+}
+
+func backgroundRemedy() string {
+	if runtime.GOOS == "windows" { // It kills daemons.
+		return "let the command wait for them or end them"
+	}
+	return "end the script with wait, kill a helper with its children, or start a daemon with setsid CMD >/dev/null 2>&1"
+}
+
+// termDelay lets a daemon leave the session, and a helper such as tee write its last lines.
+func (j *job) termDelay() time.Duration { return min(j.grace/2, maxTermDelay) }
 
 // endRemainder is pollRemainder for a job that is ending.
 //
@@ -143,7 +207,7 @@ func (j *job) endRemainder() (over bool) {
 		j.out.Warnf("killing the processes that outlived the command by %v; raise --kill-grace to give them longer", duration.Format(j.grace))
 		j.emitSignal(syscall.SIGKILL)
 		j.kill(proc.ExceptDaemons)
-	case waited >= min(j.grace/2, maxTermDelay) && !j.rest.termed:
+	case !j.rest.termed && (waited >= j.termDelay() || len(j.backgroundWork()) == 0):
 		j.rest.termed = true
 		j.child.Terminate(proc.ExceptDaemons)
 		return false
@@ -151,7 +215,7 @@ func (j *job) endRemainder() (over bool) {
 		return false
 	}
 	if len(j.lender.Borrowers()) > 0 && !j.unkillable { // They are daemons.
-		j.terminate()
+		j.terminate(proc.All)
 	}
 	return true
 }

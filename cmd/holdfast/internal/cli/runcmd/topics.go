@@ -139,10 +139,14 @@ terminal and all signals. A second Ctrl-C kills it, unless it is an interactive
 program such as an editor, a shell or psql; these handle Ctrl-C themselves.
 
 If COMMAND leaves processes in the background, run holds the lock until they
-end, and says so after a second. Their exit codes do not count. Signals, a lost
-lock and --max-hold stop them like COMMAND, and run then exits with 128+n or 76.
-Run waits at most ten seconds for a lone sleep, as a killed timer leaves it.
-It does not wait for a daemon, which has its own session: setsid ./server &
+end. Their exit codes do not count. If COMMAND has failed, run stops them. If it
+has succeeded, they get a minute, or until --max-hold if that is given. Run then
+stops them and exits with 76, so end a script with wait for longer work. They
+get SIGTERM, and SIGKILL after --kill-grace. Signals and a lost lock stop them
+like COMMAND, and run then exits with 128+n or 76.
+
+Run does not wait for a lone sleep, as a killed timer leaves it, or for a
+daemon, which has its own session: setsid ./server >/dev/null 2>&1 &
 On Windows, a daemon is a process without run's console, and is killed.
 
 Signals go to the process group of COMMAND, or with --no-group-signals to
@@ -195,12 +199,17 @@ const environmentTopic = `Environment of COMMAND:
 
 const nestingTopic = `HOLDFAST_HELD tells a nested run which locks enclose it. A nested run of the
 same NAME uses the outer lock and ignores lock flags such as --max-hold. The
-lock lasts until all such runs end.
+lock lasts until all such runs end. One in the background is stopped like other
+background work, unless it is a daemon; see holdfast help signals.
 
 Parallel nested runs of one NAME take turns, in no particular order and within
---wait or --no-wait. Those with --shared run together. Two in one pipeline can
-wait for each other forever, so put one run around the pipeline. A turn lasts
-until the command's background processes have ended too.
+--wait or --no-wait. Those with --shared run together. A turn lasts until the
+command's background processes have ended too. A run that has waited a minute
+for one other run says so, even with --quiet.
+
+On Linux, runs share a turn if the output of one is the input of the next. With
+a filter between them, or on another system, two runs in a pipeline can wait for
+each other forever. Remove the inner runs then, since the outer one suffices.
 
 The outer run cannot wait on Windows, or for a run outside its job, as in a
 container that was given HOLDFAST_HELD. Such an inner run checks the store four
@@ -240,7 +249,8 @@ COMMAND anew when it is elected. holdfast unlock NAME has the same effect, so it
 passes the lead to a waiting candidate.
 
 When COMMAND exits by itself, elect resigns and exits with its code. It first
-waits for any background processes, or stops them if COMMAND has failed.
+stops any background processes if COMMAND has failed. Otherwise they get a
+minute, after which elect stops them and exits with 76.
 
 Signals go to COMMAND; one that arrives during a campaign ends elect. After
 SIGTERM, SIGINT or SIGQUIT, elect does not campaign again.

@@ -12,13 +12,17 @@ import (
 // execTimeout limits the wait for a process that is replacing its program.
 const execTimeout = 250 * time.Millisecond
 
-// FindByEnv finds one of the processes that was started with text in its environment. It tries
-// the process likely before it lists the others. It finds none unless [CanList].
+// FindByEnv finds one of the processes that was started with text in its environment, and does more
+// than sleep. It tries the process likely before it lists the others. It finds none unless [CanList].
 func (t Tree) FindByEnv(text string, likely int) (pid int, found bool) {
-	if t.Contains(likely) && hasInEnv(likely, text) {
+	match := func(p Process) bool { return !p.OnlySleeps() && hasInEnv(p.PID, text) }
+	if p, _ := lookUp(likely); t.Contains(likely) && match(Process{PID: likely, Name: p.name}) {
 		return likely, true
 	}
-	return t.find(func(p process) bool { return hasInEnv(p.pid, text) })
+	if all := t.find(match); len(all) > 0 {
+		return all[0].PID, true
+	}
+	return 0, false
 }
 
 func hasInEnv(pid int, text string) bool {

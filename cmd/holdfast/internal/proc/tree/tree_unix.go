@@ -64,46 +64,30 @@ func (t Tree) Kill() {
 }
 
 // Gone reports whether all processes have exited.
-func (t Tree) Gone() bool {
-	_, found := t.Any()
-	return !found
-}
+func (t Tree) Gone() bool { return len(t.List(func(Process) bool { return true })) == 0 }
 
-// Any finds one of the processes. Its ID is 0 if the system hides it.
-func (t Tree) Any() (pid int, found bool) {
-	if t.OwnGroup {
+// List returns the processes that match. The zero Process stands for those that the system hides.
+func (t Tree) List(match func(Process) bool) []Process {
+	found := t.find(match)
+	if len(found) == 0 && t.OwnGroup {
 		// The list of processes may hide those of other users.
 		if err := syscall.Kill(-t.Command, 0); err == syscall.EPERM || err == nil && !canList() {
-			return 0, true
+			return []Process{{}}
 		}
 	}
-	return t.find(func(process) bool { return true })
+	return found
 }
 
-// AnyBut finds one of the processes that runs another program than the named one, if any.
-func (t Tree) AnyBut(name string) (pid int, found bool) {
-	pid, found = t.Any()
-	if name == "" || Name(pid) != name {
-		return pid, found
-	}
-	return t.find(func(p process) bool { return p.name != name })
-}
-
-func (t Tree) find(match func(process) bool) (pid int, found bool) {
+func (t Tree) find(match func(Process) bool) (found []Process) {
 	// One scan can miss a process whose parent exits meanwhile.
-	for range 2 {
-		members := t.members()
-		if i := slices.IndexFunc(members, match); i >= 0 {
-			return members[i].pid, true
+	for scans := 0; scans < 2 && len(found) == 0; scans++ {
+		for _, member := range t.members() {
+			if p := (Process{PID: member.pid, Name: member.name}); match(p) {
+				found = append(found, p)
+			}
 		}
 	}
-	return 0, false
-}
-
-// Name returns the name of a process's program, or "" if it is unknown.
-func Name(pid int) string {
-	p, _ := lookUp(pid)
-	return p.name
+	return found
 }
 
 // Contains reports whether pid is one of the processes and has not exited.

@@ -1,0 +1,6 @@
+package nesting
+
+import "os"
+
+// pipeID finds no pipe, because Windows gives its ends no common ID.
+func pipeID(*os.File) string { return noPipe }
