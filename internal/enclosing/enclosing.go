@@ -18,7 +18,7 @@ import (
 const Variable = "HOLDFAST_HELD"
 
 // One of these prefixes comes before a fingerprint in [Variable] if the command does not have the
-// lock to itself. A separate field would not do: a nested run of v0.9.0 would ignore it, and use the
+// lock to itself. A separate field would not do: a nested run of v0.10.0 would ignore it, and use the
 // hold as a mutex.
 const (
 	ReadPrefix   = "read:"
