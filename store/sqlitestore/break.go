@@ -1,6 +1,7 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -17,7 +18,11 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return odb.breakHold(ctx, name, owner, token, now)
 	})
 	if errors.Is(err, driver.ErrGone) {
-		return s.neighbors.breakHold(ctx, s.dir, name, owner, token, now)
+		other, readErr := s.neighbors.storeOf(ctx, s.dir, name, owner)
+		if other != nil {
+			return other.Break(ctx, name, owner, token, now)
+		}
+		return cmp.Or(readErr, err)
 	}
 	return err
 }

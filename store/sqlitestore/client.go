@@ -14,7 +14,7 @@ import (
 // Options configures a client. A nil *Options selects the defaults.
 type Options struct {
 	// Dir is the state directory, which is created if necessary. The default is
-	// $XDG_STATE_HOME/holdfast, or else $HOME/.local/state/holdfast. With System, the
+	// $HOME/.local/state/holdfast, or in some cases $XDG_STATE_HOME/holdfast. With System, the
 	// default is /var/lib/holdfast. On Windows, the defaults are %LOCALAPPDATA%\holdfast
 	// and %ProgramData%\holdfast.
 	Dir string
@@ -86,25 +86,6 @@ func Describe(url string) (string, error) {
 		return "this machine, folder " + d.Path, nil
 	}
 	return "user " + userName() + ", folder " + d.Path, nil
-}
-
-// OtherDefault returns the path of a second default store of this user. There are two if
-// only some processes have XDG_STATE_HOME, as is common with cron. Their locks exclude each
-// other, but each has its own latches and records of jobs and leaders. It returns "" if it
-// knows of none, or if url does not select the default directory.
-func OtherDefault(url string) string {
-	o, err := parseURL(url)
-	if err != nil {
-		return ""
-	}
-	d, err := o.stateDir()
-	if err != nil {
-		return ""
-	}
-	if others := d.OtherDefaults(); len(others) > 0 {
-		return others[0].Path
-	}
-	return ""
 }
 
 func userName() string {

@@ -87,8 +87,8 @@
 //
 // A service that has neither XDG_STATE_HOME nor HOME must give a path, except on Windows.
 //
-// Processes with and without XDG_STATE_HOME use two directories, and each treats a name that is
-// held in the other as held. Waiters are in no order across the two, and each has its own handles,
-// latches, and records of jobs and leaders. A process with the variable leaves a link to its
-// directory in $HOME/.local/state/holdfast.
+// The directory is $HOME/.local/state/holdfast. A process with XDG_STATE_HOME uses
+// $XDG_STATE_HOME/holdfast instead if that has a store, if the home cannot hold one, or in a
+// container. It then leaves a link in the former. The two directories share their locks and handles,
+// and outside containers their latches and records, but waiters are in no order across them.
 package sqlitestore

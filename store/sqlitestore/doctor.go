@@ -38,7 +38,7 @@ func (s *Store) Diagnose(ctx context.Context) (found []driver.Finding, err error
 	if err != nil {
 		return nil, err
 	}
-	if others := s.dir.OtherDefaults(); len(others) > 0 {
+	if others := s.dir.OtherDefaults(); len(others) > 0 && s.dir.InContainer {
 		found = append(found, driver.Finding{
 			Check: "default-folder", Severity: driver.Warning,
 			Found:    fmt.Sprintf("this user has a second default store in %q", others[0].Path),

@@ -29,6 +29,13 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 	if err != nil {
 		return driver.Released{}, err
 	}
+	if !r.Freed && h.Token != 0 {
+		other, err := s.neighbors.storeOf(ctx, s.dir, h.Name, h.Owner)
+		if other != nil {
+			return other.Release(ctx, h)
+		}
+		return r, err
+	}
 	return r, nil
 }
 

@@ -32,6 +32,12 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 			batch = append(batch, hs[i])
 		}
 		for i, r := range s.renew(ctx, batch) {
+			if errors.Is(r.err, driver.ErrGone) {
+				// An error of the neighbor must not hide the loss of a hold in this directory.
+				if other, _ := s.neighbors.storeOf(ctx, s.dir, batch[i].Name, batch[i].Owner); other != nil {
+					r = other.renew(ctx, batch[i:i+1])[0]
+				}
+			}
 			done(indexes[i], driver.Validity{Sent: sent, TTL: r.ttl}, r.err)
 		}
 	}

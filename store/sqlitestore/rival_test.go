@@ -16,9 +16,13 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// defaultStore returns the default store of a process with this XDG_STATE_HOME.
+// defaultStore returns the default store of a process with this XDG_STATE_HOME, below which an
+// earlier release has left a store.
 func defaultStore(t *testing.T, stateHome string) *Store {
 	t.Helper()
+	if stateHome != "" {
+		leaveStore(t, stateHome)
+	}
 	t.Setenv("XDG_STATE_HOME", stateHome)
 	s, err := NewStore(nil)
 	if err != nil {
@@ -28,10 +32,9 @@ func defaultStore(t *testing.T, stateHome string) *Store {
 	return s
 }
 
-// twoDefaults returns the stores of a user's shell and cron job. Neither exists yet.
+// twoDefaults returns the stores of a user's shell and cron job. The latter does not exist yet.
 func twoDefaults(t *testing.T) (shell, cron *Store) {
-	t.Setenv("HOME", t.TempDir())
-	return defaultStore(t, t.TempDir()), defaultStore(t, "")
+	return defaultStore(t, newLogin(t).state), defaultStore(t, "")
 }
 
 func TestDefaultDirectoriesExcludeEachOther(t *testing.T) {
@@ -227,7 +230,11 @@ func TestLinksToMissingDirectoriesDoNotAccumulate(t *testing.T) {
 	mustTry(t, shell, "k", time.Hour)
 	const missing = 40
 	for range missing {
-		defaultStore(t, t.TempDir()).dir.RecordDefault()
+		d := defaultStore(t, t.TempDir()).dir
+		if err := os.RemoveAll(d.Path); err != nil {
+			t.Fatal(err)
+		}
+		d.RecordDefault()
 	}
 	if links, _ := os.ReadDir(cron.dir.File("other-defaults")); len(links) > missing/2 {
 		t.Errorf("%d links are left", len(links))

@@ -1,8 +1,10 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -56,6 +58,13 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		odb.notifier.ScheduleStart(t.To)
 		return nil
 	})
+	if errors.Is(err, driver.ErrGone) {
+		other, readErr := s.neighbors.storeOf(ctx, s.dir, t.From.Name, t.From.Owner, t.To)
+		if other != nil {
+			return other.Transfer(ctx, t)
+		}
+		err = cmp.Or(readErr, err)
+	}
 	if err != nil {
 		return driver.Grant{}, err
 	}

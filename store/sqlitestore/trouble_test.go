@@ -168,32 +168,27 @@ func TestOtherUsersDirectoryIsUnchecked(t *testing.T) {
 	}
 }
 
-func TestTwoDefaultDirectories(t *testing.T) {
+func TestDoctorReportsTwoDefaultDirectoriesInAContainer(t *testing.T) {
+	t.Setenv("container", "podman")
 	home, state := t.TempDir(), t.TempDir()
 	t.Setenv("HOME", home)
-	use := func(xdg, wantOther string) {
+	use := func(xdg string, want bool) {
 		t.Helper()
 		t.Setenv("XDG_STATE_HOME", xdg)
 		closeStore(t, initStore(t, ""))
-		if got := sqlitestore.OtherDefault("sqlite:"); got != wantOther {
-			t.Errorf("XDG_STATE_HOME=%s: OtherDefault = %q, want %q", xdg, got, wantOther)
-		}
-		if got := diagnose(t, &sqlitestore.Options{}, "default-folder"); (got == driver.Warning) != (wantOther != "") {
+		if got := diagnose(t, &sqlitestore.Options{}, "default-folder"); (got == driver.Warning) != want {
 			t.Errorf("XDG_STATE_HOME=%s: the finding is %v", xdg, got)
 		}
-		if got := sqlitestore.OtherDefault("sqlite:" + state + "/holdfast"); got != "" {
-			t.Errorf("OtherDefault = %q for an explicit path", got)
-		}
 	}
-	use("", "")
+	use("", false)
 	if err := os.Symlink(".local/state", home+"/link"); err != nil {
 		t.Fatal(err)
 	}
-	use(home+"/link", "")
-	use(state, home+"/.local/state/holdfast")
-	use("", state+"/holdfast")
+	use(home+"/link", false)
+	use(state, true)
+	use("", true)
 	if err := os.RemoveAll(state); err != nil {
 		t.Fatal(err)
 	}
-	use("", "")
+	use("", false)
 }

@@ -16,7 +16,7 @@ import (
 
 func TestURL(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", "/state")
-	t.Setenv("HOME", "/home/ann")
+	t.Setenv("HOME", "/home/no one")
 	for url, want := range map[string]statedir.Dir{
 		"sqlite:":                       {Path: "/state/holdfast"},
 		"sqlite:/a/b":                   {Path: "/a/b"},

@@ -3,10 +3,11 @@ package sqlitestore
 import (
 	"context"
 	"database/sql"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
@@ -71,8 +72,8 @@ func purgeValues(q *database.Queries, now stamp, limit int) error {
 	return q.Exec("purge_values", now.boot, now.uptime, now.wall, limit)
 }
 
-// Get implements driver.ValueStore. It does not create a missing store.
-func (s *Store) Get(ctx context.Context, name string) (v driver.Value, err error) {
+// ownValue is like Get, for this directory alone.
+func (s *Store) ownValue(ctx context.Context, name string) (v driver.Value, err error) {
 	v.Name = name
 	if s.current.Load() == nil {
 		err = s.inspectValues(ctx, func(in inspection) (err error) {
@@ -96,9 +97,8 @@ func (odb *openDB) value(ctx context.Context, name string) (v driver.Value, err 
 	return v, err
 }
 
-// Values implements driver.ValueStore. Like Inspect, it neither waits for writers nor creates
-// a missing store.
-func (s *Store) Values(ctx context.Context) (all []driver.Value, err error) {
+// ownValues is like Values, for this directory alone.
+func (s *Store) ownValues(ctx context.Context) (all []driver.Value, err error) {
 	err = s.inspectValues(ctx, func(in inspection) error {
 		all = nil // from an earlier attempt
 		return in.q.Each("list_values", nil, func(row *sql.Rows) error {
@@ -123,42 +123,35 @@ func (s *Store) inspectValues(ctx context.Context, fn func(inspection) error) er
 	})
 }
 
-// Put implements driver.ValueStore. The value is on the disk when it returns.
-func (s *Store) Put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
-	err = s.withDB(ctx, func(odb *openDB) (err error) {
-		v, err = odb.put(ctx, p)
-		return err
-	})
-	if err != nil {
-		return driver.Value{}, err
-	}
-	return v, nil
-}
-
-func (odb *openDB) put(ctx context.Context, p driver.Put) (v driver.Value, err error) {
-	changed := false
+// put is one step of putAll. The inner stores commit first.
+func (odb *openDB) put(ctx context.Context, p driver.Put, seen driver.Value, inner []*Store) (v driver.Value, written bool, err error) {
+	var own driver.Value
 	err = odb.db.Write(ctx, func(q *database.Queries) (err error) {
-		if v, err = readValue(q, odb.clock, p.Name); err != nil || v.Version > p.IfAtMost {
+		if own, err = readValue(q, odb.clock, p.Name); err != nil {
 			return err
 		}
-		changed = v.Version != p.Version
-		v = driver.Value{Name: p.Name, Version: p.Version, Data: slices.Clone(p.Data)}
+		if v, written, err = putAll(ctx, inner, p, record.Merge(seen, own)); err != nil || !written {
+			return err
+		}
 		now := newStamp(odb.clock)
 		if err := q.Exec("save_value", p.Name, p.Version, now.boot, now.uptime, now.wall, int64(p.TTL), p.Data); err != nil {
 			return err
 		}
 		return purgeValues(q, now, purgePerPut)
 	})
-	if err != nil {
-		return v, err
+	if err != nil && written && len(inner) > 0 {
+		err = fmt.Errorf("%w: only the other default directory has the value: %v", driver.ErrUnknown, err) //nolint:errorlint // Its kind would say that nothing was written.
 	}
-	if changed {
+	if err != nil {
+		return v, false, err
+	}
+	if written && own.Version != p.Version {
 		filewatch.Touch(odb.store.dir, filewatch.WakeFile(p.Name))
 	}
 	if v.Version != p.Version { // a duplicate flushes too, because the original may have failed to
-		return v, nil
+		return v, written, nil
 	}
-	return v, odb.db.Flush()
+	return v, written, odb.db.Flush()
 }
 
 // Now implements driver.ValueStore. The store has no clock but the caller's.

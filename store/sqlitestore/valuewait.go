@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
 )
 
-// WaitValue implements driver.ValueStore. It watches the name's wake file, or else polls.
+// WaitValue implements driver.ValueStore. It watches the name's wake file, or else polls. No
+// notification comes from a neighbor.
 func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
 	err := s.withDB(ctx, func(odb *openDB) error { return odb.waitValue(ctx, name, version) })
 	if err != nil { // the caller's Get reports it
@@ -21,10 +22,10 @@ func (odb *openDB) waitValue(ctx context.Context, name string, version int64) er
 	for {
 		touched := odb.touches.Next(filewatch.WakeFile(name)) // before the read, so that no Put is missed
 		var poll <-chan time.Time
-		if odb.notifier.WatchLock(name) == nil {
+		if odb.notifier.WatchLock(name) == nil || len(odb.store.dir.OtherDefaults()) > 0 {
 			poll = time.After(pollInterval)
 		}
-		if v, err := odb.value(ctx, name); err != nil || v.Version != version {
+		if v, err := odb.store.Get(ctx, name); err != nil || v.Version != version {
 			return err
 		}
 		if err := odb.store.pause(ctx, touched, poll); err != nil {

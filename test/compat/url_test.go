@@ -26,6 +26,7 @@ func TestSQLiteURLs(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	t.Setenv("HOME", dir)
+	t.Setenv("container", "podman") // See TestDefaultDirectoryBesideTheLatestRelease for other machines.
 	for _, test := range []struct{ url, stateHome, folder string }{
 		{"sqlite:", "", ".local/state/holdfast"},
 		{"sqlite:", dir, "holdfast"},

@@ -31,13 +31,13 @@ func newProject(t *testing.T, path, redis string) project {
 
 func (p project) sh(script string) string {
 	p.Helper()
-	env := []string{"PATH=" + p.path, "XDG_STATE_HOME=" + p.dir, "HOLDFAST_STORE=", "HOLDFAST_AGENT=", "HOLDFAST_COMMAND=", "PYTHONPATH="}
+	env := []string{"PATH=" + p.path, "HOLDFAST_STORE=", "HOLDFAST_AGENT=", "HOLDFAST_COMMAND=", "PYTHONPATH="}
 	return run(p.T, p.dir, env, "sh", "-ec", script)
 }
 
 // checkLocks runs the program while command holds a lock.
 func (p project) checkLocks(command, program string) {
-	for _, url := range []string{"sqlite:", p.redis} {
+	for _, url := range []string{"sqlite:" + p.dir + "/locks", p.redis} {
 		if out := p.sh(command + " run --store " + url + " busy -- " + program + " " + url); !regexp.MustCompile(`^\d+$`).MatchString(out) {
 			p.Errorf("on %s, the program printed %q, want a token", url, out)
 		}
@@ -69,7 +69,7 @@ func checkClients(t *testing.T, wheel, release, archive, commit string) {
 	}
 	// A client from the source names the places where it has looked, and then uses the PATH.
 	checkSource := func(p project, program string) {
-		p.sh("! " + program + " sqlite: 2>error; grep HOLDFAST_COMMAND error")
+		p.sh("! " + program + " sqlite:$PWD/locks 2>error; grep HOLDFAST_COMMAND error")
 		p.path += ":" + unpacked
 		p.checkLocks("holdfast", program)
 	}

@@ -52,5 +52,5 @@ func TestNodeLauncherBehavesLikeTheCommand(t *testing.T) {
 	p.sh("rm -r node_modules/holdfast-linux-*; ! node_modules/.bin/holdfast 2>error; grep 'holdfast-linux.* is missing' error")
 	// The launcher must not hide a command that is later on the PATH.
 	servertest.Check(t, syscall.Symlink(servertest.Command(t), p.dir+"/vendor/holdfast"))
-	p.sh(`PATH=$PATH:$PWD/vendor; holdfast run --store sqlite: busy -- npm exec -c 'node app.mjs sqlite:'`)
+	p.sh(`PATH=$PATH:$PWD/vendor; holdfast run --store sqlite:$PWD/locks busy -- npm exec -c "node app.mjs sqlite:$PWD/locks"`)
 }

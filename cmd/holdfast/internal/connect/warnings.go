@@ -1,7 +1,7 @@
 package connect
 
 import (
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
+	"github.com/holdfast-go/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 

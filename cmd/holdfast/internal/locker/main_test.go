@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/machine"
+	"github.com/holdfast-go/holdfast/internal/machine"
 )
 
 // TestMain hides the machine's real load, which would lengthen the pauses between retries.

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-func userDir() (string, error) { return inKnownFolder(windows.FOLDERID_LocalAppData) }
+func userDir(bool) (string, error) { return inKnownFolder(windows.FOLDERID_LocalAppData) }
 
 func systemDir() (string, error) { return inKnownFolder(windows.FOLDERID_ProgramData) }
 

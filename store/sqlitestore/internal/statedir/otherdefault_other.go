@@ -13,7 +13,7 @@ import (
 )
 
 // A process with XDG_STATE_HOME can name both default directories, but one without it knows only
-// homeDir. The former therefore leaves a link to its own directory there.
+// homeDir. If the former uses its own directory, it therefore leaves a link to it there.
 const (
 	otherDefaultsDir = "other-defaults"
 	otherDefaultFile = "other-default" // where v0.9.0 leaves a single path
@@ -31,7 +31,7 @@ func (d Dir) OtherDefaults() []Dir {
 		return nil
 	}
 	paths := []string{d.home}
-	if d.Path == d.home {
+	if d.IsInHome() {
 		paths = d.recordedDefaults()
 	}
 	known := []Dir{d}
@@ -73,7 +73,7 @@ func (d Dir) recordedDefaults() (paths []string) {
 // RecordDefault lets processes without XDG_STATE_HOME find d, also if none has run yet. It
 // ignores errors, because XDG_STATE_HOME is the remedy for a home directory that cannot hold a store.
 func (d Dir) RecordDefault() {
-	if d.home == "" || d.Path == d.home {
+	if d.home == "" || d.IsInHome() {
 		return
 	}
 	sum := sha256.Sum256([]byte(d.Path))
@@ -89,13 +89,13 @@ func (d Dir) RecordDefault() {
 	links.pruneLinks()
 }
 
-// isInOwnHome reports whether d would be created below a home directory that exists and belongs to
-// this user. Under sudo, root must leave nothing in the caller's.
+// isInOwnHome reports whether d would be created below a home directory that exists, is writable and
+// belongs to this user. Under sudo, root must leave nothing in the caller's.
 func (d Dir) isInOwnHome() bool {
 	home := filepath.Clean(os.Getenv("HOME"))
 	for path := d.Path; ; path = filepath.Dir(path) {
 		if info, err := os.Stat(path); err == nil {
-			return ownerOf(info) == os.Geteuid()
+			return ownerOf(info) == os.Geteuid() && isWritable(path)
 		}
 		if len(path) <= len(home) {
 			return false

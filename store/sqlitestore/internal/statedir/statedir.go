@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/machine"
 )
 
 // A Dir is a state directory, which need not exist yet. It is safe for concurrent use.
@@ -28,16 +29,20 @@ type Dir struct {
 	Shared  bool   // other users may use it
 	FromURL bool   // errors refer to URL parameters instead of Options
 
+	// InContainer is set for a default directory in a container. XDG_STATE_HOME may select a volume
+	// there, so that directory is used even if it is new, and has values of its own.
+	InContainer bool
+
 	home string // the result of homeDir if the environment selected the path, and otherwise ""
 }
 
 // Select returns the directory at path. An empty path selects the user's default directory, or
-// the machine's if shared is set. Select does not access the directory.
+// the machine's if shared is set. Select creates nothing.
 func Select(path string, shared bool) (d Dir, err error) {
 	d = Dir{Shared: shared}
 	if path == "" && !shared {
-		d.home = homeDir()
-		path, err = userDir()
+		d.home, d.InContainer = homeDir(), machine.InContainer(machine.Root)
+		path, err = userDir(d.InContainer)
 	} else if path == "" {
 		path, err = systemDir()
 	}
@@ -49,6 +54,9 @@ func Select(path string, shared bool) (d Dir, err error) {
 	}
 	return d, nil
 }
+
+// IsInHome reports whether d is the default directory below $HOME.
+func (d Dir) IsInHome() bool { return d.Path == d.home }
 
 // Prepare creates the directory if necessary and checks that it is safe to use.
 func (d Dir) Prepare() error {

@@ -16,9 +16,9 @@ import (
 
 func TestUserDirectory(t *testing.T) {
 	for _, c := range []struct{ state, home, want string }{
-		{"/state", "/home/ann", "/state/holdfast"},
-		{"", "/home/ann", "/home/ann/.local/state/holdfast"},
-		{"relative", "/home/ann", "/home/ann/.local/state/holdfast"},
+		{"/state", "/home/no one", "/state/holdfast"},
+		{"", "/home/no one", "/home/no one/.local/state/holdfast"},
+		{"relative", "/home/no one", "/home/no one/.local/state/holdfast"},
 		{"/state", "", "/state/holdfast"},
 		{"", "", ""},
 		{"", "relative", ""},

@@ -21,4 +21,5 @@ func CheckPlatform() error {
 
 func remoteFSType(string) (string, error) { return "", CheckPlatform() }
 func ownerOf(fs.FileInfo) int             { return -1 }
+func isWritable(string) bool              { return false }
 func freeSpace(string) (int64, error)     { return 0, CheckPlatform() }

@@ -17,6 +17,10 @@ func CheckPlatform() error { return nil }
 // ownerOf returns the user ID of a file's owner.
 func ownerOf(i fs.FileInfo) int { return int(i.Sys().(*syscall.Stat_t).Uid) }
 
+func isWritable(path string) bool {
+	return unix.Faccessat(unix.AT_FDCWD, path, unix.W_OK, unix.AT_EACCESS) == nil
+}
+
 // freeSpace returns the number of bytes available to this user in dir.
 func freeSpace(dir string) (int64, error) {
 	var st unix.Statfs_t
