@@ -5,6 +5,10 @@ package compat
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -16,7 +20,6 @@ import (
 // The last release runs with or without XDG_STATE_HOME, and so does a client that was opened before
 // or after it.
 func TestDefaultDirectoryBesideTheLatestRelease(t *testing.T) {
-	old := cli{latest.command(t), "sqlite:"}
 	root := machine.Root
 	defer func() { machine.Root = root }()
 	machine.Root = fstest.MapFS{}
@@ -24,16 +27,20 @@ func TestDefaultDirectoryBesideTheLatestRelease(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	for name, oldHasState := range map[string]bool{"shell": true, "cron": false} {
 		t.Run(name, func(t *testing.T) {
-			state, ctx := t.TempDir(), t.Context()
-			t.Setenv("HOME", t.TempDir())
+			home, state, ctx := t.TempDir(), t.TempDir(), t.Context()
+			t.Setenv("HOME", home)
+			profile := "HOME=" + strconv.Quote(home)
+			if oldHasState {
+				profile += " XDG_STATE_HOME=" + strconv.Quote(state)
+			}
+			old := cli{filepath.Join(t.TempDir(), "holdfast"), "sqlite:"}
+			script := fmt.Sprintf("#!/bin/sh\nexport %s\nexec %q \"$@\"\n", profile, latest.command(t))
+			must(t, os.WriteFile(old.bin, []byte(script), 0o700))
 			var clients []*holdfast.Client
 			openBoth := func() {
 				for _, stateHome := range []string{state, ""} {
 					t.Setenv("XDG_STATE_HOME", stateHome)
 					clients = append(clients, open(t, "sqlite:", holdfast.Options{}))
-				}
-				if oldHasState {
-					t.Setenv("XDG_STATE_HOME", state)
 				}
 			}
 			openBoth()
@@ -48,13 +55,14 @@ func TestDefaultDirectoryBesideTheLatestRelease(t *testing.T) {
 				if _, err := c.Mutex("job", nil).TryLock(ctx); !errors.Is(err, holdfast.ErrHeld) {
 					t.Errorf("client %d: TryLock = %v, want ErrHeld", i, err)
 				}
-				for name, period := range map[string]time.Duration{"hourly": time.Hour, "paused": time.Millisecond} {
-					ran, err := c.Once(name, period, nil).Do(ctx, func(context.Context, *holdfast.Lease) error { return nil })
-					if ran || err != nil {
-						t.Errorf("client %d: %s has run: %v, %v", i, name, ran, err)
-					}
+				ran, err := c.Once("hourly", time.Hour, nil).Do(ctx, func(context.Context, *holdfast.Lease) error { return nil })
+				if ran || err != nil {
+					t.Errorf("client %d: the job has run again: %v, %v", i, ran, err)
 				}
-				_, err := c.Latch("latch", nil).CountDown(ctx)
+				if job, err := c.Job("paused").State(ctx); !job.Paused() {
+					t.Errorf("client %d: State = %+v, %v; want a pause", i, job, err)
+				}
+				_, err = c.Latch("latch", nil).CountDown(ctx)
 				must(t, err)
 				handle := old.run(t, 0, "acquire --json --ttl 1h detached").withField(t, "handle")["handle"].(string)
 				must(t, c.Release(ctx, holdfast.Handle(handle)))
