@@ -156,7 +156,7 @@ var engineMutants = []mutant{
 		{engine + "handle.go", "left < h.timing().minUsable()", "false"},
 	}},
 	{"a grant for a canceled TryLock is kept", test{engine, "TestCancelAnywhere"}, []edit{
-		{engine + "lock.go", "if !decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
+		{engine + "lock.go", "if !try.decided.CompareAndSwap(false, true) && h != nil {", "if false {"},
 	}},
 	{"a grant that races with a cancellation is kept", test{engine, "TestGrantRacesWithCancel"}, []edit{
 		{engine + "waiter.go", "r.hold.discard()", ""},
