@@ -89,6 +89,8 @@ func (j *Job) Resume(ctx context.Context, next Tick) error {
 		}
 		if s.Paused() {
 			s.Pauses[0].Until, s.Since, s.Due, s.Next = now, now, record.Stamp(next.Time), record.Stamp(next.Next)
+		} else { // The store may have lost a pause that a replica is about to write back.
+			s.Resumed = s.NextMark(now)
 		}
 	})
 }
@@ -190,10 +192,16 @@ func (j *Job) lookUp(ctx context.Context, patience time.Duration) (*record.JobSt
 	return nil, nil
 }
 
-// forget removes the job's state.
+// forget replaces the job's state with a mark. It does so even if there is none, because the store may
+// have lost one that a replica is about to write back. A client may lack the right to that write.
 func (j *Job) forget(ctx context.Context, patience time.Duration) error {
-	if s, err := j.lookUp(ctx, patience); s == nil {
+	stored, err := j.lookUp(ctx, patience)
+	if err != nil {
 		return err
 	}
-	return j.operate(ctx, "reset", func(s *record.JobState, _ time.Time) { *s = record.JobState{} })
+	err = j.operate(ctx, "reset", func(s *record.JobState, now time.Time) { *s = record.JobState{Forgotten: s.NextMark(now)} })
+	if stored == nil && ctx.Err() == nil && !isPassing(err) {
+		return nil
+	}
+	return err
 }

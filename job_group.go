@@ -92,8 +92,13 @@ func (c *Client) notifyGroup(ctx context.Context, name string) {
 	if name == "" || c.checkName(record.GroupPrefix+name) != nil {
 		return
 	}
+	live := false
 	_ = c.records.UpdateGroup(ctx, name, func(g *record.GroupState, now time.Time) bool {
 		g.Changes++
-		return g.HasLiveReplica(now)
+		live = g.HasLiveReplica(now)
+		return live
 	})
+	if live { // The replicas read their inbox far more often, and a pause is safe from a loss once they know it.
+		_ = c.records.AskForRecheck(ctx, name, false)
+	}
 }

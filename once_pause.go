@@ -9,9 +9,6 @@ import (
 
 // checkPause returns a *NotDueError if a pause covers the caller's tick or period. The last run is that of r.
 func (o *Once) checkPause(ctx context.Context, r record.Record, patience time.Duration) error {
-	if o.byDaemon {
-		return nil
-	}
 	stored, err := o.lock.client.Job(o.Name()).lookUp(ctx, patience)
 	if stored == nil {
 		return err

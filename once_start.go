@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
@@ -30,7 +29,6 @@ type starter struct {
 	mutex   Mutex // Once.lock with the limits of this call
 	records *record.Store
 	begin   time.Time
-	waited  atomic.Bool // the call has found the lock held
 
 	waiting context.Context // ends once the call no longer needs the lock; the cause is its result
 	endWait context.CancelCauseFunc
@@ -104,7 +102,7 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 		return err
 	}
 	// A pause outranks a failure and a stand-by. A call that skips anyway need not read it.
-	if _, err := s.checkDue(last); !errors.Is(err, ErrNotDue) {
+	if _, err := s.checkDue(last); !errors.Is(err, ErrNotDue) && !s.byDaemon {
 		if err := s.checkPause(ctx, last, patience); err != nil {
 			return err
 		}
@@ -192,7 +190,7 @@ func (s *starter) standByEnded() *HeldError {
 // because SQLite frees the lock of a dead process.
 func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 	patience := func() time.Duration { return max(time.Until(l.Deadline()), 0) }
-	if s.waited.Load() && time.Since(s.begin) >= giveWay { // The job may have been paused meanwhile.
+	if time.Since(s.begin) >= giveWay { // The job may have been paused meanwhile.
 		if err := s.checkPause(ctx, s.lastRecord(), patience()); err != nil {
 			return nil, lockerr.Attribute(err, lockerr.DeadlineSetting)
 		}

@@ -16,10 +16,7 @@ import (
 func (s *starter) lockWhileDue(ctx context.Context) (*Lease, error) {
 	// Following the record can take further connections, so a call that finds the lock free does not.
 	blocked := make(chan struct{})
-	s.mutex.blocked = new(sync.OnceFunc(func() {
-		s.waited.Store(true)
-		close(blocked)
-	}))
+	s.mutex.blocked = new(sync.OnceFunc(func() { close(blocked) }))
 	s.lock.client.engine.Go(func() {
 		select {
 		case <-blocked:

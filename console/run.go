@@ -53,6 +53,7 @@ func (x *exchange) runJob() {
 		x.explainNoRun(name, err)
 		return
 	}
+	x.reader.AwaitClaim(request)
 	x.changed("lock", url.Values{"name": {name}}, slog.String("request", request.ID), slog.Bool("joined", joined))
 }
 

@@ -14,6 +14,9 @@ import (
 // The pause between two looks of Wait grows with the length of the run.
 const minPoll, maxPoll = 100 * time.Millisecond, time.Second
 
+// remindInterval is a little more than a replica needs to find a request.
+const remindInterval = 2500 * time.Millisecond
+
 // Look returns the request with the given ID, or the job's latest for "". It returns ErrGone an hour
 // after the job's last request, or after 20 later ones. It ends a request that has passed its
 // deadline, and so needs the right to write.
@@ -88,10 +91,14 @@ func change(ctx context.Context, records *record.Store, job, id string, patience
 // replica has claimed it. An error leaves the outcome unknown.
 func Wait(ctx context.Context, c *holdfast.Client, r Request, running func(Request)) (Request, error) {
 	begin, replied, announced := time.Now(), time.Now(), false
-	for !r.State.Ended() {
+	for reminders := 0; !r.State.Ended(); {
 		if r.State == Running && !announced {
 			announced = true
 			running(r)
+		}
+		if !announced && time.Since(begin) > time.Duration(reminders+1)*remindInterval {
+			reminders++
+			remind(ctx, c, r, reminders)
 		}
 		backoff.Sleep(ctx, min(minPoll+time.Since(begin)/20, maxPoll))
 		switch latest, err := Look(ctx, c, r.Job, r.ID); {
@@ -104,4 +111,16 @@ func Wait(ctx context.Context, c *holdfast.Client, r Request, running func(Reque
 		}
 	}
 	return r, nil
+}
+
+// remind vouches for a pending request to the replicas that have started since it was made. They take
+// none without that, because they cannot tell it from one that has run before the store lost its claim.
+func remind(ctx context.Context, c *holdfast.Client, r Request, reminders int) {
+	records, err := record.StoreOf(c, record.RequestPrefix+r.Job)
+	if err != nil {
+		return
+	}
+	if group, err := findGroup(ctx, records, r.Job); err == nil {
+		_ = records.Notify(ctx, group, record.Notice{Job: r.Job, ID: r.ID, Reminders: reminders}, 0) // Another follows.
+	}
 }

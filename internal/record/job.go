@@ -55,6 +55,10 @@ type JobState struct {
 
 	// Returned is the first tick that needs a run after the job's last removal.
 	Returned time.Time `json:"returned,omitzero"`
+
+	// These marks keep a replica from taking an operator's change for a loss of data; see Lacks.
+	Forgotten time.Time `json:"forgotten,omitzero"` // the latest reset
+	Resumed   time.Time `json:"resumed,omitzero"`   // the latest resume that found no pause to end
 }
 
 // A Wait says that a replica has a tick that needs an attempt, and keeps trying it.
@@ -212,7 +216,7 @@ func (s *JobState) TTL(now time.Time) time.Duration {
 	switch wait := max(s.Due.Sub(now), 0); {
 	case s.Paused() || wait > driver.MaxValueTTL-tickRetention:
 		return 0
-	case s.IsEmpty():
+	case s.IsEmpty() && s.mark().IsZero():
 		return IdleTTL
 	default:
 		return wait + tickRetention

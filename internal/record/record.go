@@ -82,6 +82,7 @@ type Record struct {
 	// A job's requests and a group's inbox only. The latest comes first.
 	Requests []RunRequest `json:"requests,omitempty"`
 	Notices  []Notice     `json:"notices,omitempty"`
+	Recheck  Recheck      `json:"recheck,omitzero"`
 }
 
 // IdleTTL is how long the record of a reset job or an election without a leader is kept. It

@@ -1,9 +1,7 @@
 package record
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -20,13 +18,8 @@ const (
 // a released replica drops the fields that it does not know when it rewrites the group.
 const ServesRequests = "r"
 
-const (
-	// maxRequests is how many outcomes a slow requester can still find.
-	maxRequests = 20
-
-	maxNotices = 256
-	inboxTTL   = 10 * time.Minute
-)
+// maxRequests is how many outcomes a slow requester can still find.
+const maxRequests = 20
 
 // A RunRequest asks the replicas for a manual run. It must never have a field that reaches the job.
 type RunRequest struct {
@@ -49,12 +42,6 @@ type RunRequest struct {
 	Output string        `json:"output,omitempty"`
 }
 
-// A Notice tells a group's replicas to look at a job's requests.
-type Notice struct {
-	Job string `json:"job"`
-	ID  string `json:"id"`
-}
-
 // UpdateRequests calls change with a job's requests, the latest first, and the time since they were
 // written, on the store's clock. It writes the result unless that is nil. See update for the rule that
 // change must follow.
@@ -66,26 +53,6 @@ func (s *Store) UpdateRequests(ctx context.Context, job string, patience time.Du
 			r.Requests = r.Requests[:i]
 		}
 		return IdleTTL, r.Requests != nil
-	})
-}
-
-// GetInbox returns the notices of a group, the latest first.
-func (s *Store) GetInbox(ctx context.Context, group string) ([]Notice, error) {
-	r, err := s.Get(ctx, InboxPrefix+group, 0)
-	return r.Notices, cmp.Or(err, r.Check(Inbox))
-}
-
-// Notify puts n into a group's inbox, unless it is there.
-func (s *Store) Notify(ctx context.Context, group string, n Notice, patience time.Duration) error {
-	return s.update(ctx, InboxPrefix+group, Inbox, patience, func(r *Record, _ time.Time) (time.Duration, bool) {
-		if slices.Contains(r.Notices, n) {
-			return 0, false
-		}
-		r.Notices = prepend(n, r.Notices, maxNotices)
-		for len(r.encode()) > driver.MaxValueBytes {
-			r.Notices = r.Notices[:len(r.Notices)-1]
-		}
-		return inboxTTL, true
 	})
 }
 

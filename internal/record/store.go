@@ -18,6 +18,7 @@ type Store struct {
 	values  driver.ValueStore // nil if the store has none
 	atomic  bool              // the values are driver.AtomicValues
 	latcher driver.Latcher    // nil unless the store has latches of its own
+	fragile bool              // see LosesOnRestart
 
 	watches watchSet
 	turns   turnSet
@@ -25,8 +26,8 @@ type Store struct {
 
 // NewStore returns a Store for the client that has the given engine. It sends no request.
 func NewStore(e *engine.Engine, s driver.Store) *Store {
-	r := &Store{engine: e}
 	p := s.Profile()
+	r := &Store{engine: e, fragile: p.Has(driver.LosesOnRestart)}
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
 		r.atomic = r.values != nil && p.Values == driver.AtomicValues
@@ -41,6 +42,9 @@ func NewStore(e *engine.Engine, s driver.Store) *Store {
 func (s *Store) Supports(k Kind) bool {
 	return s.atomic || (k == Election || k == Waits) && s.values != nil || k == Latch && s.latcher != nil
 }
+
+// LosesOnRestart reports whether an ordinary restart can leave the store empty.
+func (s *Store) LosesOnRestart() bool { return s.fragile }
 
 // Get returns the record that is stored in the name's value. See engine.Send for patience.
 func (s *Store) Get(ctx context.Context, name string, patience time.Duration) (Record, error) {

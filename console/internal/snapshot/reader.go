@@ -85,6 +85,16 @@ func (r *Reader) Close() {
 // Closed reports whether Close was called.
 func (r *Reader) Closed() bool { return r.ctx.Err() != nil }
 
+// AwaitClaim waits in the background until a replica has taken the request, or it has expired. A replica
+// that starts meanwhile takes it only from a requester that waits.
+func (r *Reader) AwaitClaim(request jobrequest.Request) {
+	r.start(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, jobrequest.TakeLimit)
+		defer cancel()
+		_, _ = jobrequest.Wait(ctx, r.client, request, func(jobrequest.Request) { cancel() }) // The job's page shows the result.
+	})
+}
+
 // start runs task in a goroutine, unless the reader is closed.
 func (r *Reader) start(task func(context.Context)) bool {
 	r.mu.Lock()

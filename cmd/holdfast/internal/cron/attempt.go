@@ -20,6 +20,8 @@ func (f *follower) attempt() verdict {
 	case f.member.RanBeforeEdit(f.name, f.tick.Time):
 		f.logf("skipped", "skipped, because another replica has run an earlier version of the line")
 		return settled
+	case f.isInDoubt():
+		return pending
 	}
 	if !f.job().Overlap {
 		if _, busy := f.running.LoadOrStore(f.name, true); busy {
@@ -65,7 +67,7 @@ func (f *follower) attempt() verdict {
 			return v
 		}
 	}
-	if f.ctx.Err() != nil || f.tooLate() {
+	if f.ctx.Err() != nil || f.tooLate() || f.isInDoubt() { // The state may have shown a loss.
 		return pending
 	}
 	f.wait.set(before) // The queues are no obstacle any more.
@@ -74,6 +76,18 @@ func (f *follower) attempt() verdict {
 		started()
 		seat.Start()
 	})
+}
+
+// isInDoubt reports whether the tick must wait for the other replicas to write back what they know.
+func (f *follower) isInDoubt() bool {
+	if f.job().Each {
+		return false
+	}
+	obstacle := f.losses.Doubt(f.tick.Time)
+	if obstacle != "" {
+		f.blockedBy(obstacle)
+	}
+	return obstacle != ""
 }
 
 // start makes an attempt now.
@@ -94,6 +108,7 @@ func (f *follower) start(started func()) verdict {
 		})
 		cancel()
 		if !s.Job.Each {
+			f.noteOwnRun(r.complete(run))
 			f.spread.record(r.Attempt > 0)
 		}
 	}
@@ -116,6 +131,12 @@ func (f *follower) start(started func()) verdict {
 		}
 	}
 	return pending
+}
+
+// noteOwnRun remembers an attempt of this replica, whose record it may never read.
+func (f *follower) noteOwnRun(run holdfast.RunInfo) {
+	run.Due, run.Schedule, run.Period = f.tick.Next, f.tick.Schedule, f.gap()
+	f.store.NoteRun(f.name, run)
 }
 
 func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {

@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"context"
 	"errors"
 	"sync"
 	"time"
@@ -13,14 +14,20 @@ import (
 )
 
 // catchUpAll looks at the latest tick of each job that was added at the given time.
-func (d *Daemon) catchUpAll(added []*follower, loaded time.Time) {
+func (d *Daemon) catchUpAll(ctx context.Context, added []*follower, loaded time.Time) {
 	var delayed sync.WaitGroup
 	defer delayed.Wait()
+	// The tick may only seem to need a run, because the store has lost it and this replica never saw it.
+	askOthers := sync.OnceFunc(func() {
+		if d.member.MayHaveOthers(ctx) {
+			d.losses.AskOthers(loaded)
+		}
+	})
 	for _, f := range added { // one at a time, which needs only one connection
 		if f.job().Each || f.ctx.Err() != nil {
 			continue
 		}
-		f.tick = latestTick(f.job(), loaded)
+		f.tick, f.askOthers = latestTick(f.job(), loaded), askOthers
 		if _, outage := d.store.Outage(); outage != nil || !f.catchUp(loaded) {
 			delayed.Go(func() { f.catchUpAfterOutage(loaded) })
 		}
@@ -68,6 +75,7 @@ func (f *follower) catchUp(loaded time.Time) bool {
 		}
 		f.resume(last, loaded)
 	case hasSchedule && f.waitsElsewhere(last): // Another schedule may have been registered meanwhile.
+		f.askOthers()
 		f.tasks.Go(f.follow)
 	case f.tick.Time.After(loaded.Add(-job.CatchUp)):
 		f.Log(output.Event{
@@ -83,6 +91,9 @@ func (f *follower) resume(last holdfast.RunInfo, loaded time.Time) {
 	begun := last.Tick.Equal(f.tick.Time)
 	if last.Tick.After(f.tick.Time) || begun && isDone(last) {
 		return
+	}
+	if !begun || last.Outcome != holdfast.RunInProgress {
+		f.askOthers()
 	}
 	// An attempt without a duration is running, or has crashed at an unknown time.
 	recent := last.Took == 0 || time.Since(last.Started)-last.Took < f.job().CatchUp

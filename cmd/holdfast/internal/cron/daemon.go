@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/losses"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
@@ -97,14 +98,14 @@ type Daemon struct {
 	starting sema.Semaphore
 	spread   spread
 	member   *roster.Member
+	losses   *losses.Guard
 	hook     alert.Hook
 }
 
 // An entry is a job's place in its schedule.
 type entry struct {
 	job   atomic.Pointer[crontab.Job]
-	state atomic.Pointer[holdfast.JobState] // as last read; only its pauses are certain to be set
-	first time.Time                         // its first tick after it was added
+	first time.Time // its first tick after it was added
 	next  time.Time
 	end   context.CancelCauseFunc // ends the work on its latest tick
 }
@@ -118,13 +119,15 @@ var (
 
 // New returns a Daemon.
 func New(c Config) *Daemon {
-	d := &Daemon{Config: c, store: jobstore.New(c.Client, c.Log), starting: make(sema.Semaphore, maxStarting)}
+	d := &Daemon{Config: c, starting: make(sema.Semaphore, maxStarting)}
+	d.store = jobstore.New(c.Client, c.Log, func() { d.losses.NoteLoss() })
 	d.hook = alert.Hook{
 		Store: d.store, Tasks: &d.tasks, Host: c.Host, Now: c.Now, Log: c.Log, OnFailure: c.OnFailure,
 		Patience: statePatience, HeadStart: 2 * maxPoll,
 	}
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
 	d.member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
+	d.losses = losses.New(losses.Config{Group: c.Group, Store: d.store, Now: c.Now, Log: c.Log, Register: d.member.Repair})
 	if c.MaxJobs > 0 {
 		d.jobs = make(sema.Semaphore, c.MaxJobs)
 	}
@@ -138,6 +141,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	d.latest = d.Now().Round(0)
 	d.load(ctx, jobs)
 	d.tasks.Go(func() { d.member.Run(ctx) })
+	d.tasks.Go(func() { d.losses.Run(ctx) })
 	d.tasks.Go(func() { d.serveRequests(ctx) })
 	for {
 		select {
@@ -168,6 +172,7 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 	d.caughtUp = caughtUp
 	l := roster.Load{Digest: crontab.Digest(jobs), At: d.latest, Jobs: len(jobs), CaughtUp: caughtUp}
 	var added []*follower
+	var shared []string
 	for _, job := range jobs {
 		e := old[job.Name]
 		if e != nil && e.job.Load().Schedule.String() == job.Schedule.String() && e.job.Load().Each == job.Each {
@@ -181,8 +186,8 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 		}
 		d.entries[job.Name] = e
 		if !job.Each {
-			notePauses := func(s *holdfast.JobState) { d.notePauses(e, s) }
-			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first, NotePauses: notePauses})
+			l.Shared = append(l.Shared, roster.Job{Job: job, First: e.first})
+			shared = append(shared, job.Name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(old)) {
@@ -191,9 +196,10 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 			d.Log(output.Event{Event: "warning", Name: name, Message: "this job has left the crontab, so this replica will not run it again"})
 		}
 	}
+	d.store.Remember(shared)
 	d.tasks.Go(func() {
 		defer close(caughtUp)
-		d.catchUpAll(added, l.At)
+		d.catchUpAll(ctx, added, l.At)
 		if before != nil {
 			<-before
 		}
@@ -228,7 +234,7 @@ func (d *Daemon) advance(ctx context.Context) time.Duration {
 // newFollower moves e past its latest tick. The caller gives that tick to the follower.
 func (d *Daemon) newFollower(ctx context.Context, e *entry) *follower {
 	job := e.job.Load()
-	f := &follower{Daemon: d, entry: e, job: e.job.Load, name: job.Name, daemonCtx: ctx}
+	f := &follower{Daemon: d, job: e.job.Load, name: job.Name, daemonCtx: ctx}
 	f.reporter = d.hook.Reporter(ctx, f.name, f.job)
 	f.ctx, e.end = context.WithCancelCause(ctx)
 	e.next = job.Schedule.Next(d.latest)

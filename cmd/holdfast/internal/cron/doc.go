@@ -6,7 +6,8 @@
 //
 // Package roster keeps the replica and its jobs on record, jobstore reads and writes the records,
 // connlimit makes attempts wait for connections, and alert lets only one replica report a failure.
-// Package inbox serves the requests of "holdfast jobs --run".
+// Package inbox serves the requests of "holdfast jobs --run", and losses makes the replicas write
+// back the pauses and ticks that the store has lost.
 //
 // docs/reference/cron.md has the rules that users need. The rest of this comment has the rare cases.
 //
@@ -16,6 +17,9 @@
 // starting other jobs. A replica that starts later takes a waiting tick over, whatever its
 // --catch-up. After a suspend, only the latest tick runs. A replica's first job never waits for
 // connections. After a restart, a tick is retried if its last attempt ended within --catch-up.
+//
+// On Redis, the ticks in the first three seconds of a new group wait, because its replica cannot tell
+// that start from one just after a flush. A tick whose successor comes in that time is skipped.
 //
 // # Outcomes
 //

@@ -24,11 +24,13 @@ const (
 // A follower sees one tick of a job through.
 type follower struct {
 	*Daemon
-	entry  *entry
 	job    func() *crontab.Job // as last loaded
 	name   string
 	tick   holdfast.Tick
 	passed time.Time // the first tick that this replica has not followed, as in a suspend
+
+	// askOthers precedes the catch-up of the tick; see catchUpAll.
+	askOthers func()
 
 	ctx       context.Context // ends with the next tick
 	daemonCtx context.Context // for reads, whose cancellation can cost a connection

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/losses"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
@@ -61,6 +62,8 @@ func (f *follower) giveUp() {
 	wait := f.currentWait()
 	obstacle := cmp.Or(wait.obstacle, "no attempt had started")
 	switch {
+	case obstacle == losses.Newcomer: // It is as if the daemon had started a moment later.
+		f.logf("skipped", "skipped, because %s", obstacle)
 	case cause == nil && f.used == 0:
 		f.reportMissed("it is too late for a job with --overlap; " + obstacle)
 	case f.own > 0 && f.own == f.used && !f.attemptsLeft(): // The store cannot confirm it.

@@ -17,6 +17,7 @@ func (d *Daemon) serveRequests(ctx context.Context) {
 	s := inbox.Server{
 		Group: d.Group, Store: d.store, Log: d.Log,
 		Replica: jobrequest.Replica{ID: d.member.ID(), Host: d.Host, PID: os.Getpid()},
+		Polled:  d.losses.NotePoll,
 		Has:     func(name string) bool { return d.member.Job(name) != nil },
 		Reserve: func(name string) (inbox.Run, func()) { return d.reserve(ctx, name) },
 	}

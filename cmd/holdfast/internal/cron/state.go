@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
 
 // statePatience is how long a tick waits for a state that is unavailable, and how long a write may take.
@@ -17,23 +16,12 @@ func (f *follower) readState(ctx context.Context) (*holdfast.JobState, error) {
 	state, err := f.store.JobState(ctx, f.name)
 	switch {
 	case err == nil:
-		f.notePauses(f.entry, &state)
 		return &state, nil
 	case ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable):
-		f.entry.state.Store(nil)
 		f.store.WarnAboutState(f.name, "pauses are ignored", err)
+		return nil, err
 	}
-	return f.entry.state.Load(), err
-}
-
-// notePauses keeps a state for an outage.
-func (d *Daemon) notePauses(e *entry, state *holdfast.JobState) {
-	if before := e.state.Swap(state); before.Paused() && len(state.Pauses) == 0 {
-		d.Log(output.Event{
-			Event: "warning", Name: e.job.Load().Name,
-			Message: "the pause has ended without --resume, because the job was forgotten or the store lost its data",
-		})
-	}
+	return f.store.KnownPauses(f.name), err
 }
 
 // checkState returns due if an attempt may start.

@@ -182,18 +182,6 @@ func TestOldNewsOfAPauseHidesNoMissedTick(t *testing.T) {
 	})
 }
 
-func TestPauseThatVanishesIsReported(t *testing.T) {
-	inStep(t, func(f *fleet) {
-		r := f.start(jobA + "* * * * * ./ok")
-		job, _ := f.job()
-		f.must(job.Pause(f.Context()))
-		f.after(time.Minute, "", "paused 12:01")
-		c, _ := r.Client()
-		f.must(c.Once("g/a", time.Hour, nil).Reset(f.Context()))
-		f.after(time.Minute, "12:02Z", "warning 00:00 the pause has ended without --resume")
-	})
-}
-
 func TestMissedTicksOfANewScheduleAreNotHiddenByTheOldOne(t *testing.T) {
 	const hourly = jobA + "@hourly ./ok"
 	inStep(t, func(f *fleet) {

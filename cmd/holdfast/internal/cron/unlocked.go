@@ -46,7 +46,12 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 	s.Token = claim.Token()
 	r, run := f.track(f.daemonCtx, s, func() {
 		started()
-		f.tasks.Go(func() { _ = claim.Overlap() }) // Without that record, the tick is reported as interrupted.
+		f.tasks.Go(func() {
+			_ = claim.Overlap() // Without that record, the tick is reported as interrupted.
+			run := f.newRun(s, s.Token)
+			run.Outcome = holdfast.RunStarted
+			f.noteOwnRun(run)
+		})
 	})
 	if r.Attempt == 0 {
 		_ = claim.Undo() // likewise

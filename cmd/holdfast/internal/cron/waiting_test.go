@@ -220,7 +220,7 @@ func TestQueuedReplicaLearnsThatTheTickHasRunElsewhere(t *testing.T) {
 		f.start(behindALongJob)
 		f.after(time.Minute, "12:01Z 12:02Z", "waiting 12:02")
 		f.server.ForgetValue("g/a")
-		f.after(time.Hour, "")
+		f.after(time.Hour, "", lossWarning)
 	})
 }
 

@@ -45,7 +45,7 @@ func (g *group) replica(host string) replica {
 	}
 	g.Cleanup(func() { c.Close(context.Background()) })
 	log := func(output.Event) {}
-	store := jobstore.New(func() (*holdfast.Client, error) { return c, nil }, log)
+	store := jobstore.New(func() (*holdfast.Client, error) { return c, nil }, log, func() {})
 	onFailure := func(_ string, run holdfast.RunInfo) {
 		g.mu.Lock()
 		defer g.mu.Unlock()

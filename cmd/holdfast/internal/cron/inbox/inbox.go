@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
@@ -21,6 +22,9 @@ const (
 	// pollInterval keeps an idle replica to one request a second on the stores that need two for a
 	// read. A watch would poll faster than that on several stores, or keep a connection.
 	pollInterval = 2 * time.Second
+
+	// quickPoll replaces that on request; see Server.Polled.
+	quickPoll = 400 * time.Millisecond
 
 	// retryPause follows a step that has met an outage or a replica without room.
 	retryPause = time.Second
@@ -41,6 +45,9 @@ type Server struct {
 	Store   *jobstore.Store
 	Log     func(output.Event)
 
+	// Polled gets the result of each poll, and reports whether the next should come soon.
+	Polled func(inbox record.Record, err error) (soon bool)
+
 	// Has reports whether the replica has the job.
 	Has func(job string) bool
 
@@ -53,24 +60,48 @@ type Server struct {
 func (s *Server) Serve(ctx context.Context) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	known := map[record.Notice]bool{}
+	known := map[string]*request{}
+	unbroken := false // the previous poll has succeeded
 	for pause := time.Duration(0); ctx.Err() == nil; backoff.Sleep(ctx, pause) {
-		notices, err := s.Store.Inbox(ctx, s.Group)
-		if pause = pollInterval; err != nil {
+		inbox, err := s.Store.Inbox(ctx, s.Group)
+		pause = pollInterval
+		if soon := s.Polled(inbox, err); soon {
+			pause = quickPoll
+		}
+		if err != nil {
 			if s.isLasting(ctx, err) {
 				pause = record.BeatInterval
 			}
+			unbroken = false
 			continue
 		}
 		before := known
-		known = map[record.Notice]bool{}
-		for _, n := range notices {
-			if known[n] = before[n]; !known[n] && s.Has(n.Job) {
-				known[n] = true
-				tasks.Go(func() { s.follow(ctx, n) })
+		known = map[string]*request{}
+		for _, n := range inbox.Notices {
+			r := before[n.ID]
+			switch {
+			case r == nil && !s.Has(n.Job):
+				continue
+			case r == nil:
+				r = &request{Notice: n}
+				r.fresh.Store(unbroken)
+				tasks.Go(func() { s.follow(ctx, r) })
+			case n.Reminders > r.Reminders:
+				r.fresh.Store(true)
 			}
+			known[n.ID] = r
 		}
+		unbroken = true
 	}
+}
+
+// A request is one that the replica has found in the inbox.
+type request struct {
+	record.Notice // as first seen
+
+	// fresh means that the notice or a reminder has come while the replica was polling. Any other
+	// request may be pending only in a snapshot from before its run, which the store has restored.
+	fresh atomic.Bool
 }
 
 // isLasting reports whether err is more than an outage, and then warns of it.
@@ -84,8 +115,8 @@ func (s *Server) isLasting(ctx context.Context, err error) bool {
 
 // follow sees a request to its end. That puts the death of the replica that has claimed it on record,
 // even if the requester has gone.
-func (s *Server) follow(ctx context.Context, n record.Notice) {
-	claim, err := s.Store.NewClaim(n, s.Replica)
+func (s *Server) follow(ctx context.Context, n *request) {
+	claim, err := s.Store.NewClaim(n.Notice, s.Replica)
 	if err != nil {
 		return
 	}
@@ -105,8 +136,8 @@ func (s *Server) follow(ctx context.Context, n record.Notice) {
 }
 
 // step serves a pending request if it can, and returns the next state.
-func (s *Server) step(ctx context.Context, n record.Notice, claim *jobrequest.Claim, state jobrequest.State) (jobrequest.State, error) {
-	if state == jobrequest.Pending {
+func (s *Server) step(ctx context.Context, n *request, claim *jobrequest.Claim, state jobrequest.State) (jobrequest.State, error) {
+	if state == jobrequest.Pending && n.fresh.Load() {
 		if end, err := s.take(ctx, n.Job, claim); err != nil || end.Ended() {
 			return end, err
 		}

@@ -2,6 +2,7 @@
 //
 // A job has two records. That of its ticks decides whether it runs. Its state, like the record of
 // its group, is for operators, so no failure to read or write that stops the job for long.
+// The store can lose both, so each read is compared with what the replica remembers; see memory.go.
 // An outage lasts from a read of ticks that finds the store unavailable until one succeeds.
 package jobstore
 
@@ -31,6 +32,8 @@ type Store struct {
 	reads  sema.Semaphore
 	writes sema.Semaphore
 	warned sync.Map // see WarnAboutState
+	memory memory
+	onLoss func()
 
 	mu      sync.Mutex      // guards the fields below
 	failure error           // nil unless the store is down
@@ -38,19 +41,44 @@ type Store struct {
 	noted   map[string]bool // see NoteInOutage
 }
 
-// New returns a Store. An error of client must match holdfast.ErrUnavailable.
-func New(client func() (*holdfast.Client, error), log func(output.Event)) *Store {
-	return &Store{client: client, log: log, noted: map[string]bool{}, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites)}
+// New returns a Store. An error of client must match holdfast.ErrUnavailable. The Store calls onLoss,
+// which must not block, for each record that it finds lost.
+func New(client func() (*holdfast.Client, error), log func(output.Event), onLoss func()) *Store {
+	return &Store{
+		client: client, log: log, onLoss: onLoss,
+		noted: map[string]bool{}, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites),
+	}
 }
 
 // Ticks returns the record of a job's ticks, which is zero if none has run.
 func (s *Store) Ticks(ctx context.Context, name string) (holdfast.Record, error) {
-	return read(ctx, s, func(c *holdfast.Client) (holdfast.Record, error) { return c.Job(name).Ticks(ctx) }, true)
+	return read(ctx, s, func(c *holdfast.Client) (holdfast.Record, error) {
+		known := s.memory.get(name)
+		r, err := c.Job(name).Ticks(ctx)
+		if err == nil && known.isAheadOf(r.LastRun) {
+			if _, err := s.restore(ctx, name); err != nil {
+				return holdfast.Record{}, err
+			}
+			r, err = c.Job(name).Ticks(ctx)
+		}
+		s.NoteRun(name, r.LastRun)
+		return r, err
+	}, true)
 }
 
 // JobState does not count a failure as an outage, because the jobs can run without their states.
 func (s *Store) JobState(ctx context.Context, name string) (holdfast.JobState, error) {
-	return read(ctx, s, func(c *holdfast.Client) (holdfast.JobState, error) { return c.Job(name).State(ctx) }, false)
+	return read(ctx, s, func(c *holdfast.Client) (holdfast.JobState, error) {
+		state, err := c.Job(name).State(ctx)
+		if err != nil || samePauses(&state, s.KnownPauses(name)) {
+			return state, err
+		}
+		// Any other error would let the job run, although it may be paused.
+		if _, err := s.restore(ctx, name); err != nil {
+			return state, lockerr.Matching(err, holdfast.ErrUnavailable)
+		}
+		return c.Job(name).State(ctx)
+	}, false)
 }
 
 // List returns all records of the store. A client may lack the right to list them.
@@ -72,13 +100,28 @@ func (s *Store) Group(ctx context.Context, name string) (*record.GroupState, err
 	return g, asOutage(err)
 }
 
-// Inbox returns the notices of the group's latest requests for manual runs.
-func (s *Store) Inbox(ctx context.Context, group string) ([]record.Notice, error) {
+// Inbox returns the group's inbox.
+func (s *Store) Inbox(ctx context.Context, group string) (record.Record, error) {
 	records, err := s.records(record.InboxPrefix + group)
 	if err != nil {
-		return nil, err
+		return record.Record{}, err
 	}
 	return records.GetInbox(ctx, group)
+}
+
+// AskForRecheck is like [record.Store.AskForRecheck].
+func (s *Store) AskForRecheck(ctx context.Context, group string, restoring bool) error {
+	records, err := s.records(record.InboxPrefix + group)
+	if err != nil {
+		return err
+	}
+	return asOutage(records.AskForRecheck(ctx, group, restoring))
+}
+
+// LosesOnRestart is like [record.Store.LosesOnRestart], and false until the store is open.
+func (s *Store) LosesOnRestart() bool {
+	records, err := s.records(record.InboxPrefix)
+	return err == nil && records.LosesOnRestart()
 }
 
 // NewClaim returns the replica's claim of a request. It sends nothing.

@@ -35,10 +35,7 @@ func (s *Store) records(name string) (*record.Store, error) {
 
 // UpdateState changes a job's state, and does not retry in an outage.
 func (s *Store) UpdateState(ctx context.Context, name string, change func(state *record.JobState, now time.Time)) error {
-	records, err := s.records(record.JobPrefix + name)
-	if err == nil {
-		err = asOutage(records.UpdateJob(ctx, name, 0, change))
-	}
+	_, err := s.updateState(ctx, name, change)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, holdfast.ErrUnavailable) {
 		s.WarnAboutState(name, notRecorded, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -106,6 +107,22 @@ func (m *Member) SetRefused(refused bool) {
 
 // RequestPass makes the member register all jobs again after its next beat.
 func (m *Member) RequestPass() { m.passNeeded.Store(true) }
+
+// Repair is like RequestPass, but does not wait for the next beat.
+func (m *Member) Repair() {
+	m.RequestPass()
+	m.changed.Give()
+}
+
+// MayHaveOthers reports false if the group shows that all its other replicas have stopped. Their last
+// signs of life say nothing, because the record may be from an old snapshot.
+func (m *Member) MayHaveOthers(ctx context.Context) bool {
+	g, err := m.config.Store.Group(ctx, m.config.Group)
+	if err != nil || g == nil {
+		return !jobstore.IsRefusal(err)
+	}
+	return slices.ContainsFunc(g.Replicas, func(r record.Replica) bool { return r.ID != m.id && !r.Stopped })
+}
 
 // Run gives signs of life, and keeps the jobs registered, until ctx is done.
 func (m *Member) Run(ctx context.Context) {

@@ -23,8 +23,7 @@ type Load struct {
 // A Job is one that the replicas share.
 type Job struct {
 	*crontab.Job
-	First      time.Time                // its first tick after it was added
-	NotePauses func(*holdfast.JobState) // gets a state that has only its pauses
+	First time.Time // its first tick after it was added
 }
 
 // catchUpTick returns the tick before First if that was within --catch-up at the load, or else the zero time.
@@ -127,20 +126,12 @@ func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (
 		Origin: record.Origin{Crontab: v.table.Digest, File: r.config.File, Line: job.Line},
 		Group:  r.config.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
 	}
-	state := new(holdfast.JobState)
 	err = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		missing = missing || s.Schedule == ""
 		if isNew && !s.Removed.IsZero() { // Only then is the slow search for that tick needed.
 			registration.CatchUp = job.catchUpTick(v.table.At)
 		}
 		s.Register(registration, v.group, now)
-		state.Pauses = nil
-		for _, p := range s.Pauses {
-			state.Pauses = append(state.Pauses, holdfast.Pause(p))
-		}
 	})
-	if err == nil {
-		job.NotePauses(state)
-	}
 	return missing && err == nil, err
 }
