@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -42,6 +43,23 @@ func Open(ctx context.Context, open func() (*connect.Store, error)) *Store {
 	return s
 }
 
+// Connect is like [connect.Open], but fails if the store will never grant a lock. Open accepts such a
+// store for inspection, so a nightly job would otherwise be the first to find that out.
+func Connect(ctx context.Context, f *connect.Flags, out *output.Printer, o holdfast.Options) (*connect.Store, error) {
+	s, err := connect.Open(ctx, f, out, o)
+	if err != nil {
+		return nil, err
+	}
+	switch err := s.Client.Ping(ctx); {
+	case lockerr.IsPermanentRefusal(err):
+		s.Close()
+		return nil, err
+	case err != nil && ctx.Err() == nil:
+		out.Warnf("the store grants no lock at present: %v", err)
+	}
+	return s, nil
+}
+
 // Opened returns the store, or else the error of the last attempt. It waits for the first attempt.
 func (s *Store) Opened() (*connect.Store, error) {
 	s.mu.Lock()
@@ -60,9 +78,9 @@ func (s *Store) Client() (*holdfast.Client, error) {
 
 // ping shares one request among concurrent probes.
 func (s *Store) ping(ctx context.Context) error {
-	c, err := s.Client()
+	open, err := s.Opened()
 	if err == nil {
-		_, err, _ = s.pings.Do("", func() (any, error) { return nil, c.Ping(ctx) })
+		_, err, _ = s.pings.Do("", func() (any, error) { return nil, open.Client.Ping(ctx) })
 	}
 	return err
 }

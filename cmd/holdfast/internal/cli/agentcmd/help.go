@@ -31,7 +31,7 @@ HOLDFAST_AGENT_TOKEN to the same random text of at least 16 characters for both.
 This needs a store with a server. After SIGINT or SIGTERM, the agent refuses new
 leases and exits when the others have ended, or at a second signal. It serves
 /healthz, /readyz and /metrics without a token, and they show no lock's name.
-/readyz gives 503 while the store is unreachable or the agent is stopping.
+/readyz gives 503 while the store grants no lock or the agent is stopping.
 
 With TLS, start HOLDFAST_AGENT with https://. Name the file of a private
 certificate authority in SSL_CERT_FILE for Python, and in NODE_EXTRA_CA_CERTS

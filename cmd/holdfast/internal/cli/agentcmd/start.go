@@ -33,7 +33,7 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	for _, text := range s.warnings() {
 		s.Out.WarnOnce(text)
 	}
-	mux := s.store.Probes(s.agent.Accepting())
+	mux := s.store.Probes(s.agent.Accepting(), s.Out)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	api := s.agent.Handler(s.token)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -68,7 +68,11 @@ func (s *agentServer) newAgent() {
 
 // open makes the first attempt to open the store. After an outage, it goes on trying until ctx is done.
 func (s *agentServer) open(ctx context.Context, o holdfast.Options) (err error) {
-	s.store = daemon.Open(ctx, func() (*connect.Store, error) { return connect.Open(ctx, &s.Flags, s.Out, o) })
+	open := daemon.Connect
+	if s.private { // Its first call follows at once, and gets any refusal.
+		open = connect.Open
+	}
+	s.store = daemon.Open(ctx, func() (*connect.Store, error) { return open(ctx, &s.Flags, s.Out, o) })
 	// A command can inherit the files of an embedded store only if that is open.
 	if s.Store, err = s.store.Opened(); err != nil && wait.IsOutage(err) && !storeurl.Lookup(s.URL()).Embedded {
 		s.Out.Warnf("%v; calls fail until the store replies", err)

@@ -24,7 +24,7 @@ func (cmd *command) serveHealth(running context.Context, s store, inDoubt func()
 	}
 	cmd.logf("listening", "serving the health check at %shealthz", server.URL())
 	ctx, stop := context.WithCancel(context.Background())
-	probes := s.JobProbes(running, func() error { return cmd.openLikeAJob(running) })
+	probes := s.JobProbes(running, cmd.out, func() error { return cmd.openLikeAJob(running) })
 	probes.Handle("GET /metrics", cmd.metrics)
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/readyz" && inDoubt() && s.isOpen() {

@@ -18,7 +18,7 @@ type store struct{ *daemon.Store }
 // openStore retries until ctx is done. It calls fail if the first reply shows a wrong setting.
 func (cmd *command) openStore(ctx context.Context, fail func(error)) store {
 	return store{daemon.Open(ctx, func() (*connect.Store, error) {
-		opened, err := connect.Open(ctx, &cmd.storeFlags, cmd.out, holdfast.Options{Observer: func(context.Context, holdfast.Event) {}})
+		opened, err := daemon.Connect(ctx, &cmd.storeFlags, cmd.out, holdfast.Options{Observer: func(context.Context, holdfast.Event) {}})
 		if err == nil {
 			opened.PrintWarnings(cmd.out)
 			_, _ = opened.Client.Connections(ctx) // On a small server, the client then keeps to one.
