@@ -52,8 +52,6 @@ func findGroup(ctx context.Context, records *record.Store, job string) (string, 
 	switch now := time.Now(); {
 	case g.CanServe(state, now):
 		return state.Group, nil
-	case g.Has(state, now):
-		cause = "its live replicas are too old to take requests; upgrade one, or use holdfast cron --run on its machine"
 	case g.HasLiveReplica(now):
 		cause = "no live replica has it; put it into their crontab, or use holdfast cron --run"
 	default:

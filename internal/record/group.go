@@ -3,7 +3,6 @@ package record
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
@@ -191,11 +190,10 @@ func (g *GroupState) Has(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool { return slices.Contains(job.Crontabs, r.Crontab) })
 }
 
-// CanServe reports whether a live replica that serves requests has the job, or is loading and may have it.
+// CanServe reports whether a live replica has the job, or is loading and may have it.
 func (g *GroupState) CanServe(job *JobState, now time.Time) bool {
 	return g.anyLive(now, func(r Replica) bool {
-		mayHave := r.Loading || slices.Contains(job.Crontabs, r.Crontab)
-		return mayHave && strings.HasSuffix(r.ID, ServesRequests)
+		return r.Loading || slices.Contains(job.Crontabs, r.Crontab)
 	})
 }
 

@@ -14,8 +14,7 @@ const (
 	InboxPrefix   = "holdfast:inbox:"
 )
 
-// ServesRequests ends the ID of a replica that reads its group's inbox. A field would not do, because
-// a released replica drops the fields that it does not know when it rewrites the group.
+// ServesRequests ends the ID of every replica. A requester of v0.10.0 asks no replica without it.
 const ServesRequests = "r"
 
 // maxRequests is how many outcomes a slow requester can still find.

@@ -189,12 +189,6 @@ func TestRequestFailsAtOnceWithoutAReplicaThatCanServeIt(t *testing.T) {
 	for want, prepare := range map[string]func(*fleet, *replica){
 		"its group has no live replica": func(_ *fleet, r *replica) { r.stop() },
 		"no live replica has it":        func(f *fleet, r *replica) { f.reload(r, "# holdfast: --name a --each\n@yearly ./ok") },
-		"too old to take requests": func(f *fleet, r *replica) {
-			f.must(r.store.UpdateGroup(f.Context(), "g", func(g *record.GroupState, _ time.Time) bool {
-				g.Replicas[0].ID = "ABCDEFGHIJKL"
-				return true
-			}))
-		},
 	} {
 		inStep(t, func(f *fleet) {
 			prepare(f, f.start(rareJob+"./ok"))
