@@ -46,7 +46,7 @@ func TestNestedRunsOfOnePipelineShareATurn(t *testing.T) {
 	for name, script := range map[string]string{
 		"two stages":    "RUN seq 50000 | RUN wc -l",
 		"reader first":  "{ hold ready up; RUN seq 50000; } | RUN sh -c 'touch up; wc -l'",
-		"middle last":   "RUN sh -c 'touch up; seq 50000' | { hold ready up; RUN cat; } | RUN wc -l",
+		"middle last":   "RUN sh -c 'touch up; seq 50000' | { hold ready last; RUN cat; } | { hold ready up; touch last; RUN wc -l; }",
 		"four stages":   "RUN seq 50000 | RUN cat | RUN cat | RUN wc -l",
 		"two pipelines": "RUN seq 50000 | RUN wc -l >other & RUN seq 50000 | RUN wc -l; wait",
 		"named pipe":    "mkfifo pipe; RUN seq 50000 >pipe & RUN wc -l <pipe",
