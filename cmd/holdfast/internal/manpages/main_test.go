@@ -56,7 +56,7 @@ func checkPages(t *testing.T, c *cobra.Command, dir string) {
 		parts = append(parts, strings.Split(topic.Text, "\n\n")...)
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if _, usage := pflag.UnquoteUsage(f); usage != "" {
+		if _, usage := pflag.UnquoteUsage(f); usage != "" && !f.Hidden {
 			parts = append(parts, "--"+f.Name, usage)
 		}
 	})
