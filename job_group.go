@@ -2,6 +2,7 @@ package holdfast
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -92,13 +93,12 @@ func (c *Client) notifyGroup(ctx context.Context, name string) {
 	if name == "" || c.checkName(record.GroupPrefix+name) != nil {
 		return
 	}
-	live := false
+	// The replicas read their inbox far more often, and a pause is safe from a loss once they know it.
+	var inbox sync.WaitGroup
+	defer inbox.Wait()
+	inbox.Go(func() { _ = c.records.AskForRecheck(ctx, name, false) })
 	_ = c.records.UpdateGroup(ctx, name, func(g *record.GroupState, now time.Time) bool {
 		g.Changes++
-		live = g.HasLiveReplica(now)
-		return live
+		return g.HasLiveReplica(now)
 	})
-	if live { // The replicas read their inbox far more often, and a pause is safe from a loss once they know it.
-		_ = c.records.AskForRecheck(ctx, name, false)
-	}
 }
