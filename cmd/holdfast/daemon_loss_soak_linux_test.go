@@ -52,14 +52,17 @@ func TestDaemonsKeepPausesAndTicksThroughCrashesAndFlushes(t *testing.T) {
 		}
 		time.Sleep(rand.N(2 * time.Second))
 		i := round % len(replicas)
-		if round%4 < 2 {
-			stopAll(replicas[i])
-		} else {
-			replicas[i].signal(syscall.SIGKILL)
+		old, killed := replicas[i], round%4 >= 2
+		if !killed {
+			stopAll(old)
 		}
 		replicas[i] = e.replica(s.URL())
 		all = append(all, replicas[i])
-		time.Sleep(6 * time.Second)
+		time.Sleep(3 * time.Second)
+		if killed { // What only this replica knows is lost if it dies before its next poll.
+			old.signal(syscall.SIGKILL)
+		}
+		time.Sleep(3 * time.Second)
 		if round%4 == 1 { // The next crash returns to this state.
 			s.Do("SAVE")
 		}

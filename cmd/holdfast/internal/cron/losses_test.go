@@ -124,6 +124,19 @@ func TestFinishedTickSurvivesALossAndARestart(t *testing.T) {
 	}
 }
 
+func TestStoppingReplicaRestoresATickThatItsLatestRunHides(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		r := f.start(daily + "\n# holdfast: --name b\n2 12 * * * ./ok")
+		f.after(2*time.Minute+5*time.Second, "12:01Z 12:02Z")
+		f.server.ForgetValue("g/a")
+		f.server.ForgetValue(record.InboxPrefix + "g")
+		r.stop()
+		if _, got := f.job(); got.LastRun.Outcome != holdfast.RunSucceeded {
+			f.Errorf("the record is %+v", got)
+		}
+	})
+}
+
 func TestRestoredTickDoesNotHideTheOutcomeOfARunningOne(t *testing.T) {
 	withEachLoss(t, func(f *fleet, prepare func() func()) {
 		const text = jobA + "* * * * * ./ok 1s"
@@ -270,7 +283,11 @@ func TestDaemonsKeepPausesAndTicksThroughLossesAndRestarts(t *testing.T) {
 				[]func(){crash, f.server.Forget}[random.IntN(2)]()
 				sleep(4 * time.Second)
 				i := random.IntN(len(replicas))
-				[]func(){replicas[i].stop, func() { f.kill(replicas[i]) }}[random.IntN(2)]()
+				if old := replicas[i]; random.IntN(2) == 0 {
+					old.stop()
+				} else { // What only this replica knows is lost if it dies before its next poll.
+					time.AfterFunc(3*time.Second, func() { f.kill(old) })
+				}
 				replicas[i] = f.start(text)
 			}
 			time.Sleep(time.Minute)

@@ -172,6 +172,7 @@ func (g *Guard) Run(ctx context.Context) {
 	// The replica that replaces this one knows nothing.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), roster.LastBeatLimit)
 	defer cancel()
+	g.NotePoll(g.config.Store.Inbox(last, g.config.Group)) // The others may have repaired part of a loss since the last poll.
 	g.restore(last, len(g.recheck) > 0)
 }
 
