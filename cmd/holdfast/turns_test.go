@@ -50,7 +50,7 @@ func TestNestedRunsOfOnePipelineShareATurn(t *testing.T) {
 		"four stages":   "RUN seq 50000 | RUN cat | RUN cat | RUN wc -l",
 		"two pipelines": "RUN seq 50000 | RUN wc -l >other & RUN seq 50000 | RUN wc -l; wait",
 		"named pipe":    "mkfifo pipe; RUN seq 50000 >pipe & RUN wc -l <pipe",
-		"deeper":        `RUN sh -c 'hold ready up; seq $(RUN echo 50000)' | RUN sh -c 'touch up; wc -l'`,
+		"deeper":        `RUN sh -c 'seq 25000; hold ready up; seq $(RUN echo 25000)' | RUN sh -c 'touch up; wc -l'`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -59,6 +59,19 @@ func TestNestedRunsOfOnePipelineShareATurn(t *testing.T) {
 				t.Errorf("the last stage printed %q", r.out.String())
 			}
 		})
+	}
+}
+
+// The loop's body has the pipe as its input, but does not read it, and the writer does not need it to.
+func TestNestedRunsOfAPipeTakeTurnsIfNeitherBlocksTheOther(t *testing.T) {
+	t.Parallel()
+	e := newTestEnv(t)
+	e.write("count", "0\n")
+	e.write("add", "n=$(cat count); seq $1; sleep $2; echo $((n + 1)) >count")
+	const script = "holdfast run job -- sh add 2 0.5 | while read line; do holdfast run job -- sh add 0 0; done"
+	e.holdfast("job", "--", "sh", "-c", script).start().wantExit(0)
+	if got := e.read("count"); got != "3\n" {
+		t.Errorf("three runs added %s", got)
 	}
 }
 

@@ -89,22 +89,25 @@ func (l *Lender) isOver(t *turn) bool {
 	return !found
 }
 
-// inOnePipeline reports whether data flows between t and r, or between t and a run that encloses r.
+// inOnePipeline reports whether t is stalled until data flows between it and r, or whether data flows
+// between t and a run that encloses r.
 // All stages in between must have turns of the lock.
 func (l *Lender) inOnePipeline(t *turn, r Request) bool {
-	var stages []pipes
-	own := []pipes{r.pipes}
+	var stages, enclosing []pipes
 	for _, other := range l.turns {
 		if other.fingerprint != r.fingerprint {
 			continue
 		}
 		stages = append(stages, other.pipes)
 		if other.encloses(r) {
-			own = append(own, other.pipes)
+			enclosing = append(enclosing, other.pipes)
 		}
 	}
 	connected := func(p pipes) bool { return p.feeds(t.pipes, stages) || t.pipes.feeds(p, stages) }
-	return !t.pipes.parallelTo(r.pipes) && slices.ContainsFunc(own, connected)
+	writerNeedsIt := r.stalls.writer && t.pipes.feeds(r.pipes, stages)
+	readerNeedsIt := r.stalls.reader && r.pipes.feeds(t.pipes, stages)
+	needed := writerNeedsIt || readerNeedsIt || slices.ContainsFunc(enclosing, connected)
+	return needed && !t.pipes.parallelTo(r.pipes)
 }
 
 // blocks reports whether r must wait for t, unless they are in one pipeline.

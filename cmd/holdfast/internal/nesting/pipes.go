@@ -4,8 +4,15 @@ package nesting
 const noPipe = "-"
 
 // pipes identifies the pipes on a nested run's standard input and output. The runs of one pipeline
-// share a turn, because the writer cannot end before the reader has begun.
+// can share a turn, because the writer may be unable to end before the reader has begun.
 type pipes struct{ in, out string }
+
+// stalls says which neighbors of a waiting run cannot go on without it. Only those share their turn. In
+// "list | while read x; do update; done", update has the pipe as its input too, and must not overlap list.
+type stalls struct {
+	writer bool // the run's input is full
+	reader bool // its output is empty
+}
 
 func samePipe(a, b string) bool { return a == b && a != noPipe }
 

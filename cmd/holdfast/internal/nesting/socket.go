@@ -85,6 +85,7 @@ type Request struct {
 	turn        string // see Lock.Turn; "" for a call of askOuter
 	shared      bool
 	pipes       pipes
+	stalls      stalls
 	hungUp      <-chan struct{} // closed when the nested run has closed the connection
 	reply       chan<- []any    // does not block
 }
@@ -154,7 +155,7 @@ func (r *Request) read(conn net.Conn) bool {
 	}
 	var given string
 	r.pipes = pipes{noPipe, noPipe}
-	n, _ := fmt.Sscanln(line, &given, &r.pid, &r.turn, &r.shared, &r.pipes.in, &r.pipes.out)
+	n, _ := fmt.Sscanln(line, &given, &r.pid, &r.turn, &r.shared, &r.pipes.in, &r.pipes.out, &r.stalls.writer, &r.stalls.reader)
 	return given == r.fingerprint && (n == 2 || n >= 4)
 }
 

@@ -81,7 +81,8 @@ func (t *Turns) Take(ctx context.Context, client *holdfast.Client) error {
 func (c *claim) ask(ctx context.Context, shared bool) error {
 	var granted bool
 	busy := &BusyError{Name: c.loan.Name}
-	request := []any{c.id, shared, pipeID(os.Stdin), pipeID(os.Stdout)}
+	stalled := findStalls()
+	request := []any{c.id, shared, pipeID(os.Stdin), pipeID(os.Stdout), stalled.writer, stalled.reader}
 	conn, err := exchange(ctx, c.loan.fingerprint(), request, &granted, &busy.PID, &busy.Leftover)
 	switch {
 	case errors.Is(err, errNoLender) && c.waited:
