@@ -34,6 +34,8 @@ func checkParam(p storeurl.Param) error {
 		return p.CheckList()
 	case name == "ssl" && sslMode(p.Value) == "":
 		return lockerr.Invalid("parameter ssl is neither true nor false nor a mode; use sslmode")
+	case unsupported[name].remedy != "": // One error lists all the changes that a URL needs.
+		return settings{name: p}.checkSupported()
 	case equivalents[name] != "":
 		return lockerr.Invalid("parameter %s is not supported; use %s", name, equivalents[name])
 	case javaName().MatchString(name) && !slices.Contains(slices.Concat(tuningParams, translated), name) && !slices.Contains(serverWords, strings.ToLower(name)):
