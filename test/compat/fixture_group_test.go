@@ -59,8 +59,9 @@ func checkRequests(t *testing.T, c *holdfast.Client, requests []listedRequest) {
 	must(t, jobrequest.Check(t.Context(), c, requestedJob))
 	s, err := record.StoreOf(c, liveGroup)
 	must(t, err)
-	notices, err := s.GetInbox(t.Context(), liveGroup)
+	inbox, err := s.GetInbox(t.Context(), liveGroup)
 	must(t, err)
+	notices := inbox.Notices
 	if len(requests) == 0 || len(notices) != len(requests) {
 		t.Fatalf("the inbox has %+v, want a notice for each of %+v", notices, requests)
 	}
