@@ -111,12 +111,11 @@ func TestCronGoesOnAfterAJobFailsBeforeItKillsItsHelper(t *testing.T) {
 			e := newTestEnv(t)
 			e.write("crontab", everySecond+"hold up never & exit 4")
 			r := e.cron(flag, "--on-failure", "echo $HOLDFAST_DETAILS >>failures").start()
-			e.awaitFile("failures")
+			// A run may outlast the next tick, whose alert then comes first.
+			testutil.Eventually(t, "--on-failure gets the exit code", func() bool { return strings.Contains(e.read("failures"), "exit code 4\n") })
 			testutil.Eventually(t, "another tick fails", func() bool { return strings.Count(r.err.String(), "(exit code 4)") >= 2 })
 			r.signal(syscall.SIGTERM)
-			if r.wantExit(0); !strings.HasPrefix(e.read("failures"), "exit code 4\n") {
-				t.Errorf("--on-failure got %q", e.read("failures"))
-			}
+			r.wantExit(0)
 		})
 	}
 }
