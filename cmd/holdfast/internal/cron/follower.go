@@ -52,6 +52,7 @@ func (f *follower) follow() {
 			v = f.attempt()
 		}
 		if v == settled {
+			f.noteEnd()
 			return
 		}
 		f.reportUnstarted()

@@ -124,6 +124,23 @@ func TestFinishedTickSurvivesALossAndARestart(t *testing.T) {
 	}
 }
 
+// Another replica may look at the tick 3 seconds late, and run it when Redis's pause ends.
+func TestTickThatIsLostRightAfterItsRunIsBackWithinASecond(t *testing.T) {
+	for delay := 300 * time.Millisecond; delay < maxSpread; delay += 450 * time.Millisecond {
+		withEachLoss(t, func(f *fleet, prepare func() func()) {
+			f.start(everyMinute)
+			time.Sleep(89 * time.Second)
+			lose := prepare()
+			time.Sleep(time.Second + delay)
+			lose()
+			time.Sleep(time.Second)
+			if _, r := f.job(); r.LastRun.Tick.Format("15:04") != "12:02" {
+				f.Errorf("a second after a loss at %v, the last run is %+v", delay, r.LastRun)
+			}
+		})
+	}
+}
+
 func TestStoppingReplicaRestoresATickThatItsLatestRunHides(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		r := f.start(daily + "\n# holdfast: --name b\n2 12 * * * ./ok")

@@ -139,7 +139,9 @@ func (s *Store) restore(ctx context.Context, name string) (lost bool, err error)
 		return lost, err
 	}
 	run := s.memory.get(name).run
-	if ttl := run.RunTTL(); run.Token == 0 || ttl > 0 && time.Since(run.Started) > ttl { // Such a record expires.
+	ttl := run.RunTTL()
+	expired := ttl > 0 && time.Since(run.Started) > ttl
+	if run.Token == 0 || expired {
 		return lost, nil
 	}
 	records, err := s.records(name)

@@ -9,6 +9,7 @@
 //	Event                                    Who rechecks     Ticks in doubt
 //	An operator pauses, resumes or forgets   All              None
 //	The inbox is lost, or the store returns  Each that sees   None
+//	A tick has ended in the last 4 seconds   Each that knows  None
 //	A replica finds a record lost            All              Those before that moment
 //	A replica has a tick to catch up on      All              Those before its start
 //	A replica starts on a Redis that is      Each that sees   All
@@ -37,6 +38,10 @@ const (
 
 	// repeatPause is the least time between two requests for a recheck, and follows a failed recheck.
 	repeatPause = time.Second
+
+	// watchTime covers a replica that first looks at a tick 3 seconds late. If Redis has lost the tick
+	// by then, only its pause of 2 seconds lets the others write it back. The usual polls are too slow.
+	watchTime, watchInterval = 4 * time.Second, 500 * time.Millisecond
 )
 
 // The results of [Guard.Doubt].
@@ -60,6 +65,7 @@ type Guard struct {
 	started time.Time
 	recheck sema.Signal // this replica must recheck
 	ask     sema.Signal // it must ask the others to
+	ended   sema.Signal // a tick has ended
 
 	mu        sync.Mutex      // guards the fields below
 	seen      *record.Recheck // at the latest poll; nil before the first
@@ -74,7 +80,10 @@ type Guard struct {
 
 // New returns a Guard.
 func New(c Config) *Guard {
-	return &Guard{config: c, started: time.Now(), recheck: make(sema.Signal, 1), ask: make(sema.Signal, 1)}
+	return &Guard{
+		config: c, started: time.Now(),
+		recheck: make(sema.Signal, 1), ask: make(sema.Signal, 1), ended: make(sema.Signal, 1),
+	}
 }
 
 // Doubt returns why the tick must not start yet, or "".
@@ -121,13 +130,21 @@ func (g *Guard) NoteLoss() {
 	g.askLocked(g.config.Now())
 }
 
+// NoteEnd is called when the replica has learned that a tick is over.
+func (g *Guard) NoteEnd() {
+	if g.config.Store.LosesOnRestart() {
+		g.ended.Give()
+	}
+}
+
 // NotePoll gets the result of each poll of the inbox, and reports whether the next should come soon.
 func (g *Guard) NotePoll(inbox record.Record, err error) (soon bool) {
 	fragile := g.config.Store.LosesOnRestart()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	before, afterOutage := g.seen, g.failed
-	if g.failed = err != nil; g.failed {
+	g.failed = err != nil
+	if err != nil {
 		return fragile // Redis may be restarting, and then grants nothing for only two seconds.
 	}
 	g.seen = &inbox.Recheck
@@ -155,9 +172,20 @@ func (g *Guard) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	asking.Go(func() { g.keepAsking(ctx) })
+	var watchEnd time.Time
+	var watch <-chan time.Time // nil after watchEnd
 	for beats := time.Tick(record.BeatInterval); ctx.Err() == nil; {
+		if watch == nil && time.Now().Before(watchEnd) {
+			watch = time.After(watchInterval)
+		}
 		all := false
 		select {
+		case <-g.ended:
+			watchEnd = time.Now().Add(watchTime)
+			continue
+		case <-watch:
+			watch = nil
+			g.poll(ctx)
 		case <-g.recheck:
 			all = true
 		case <-beats:
@@ -172,9 +200,13 @@ func (g *Guard) Run(ctx context.Context) {
 	// The replica that replaces this one knows nothing.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), roster.LastBeatLimit)
 	defer cancel()
-	g.NotePoll(g.config.Store.Inbox(last, g.config.Group)) // The others may have repaired part of a loss since the last poll.
+	g.poll(last)
 	g.restore(last, len(g.recheck) > 0)
 }
+
+// poll reads the inbox out of turn. Another replica may have restored the job that changed last, and
+// so have hidden the loss of the others.
+func (g *Guard) poll(ctx context.Context) { g.NotePoll(g.config.Store.Inbox(ctx, g.config.Group)) }
 
 // restore rechecks the jobs, and reports false in an outage. Unless all is set, it ends if the job that
 // changed last is whole, because a snapshot that has that change has the earlier ones too.
