@@ -2800,18 +2800,11 @@ async function waitForGrant(spec, call, start) {
 }
 function operationFor(agent, id, spec, call) {
   const { held, earlier = [], handle } = call;
-  const common = { label: labelFor(agent, call.source), release_at_exit: call.releaseAtExit || void 0 };
+  const common = { label: call.source.label() || void 0, release_at_exit: call.releaseAtExit || void 0 };
   if (handle !== void 0) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
   return { op: "acquire", id, body: { ...spec, ...common, progress_timeout: void 0 }, within };
-}
-function labelFor(agent, source) {
-  const label = source.label();
-  if (!label) return void 0;
-  if (agent.features.includes("label")) return label;
-  warnOnce("the agent is too old to show a label; upgrade the holdfast command");
-  return void 0;
 }
 async function freshGrant(agent, operation, limits) {
   for (let stale = 0; stale < 3; stale++) {

@@ -14,7 +14,6 @@ import { withdraw } from "./release";
 import { renewsOnEventLoop, startWorker } from "./renewal";
 import type { Source } from "./source";
 import { watchWait } from "./stuck";
-import { warnOnce } from "./warnings";
 
 const maxWithin = 100;
 const maxReplacements = 2; // of a private agent that has died during one call
@@ -92,19 +91,11 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
 
 function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
   const { held, earlier = [], handle } = call;
-  const common = { label: labelFor(agent, call.source), release_at_exit: call.releaseAtExit || undefined };
+  const common = { label: call.source.label() || undefined, release_at_exit: call.releaseAtExit || undefined };
   if (handle !== undefined) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));
   return { op: "acquire", id, body: { ...spec, ...common, progress_timeout: undefined }, within };
-}
-
-function labelFor(agent: Agent, source: Source): string | undefined {
-  const label = source.label();
-  if (!label) return undefined;
-  if (agent.features.includes("label")) return label;
-  warnOnce("the agent is too old to show a label; upgrade the holdfast command");
-  return undefined;
 }
 
 async function freshGrant(agent: Agent, operation: Operation, limits: Limits): Promise<Reply<Grant>> {

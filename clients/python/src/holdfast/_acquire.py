@@ -13,7 +13,6 @@ from ._lease import Lease
 from ._nested import MAX_WITHIN, why_blocked
 from ._report import Event, emit, hooks, warn_once
 from ._session import Loop, Session
-from ._store import Store
 
 _MAX_RESTARTS = 2  # of a private agent that dies during one wait
 _LEAST_WAIT = 0.001  # With 0, a call would not queue in the agent.
@@ -93,7 +92,9 @@ async def _acquire(
     restarts = 0
     while True:
         session = await lease._store.open(loop)
-        request = _request(spec | _label_for(session, lease._store), start, within)
+        request = _request(spec, start, within)
+        if label := lease._store.label():
+            request["label"] = label
         key = request["id"]
         lease._asked[key] = session
         try:
@@ -122,15 +123,6 @@ async def _acquire(
             del lease._asked[key]
             raise
         del lease._asked[key]
-
-
-def _label_for(session: Session, store: Store) -> dict[str, str]:
-    if not (label := store.label()):
-        return {}
-    if "label" not in session.agent.features:
-        warn_once("the agent is too old to show a label; upgrade the holdfast command")
-        return {}
-    return {"label": label}
 
 
 def _request(spec: dict[str, Any], start: float, within: list[str]) -> dict[str, Any]:
