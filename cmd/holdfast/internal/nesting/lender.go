@@ -122,5 +122,8 @@ func (t *turn) encloses(r Request) bool {
 		return true
 	}
 	// A program in between may have passed on an older HOLDFAST_HELD.
-	return t.inJob && !t.exited && (r.pid == t.pid || t.started(r.pid))
+	if !t.inJob || t.exited {
+		return false
+	}
+	return r.pid == t.pid || t.started(r.pid)
 }

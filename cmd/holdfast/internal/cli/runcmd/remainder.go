@@ -130,8 +130,11 @@ func (j *job) awaitRemainder() (over bool) {
 // has asked for the lock, and keeps it without a limit like any other run.
 func (j *job) awaitDaemons(waited time.Duration) (over bool) {
 	borrowers := j.lender.Borrowers()
-	announce := waited >= announceAfter && !j.out.Quiet || waited >= maxBackgroundWait
-	if len(borrowers) > 0 && announce {
+	patience := announceAfter
+	if j.out.Quiet {
+		patience = maxBackgroundWait
+	}
+	if len(borrowers) > 0 && waited >= patience {
 		j.out.WarnOnce(fmt.Sprintf("the command has exited, but lock %q stays held until a nested run ends (pid %d)", j.leases[0].Name(), borrowers[0]))
 	}
 	if len(borrowers) == 0 && j.code != 0 {
