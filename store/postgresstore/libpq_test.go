@@ -189,7 +189,9 @@ func TestUnsupportedSettingIsRefusedInEachSource(t *testing.T) {
 		inEachSource(t, setting, variable, func(t *testing.T, query, name string) {
 			wantError(t, login(t, url+query), holdfast.ErrInvalid, name)
 			keyword, _, _ := strings.Cut(setting, "=")
-			check(t, login(t, url+query+"&"+keyword+"="))
+			if name != keyword { // The URL overrides the other sources.
+				check(t, login(t, url+query+"&"+keyword+"="))
+			}
 		})
 	}
 }
