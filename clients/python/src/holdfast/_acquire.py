@@ -94,7 +94,7 @@ async def _acquire(
         session = await lease._store.open(loop)
         request = _request(spec, start, within)
         if label := lease._store.label():
-            request["label"] = label
+            request["body"]["label"] = label
         key = request["id"]
         lease._asked[key] = session
         try:
