@@ -25,7 +25,10 @@ class StuckLocks(unittest.TestCase):
         stack.enter_context(mock.patch.object(logging.getLogger("holdfast"), "handlers", [handler]))
 
     def warning(self):
-        return self.records.get(timeout=20).getMessage()
+        # A thread reports the end of an earlier test's dropped leases, perhaps only during this one.
+        while "its agent has ended" in (message := self.records.get(timeout=20).getMessage()):
+            pass
+        return message
 
     def release_after_a_warning(self, lease):
         def release():
