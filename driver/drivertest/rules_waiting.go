@@ -231,7 +231,7 @@ func waitIdle(e *env) {
 func (c *client) startQueuedWait(name string) (w *waitCall, finish func()) {
 	c.e.Helper()
 	r := c.newRequest(name, c.e.longTTL)
-	r.Queue = c.e.profile.Queue
+	r.Queue = c.e.profile.Queue || c.e.profile.LooseQueue
 	g, b := c.try(r)
 	if g != nil {
 		c.e.fatalf("Try on a held lock was granted with token %d, want Busy", g.Hold.Token)

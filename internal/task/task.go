@@ -121,3 +121,11 @@ func AwaitBriefly(ctx context.Context, done <-chan struct{}, d time.Duration) {
 	case <-time.After(max(d, 1)): // see backoff.Sleep
 	}
 }
+
+// Signal sends on c unless that would block. With a buffer of one, the receiver then wakes once.
+func Signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

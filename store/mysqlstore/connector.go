@@ -29,17 +29,11 @@ type connector struct {
 	nodeQuery string // node.sql
 	lookup    func(ctx context.Context, host string) ([]string, error)
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
-	learned   *learned
-}
-
-// learned is what a connector and its copies know from earlier connections.
-type learned struct {
-	first  atomic.Pointer[string] // the address after the latest that failed
-	galera atomic.Bool
+	first     atomic.Pointer[string] // the address after the latest that failed
 }
 
 func newConnector(cfg *config) (c *connector, err error) {
-	c = &connector{config: cfg, lookup: net.DefaultResolver.LookupHost, dial: new(net.Dialer).DialContext, learned: new(learned)}
+	c = &connector{config: cfg, lookup: net.DefaultResolver.LookupHost, dial: new(net.Dialer).DialContext}
 	switch {
 	case cfg.driver.User == "":
 		err = lockerr.Invalid("the URL has no user, and %s is empty; use the form %s", userEnv, urlForm)
@@ -82,7 +76,7 @@ func (c *connector) Connect(ctx context.Context) (readOnly sqldriver.Conn, err e
 		if err == nil {
 			readOnly = conn
 		}
-		c.learned.first.Store(&addrs[(i+1)%len(addrs)]) // The request may have no time left for it.
+		c.first.Store(&addrs[(i+1)%len(addrs)]) // The request may have no time left for it.
 		if ctx.Err() != nil {
 			break
 		}
@@ -108,7 +102,7 @@ func (c *connector) addresses(ctx context.Context) ([]string, error) {
 	for i, ip := range addrs {
 		addrs[i] = net.JoinHostPort(ip, port)
 	}
-	if first := c.learned.first.Load(); first != nil {
+	if first := c.first.Load(); first != nil {
 		i := max(slices.Index(addrs, *first), 0)
 		addrs = slices.Concat(addrs[i:], addrs[:i])
 	}
@@ -143,7 +137,6 @@ func (c *connector) setUp(ctx context.Context, conn sqldriver.Conn) (writable bo
 	if rows.Close(); err != io.EOF {
 		return false, err
 	}
-	c.learned.galera.Store(v["wsrep_on"] == "ON")
 	if err = nil; v.lags() {
 		_, err = conn.(sqldriver.ExecerContext).ExecContext(ctx, syncWait, nil)
 	}

@@ -30,11 +30,6 @@
 // Keep autocommit on, and on Galera put wsrep_sync_wait=7 into the DSN. Otherwise each statement
 // costs more round trips.
 //
-// # Wake-up signals
-//
-// You will see statements in the state "User lock" in the process list. They are waiters, which use
-// GET_LOCK to learn of a release sooner than by polling. Losing such a statement loses no lock.
-//
 // # Servers
 //
 // Holders lose their locks while mysqldump locks the tables, so pass --single-transaction.

@@ -4,7 +4,6 @@ package mysqlstore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -59,12 +58,6 @@ func TestGaleraReadsAreCurrent(t *testing.T) {
 	if err := pool.QueryRow("SELECT @@wsrep_sync_wait").Scan(&setting); setting != 0 || err != nil {
 		t.Errorf("the application's wsrep_sync_wait is %d, %v", setting, err)
 	}
-}
-
-func TestGaleraGetsNoSignals(t *testing.T) {
-	first, _ := mysqltest.StartGaleraPair(t)
-	_, err := open(t, first.URL(t)).init().backend.OpenSignals(t.Context())
-	wantError(t, err, errors.ErrUnsupported, "")
 }
 
 func TestGaleraNodesExcludeEachOther(t *testing.T) {

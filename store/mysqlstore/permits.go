@@ -26,10 +26,6 @@ func (b *backend) Usage(ctx context.Context, names []string) (usages []sqlstore.
 	return usages, err
 }
 
-func (b *backend) Waiting(ctx context.Context, names []string, limit int) ([]sqlstore.Ticket, error) {
-	return b.front(ctx, "queue_waiting", names, int64(limit))
-}
-
 // GrantPermits takes three statements, like Share. The first takes tokens and the second
 // inserts void holds. Only the third, which counts them, grants anything.
 func (b *backend) GrantPermits(ctx context.Context, client string, ops []*sqlstore.Op) error {

@@ -32,7 +32,6 @@ func TestTLS(t *testing.T) {
 	for _, params := range []string{"tls=true&tls_ca=" + ca, "tls=true&tls_insecure=true", "tls=preferred", "ssl-mode=REQUIRED", "ssl-mode=VERIFY_CA&ssl-ca=" + ca} {
 		f := open(t, url+params)
 		f.acquire(params)
-		f.openSignals()
 	}
 	for _, params := range []string{"tls=true", "tls=true&tls_server_name=127.0.0.2&tls_ca=" + ca, "ssl-mode=VERIFY_CA&ssl-ca=" + otherCA} {
 		wantError(t, ping(t, url+params), holdfast.ErrRefused, "certificate")

@@ -51,8 +51,9 @@ var commonMacros = macros{
 	"covered":      "s.token >= (SELECT l.shared_from FROM $locks l WHERE l.name = s.name AND " + isCover + ")",
 	"limit_prefix": sqlstore.LimitPrefix,
 	"unlimited":    unlimited,
-	"max_ahead":    strconv.Itoa(sqlstore.MaxAhead),
-	"front_size":   strconv.Itoa(sqlstore.FrontSize),
+	// The ticket q of the lock l waits; see sqlstore.Queue.
+	"waits": "q.expires_at > " + startTime + " AND NOT (q.owner <=> l.owner) AND (q.kind NOT IN ('read', 'permit')" +
+		" OR (SELECT s.token > 0 AND s.expires_at > " + startTime + " FROM $shared s WHERE s.id = q.id) IS NOT TRUE)",
 }
 
 // singleMacros turn a statement for a batch into one with parameters for a single lock.

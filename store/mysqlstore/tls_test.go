@@ -46,7 +46,6 @@ func TestTLSIsUsedIfTheServerOffersIt(t *testing.T) {
 	}
 	f := open(t, url)
 	f.acquire("a")
-	f.openSignals()
 	wantError(t, ping(t, url+"?tls=true"), holdfast.ErrRefused, "tls_ca")
 
 	socket := strings.Replace(url, s.Addr(), "", 1) + "?socket=" + s.Socket()

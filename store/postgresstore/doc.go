@@ -33,13 +33,10 @@
 //
 // # Connections
 //
-// A client has up to three connections for requests, and one for LISTEN while it waits. If all
-// three are silent, a renewal tries one more. A holder always keeps one. A client needs fewer if it
-// makes one call at a time, but one whose calls overlap keeps its connections until they have been
-// idle for a minute, even if it never waits.
-//
-// When the server has fewer than 14 free connections, a Fair lock, a write lock or a semaphore
-// changes hands only about twice a second.
+// A client has one connection, also for LISTEN. It opens up to two more for overlapping calls if the
+// server has room, and for a renewal or a release that has waited for 250 ms. If all three are
+// silent, a renewal tries a fourth. A holder always keeps one. An idle client closes its connection
+// after a minute, or after 5 s if more than half of the server's are in use.
 //
 // Each running job of "holdfast cron" has one connection. Jobs wait while few connections are left,
 // except behind a pooler.

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
@@ -36,11 +37,12 @@ func TestCleanupLeavesPinnedRows(t *testing.T) {
 func TestVanishedLatchDoesNotOpen(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
-	latch := p.client().Latch("k", nil)
+	link := servertest.NewLink(t, pgtest.Shared(t).Addr())
+	latch := p.via(link.Addr()).client().Latch("k", nil)
 	_, err := latch.Set(t.Context(), 1)
 	check(t, err)
 	done := async(func() error { return latch.Wait(t.Context()) })
-	p.await("SELECT count(*) > 0 FROM pg_stat_activity WHERE usename = user AND query LIKE 'LISTEN%'")
+	link.WaitReply(t, "LISTEN")
 	p.exec("DROP TABLE holdfast_locks_values")
 	wantError(t, testutil.Receive(t, "the error", done), holdfast.ErrUnknown, "has lost the latch")
 }

@@ -2,7 +2,6 @@ package postgresstore
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -37,10 +36,6 @@ func (b *backend) Usage(ctx context.Context, names []string) ([]sqlstore.Usage, 
 		b.semaphores.update(names, func(_ int, m *bookmark, now time.Time) { m.scanned = now })
 	}
 	return usages, nil
-}
-
-func (b *backend) Waiting(ctx context.Context, names []string, limit int) ([]sqlstore.Ticket, error) {
-	return b.front(ctx, b.statements.Load().waiting, names, strconv.Itoa(limit))
 }
 
 func (b *backend) GrantPermits(ctx context.Context, client string, ops []*sqlstore.Op) error {

@@ -32,8 +32,8 @@ func TestTicketFormat(t *testing.T) {
 	s.acquire("a")
 	r.Owner = "c:1"
 	s.Try(t.Context(), r)
-	const want = `{"id": 1258613504894522363, "kind": "mutex", "name": "\\x61", "owner": "c:1", "client": "", "shared": false, "arrival": 1, "permits": 0, "capacity": 0}`
-	if got := p.exec("SELECT (to_jsonb(q) - 'expires_at' - 'arrived_at')::text FROM holdfast_locks_queue q"); got != want {
+	const want = `{"id": 1258613504894522363, "kind": "mutex", "name": "\\x61", "owner": "c:1", "client": "&calls=holdfastID", "shared": false, "arrival": 1, "permits": 0, "capacity": 0}`
+	if got := p.exec("SELECT regexp_replace((to_jsonb(q) - 'expires_at' - 'arrived_at')::text, 'holdfast[0-9]+', 'holdfastID') FROM holdfast_locks_queue q"); got != want {
 		t.Errorf("stored %s, want %s", got, want)
 	}
 	if hs, err := s.Inspect(t.Context(), "a"); len(hs) != 1 || hs[0].Waiters != 1 {

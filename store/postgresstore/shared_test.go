@@ -97,12 +97,11 @@ func TestReleaseDuringGrant(t *testing.T) {
 // listen returns the notifications for the lock that is named after the role.
 func (p place) listen(b *backend) <-chan string {
 	events := make(chan string, 1)
-	go b.Listen(p.Context(), func() { events <- p.role }, func(d sqlstore.Digest) {
+	check(p, b.Listen(p.Context(), sqlstore.Notices{Written: func(sqlstore.Digest, int64) {}, Ended: func() {}, Released: func(d sqlstore.Digest) {
 		if d == sqlstore.DigestOf(p.role) { // Other tests use the same channel.
 			events <- p.role
 		}
-	}, func(sqlstore.Digest, int64) {})
-	testutil.Receive(p, "the listener", events)
+	}}))
 	return events
 }
 

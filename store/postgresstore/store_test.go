@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
@@ -21,7 +22,7 @@ func (p place) backend() *backend {
 	check(p, p.open().Init(p.Context(), driver.InitOptions{}))
 	t, err := parseTable(p.table(), "")
 	check(p, err)
-	b := &backend{database: borrowPool(p.pool()), table: t, id: "1"}
+	b := &backend{database: borrowPool(p.pool()), table: t, id: fmt.Sprint(rand.Int64())}
 	_, err = b.Check(p.Context())
 	check(p, err)
 	return b
@@ -225,10 +226,11 @@ func TestNotifiesOnlyWaiters(t *testing.T) {
 	p := newPlace(t, pgtest.Start(t, pgtest.Options{})) // The channel is shared by a database.
 	s, b := p.open(), p.backend()
 	events := make(chan string, 3)
-	go b.Listen(t.Context(), func() { events <- "" }, func(d sqlstore.Digest) { events <- string(d) }, func(d sqlstore.Digest, version int64) {
-		events <- fmt.Sprint(d, " ", version)
-	})
-	testutil.Receive(t, "the listener", events)
+	check(t, b.Listen(t.Context(), sqlstore.Notices{
+		Released: func(d sqlstore.Digest) { events <- string(d) },
+		Written:  func(d sqlstore.Digest, version int64) { events <- fmt.Sprint(d, " ", version) },
+		Ended:    func() {},
+	}))
 	s.release(s.acquire("nobody waits"))
 	h := s.acquire(strings.Repeat("é", 512))
 	if rows, err := b.Poll(t.Context(), []string{h.Name}); len(rows) != 1 || !rows[0].Watched {
@@ -271,11 +273,10 @@ func TestUserPool(t *testing.T) {
 	before := settings()
 	s := p.adopt(NewStore(pool, p.options()))
 	h := s.acquire("a")
-	b := s.busy("a")
-	woken := async(func() error { return s.Wait(t.Context(), request("a"), b) })
+	_, woken := backendtest.Stand(t, s, "a")
 	p.await("SELECT count(*) = 1 FROM pg_stat_activity WHERE usename = user AND query LIKE 'LISTEN%'")
 	s.release(h)
-	check(t, testutil.Receive(t, "the waiter", woken))
+	testutil.Receive(t, "the waiter", woken)
 	if settings() != before {
 		t.Error("the store changed the settings of a shared connection")
 	}

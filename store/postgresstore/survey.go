@@ -93,7 +93,7 @@ func probe(ctx context.Context, c *pgx.Conn, limit time.Duration) (err error) {
 	if knownInfo(c) == nil {
 		_, err = connInfoOf(context.Background(), c, false)
 	} else {
-		_, err = exchange(context.Background(), c.PgConn(), nil)
+		_, err = exchange(context.Background(), c.PgConn(), nil, 0)
 	}
 	if !stop() {
 		return patience.Err()

@@ -65,20 +65,23 @@ var sqlMutants = []mutant{
 	{"sqlstore overstates a grant's validity", test{postgres, "TestConformance/expiry/validity"}, []edit{
 		{sqlstore + "locks/store.go", "TTL: max(row.Left, r.TTL)", "TTL: row.Left + r.TTL"},
 	}},
-	{"a line of slow turns becomes a race", test{sqlstore + "locks/", "TestLineOfSlowTurnsDoesNotBecomeARace"}, []edit{
-		{sqlstore + "line/progress.go", "min(now.Sub(p.read), giveWayPoll)", "min(now.Sub(p.read), MaxPoll)"},
+	{"a plain mutex has a long ticket", test{sqlstore + "locks/", "TestKilledWaiterDelaysAPlainMutexForAtMostASecond"}, []edit{
+		{sqlstore + "wakeup/line.go", "return shortTicketTTL + l.sender.Stall", "return t.longTTL"},
 	}},
-	{"a refused waiter keeps its connection", test{sqlstore + "conns/", "TestWaiterKeepsNoConnectionAfterARefusal"}, []edit{
-		{sqlstore + "conns/keeping.go", " && time.Since(k.refusedAt) > keepAfterRefusal", ""},
+	{"a release calls permits past earlier tickets", test{sqlstore + "wakeup/", "TestReleaseDoesNotCallPermitsPastEarlierTickets"}, []edit{
+		{sqlstore + "wakeup/listen.go", "if t.isFirst() {", "if t.distance == 0 {"},
 	}},
-	{"a waiter without a note stays in line", test{sqlstore + "line/", "TestWaiterWhoseNoteNeverAppearsRacesAgain"}, []edit{
-		{sqlstore + "line/contender.go", " && !c.unlisted", ""},
+	{"a call leads into an erased lock", test{sqlstore + "wakeup/", "TestOnlyACallWithACurrentTokenGivesATurn"}, []edit{
+		{sqlstore + "wakeup/listen.go", " && token >= t.token", ""},
 	}},
-	{"a waiter reports nobody that it has passed", test{sqlstore + "line/", "TestWaiterReportsThoseThatLeftTheLockUnused"}, []edit{
-		{sqlstore + "line/contender.go", "return c.place\n", "return nil\n"},
+	{"each fair caller reads its own place", test{sqlstore + "locks/", "TestThousandFairCallersOfOneClientShareTheirStatements"}, []edit{
+		{sqlstore + "wakeup/ticket.go", "max(q.window, 1)", "len(q.stored)"},
+	}},
+	{"a renewal waits for room", test{sqlstore + "send/", "TestWhenAStatementGetsASecondConnection"}, []edit{
+		{sqlstore + "send/gate.go", "overdue && r == urgent && ", "false && "},
 	}},
 	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll"}, []edit{
-		{sqlstore + "locks/wait.go", "line.SeenToken(b)", "line.SeenToken(b)*0"},
+		{sqlstore + "locks/wait.go", "r.Name, b, token)", "r.Name, b, 0*token)"},
 	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "locks/store.go", " Spare: spare,", ""},

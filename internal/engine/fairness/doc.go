@@ -18,8 +18,9 @@
 //
 //   - If the store cannot count waiters, as in Redis's string layout, the client instead pauses
 //     once for 50 ms, so that polling clients find the lock free.
-//   - If waiters poll, as on SQL servers, the pause after the client's own release outlasts the
-//     time between two polls. It is at least three quarters of the hold, up to 150 ms.
+//   - If waiters poll, as on a SQL server without the table of tickets, the pause after the
+//     client's own release outlasts the time between two polls. It is at least three quarters of the
+//     hold, up to 150 ms.
 //   - If the store counts the turns of other clients, as in Redis's hash layout, the client counts
 //     each as no longer than its own turn, and no shorter than a quarter of its real length. A slow
 //     client thus gets an equal number of turns but cannot monopolize the lock. Counting only time,
@@ -33,10 +34,8 @@
 //
 // If each of 80 clients could run up a lead, the last would wait for many seconds. So if a store
 // that gives plain mutexes no tickets reports eight or more waiters, a client also pauses for 25 ms
-// once its consecutive holds have taken its share of half a second ([State.LimitTurn]). That trades
-// a tenth of the rate for shorter waits. In the SQL store's simulated fleet, with 80 clients and
-// turns of about 5 ms, the longest wait was 3.1 s with this pause and 5.1 s without it, at 96 and
-// 107 grants a second.
+// once its consecutive holds have taken its share of half a second ([State.LimitTurn]). Only Redlock
+// does so.
 //
 // # What it needs and decides
 //

@@ -4,7 +4,6 @@ package announce
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -43,7 +42,6 @@ type Set struct {
 
 	mu        sync.Mutex     // guards the fields below
 	waits     map[*Wait]bool // true once the store may have its note
-	hurried   []*Wait        // their notes are to be written at once
 	ended     []Wait         // their notes are to be deleted
 	deleted   chan struct{}  // closed after the latest deletion; may be nil
 	scheduled bool
@@ -62,38 +60,6 @@ func (s *Set) Begin(w Wait) (end func()) {
 	s.waits[&w] = false
 	s.scheduleLocked()
 	return func() { s.end(&w) }
-}
-
-// Hurry writes the note of owner at once, even if it has been written before. It does not block, and
-// reports whether that owner waits.
-func (s *Set) Hurry(owner string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for w := range s.waits {
-		if w.Owner == owner {
-			s.hurried = append(s.hurried, w)
-			return len(s.hurried) > 1 || s.tasks.Go(s.writeHurried)
-		}
-	}
-	return false
-}
-
-func (s *Set) writeHurried() {
-	s.sending <- struct{}{}
-	defer func() { <-s.sending }()
-	var due []Wait
-	s.mu.Lock()
-	for _, w := range s.hurried {
-		if _, waits := s.waits[w]; waits && !slices.Contains(due, *w) {
-			due = append(due, *w)
-			s.waits[w] = true
-		}
-	}
-	s.hurried = nil
-	s.mu.Unlock()
-	if due != nil {
-		s.notes.Write(due, nil)
-	}
 }
 
 func (s *Set) end(w *Wait) {

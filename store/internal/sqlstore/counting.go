@@ -21,8 +21,8 @@ type Counting interface {
 	// Usage returns the rows of names. It may omit those that are not live.
 	Usage(ctx context.Context, names []string) ([]Usage, error)
 
-	// Waiting is like Queue.Front, but returns up to limit tickets for each name, and omits
-	// those whose owners have an unexpired shared hold.
+	// Waiting returns the first unexpired tickets of each name, up to limit and in order of arrival.
+	// It omits those whose owners have an unexpired shared hold, and sets neither Age nor Client.
 	Waiting(ctx context.Context, names []string, limit int) ([]Ticket, error)
 
 	// GrantPermits durably adds holds, with tokens as in Sharing.Share, and sets Op.Applied

@@ -14,12 +14,10 @@ func TestImportsPointOneWay(t *testing.T) {
 	allowed := map[string][]string{
 		".":       nil,
 		"conns":   nil,
-		"line":    nil,
 		"send":    {"conns"},
 		"erasure": {"send"},
-		"queue":   {"send", "line"},
-		"wakeup":  {"conns", "line", "send", "erasure", "queue"},
-		"locks":   {"conns", "line", "send", "erasure", "queue", "wakeup"},
+		"wakeup":  {"conns", "send", "erasure"},
+		"locks":   {"conns", "send", "erasure", "wakeup"},
 
 		"fakebackend": nil,
 		"backendtest": {"locks"},

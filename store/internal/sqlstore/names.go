@@ -12,10 +12,6 @@ func TicketID(name, owner string) int64 {
 	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
 }
 
-// NotesName returns the name under which the table of tickets has the notes of a lock. No lock
-// can have that name, so the notes are not taken for tickets, and need no table of their own.
-func NotesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
-
 // PinName returns the name of a lock's pin. No lock can have that name.
 func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
 

@@ -19,7 +19,7 @@ func Tightest(limits ...Connections) (tightest Connections) {
 	return tightest
 }
 
-// Crowded reports whether a waiter should do without a listener.
+// Crowded reports whether more than half of the connections are in use.
 func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
 
 // A Pool has the connections of a backend.

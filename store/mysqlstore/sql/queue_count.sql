@@ -1,3 +1,3 @@
-SELECT name, COUNT(*) FROM $queue
-WHERE name BETWEEN UNHEX(?) AND UNHEX(?) AND expires_at > $now
-GROUP BY name $unlimited
+SELECT q.name, COUNT(*) FROM $queue q LEFT JOIN $locks l ON l.name = q.name
+WHERE q.name BETWEEN UNHEX(?) AND UNHEX(?) AND $waits
+GROUP BY q.name $unlimited

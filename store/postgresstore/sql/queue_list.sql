@@ -1,4 +1,5 @@
 -- $1 name in hex.
-SELECT owner, kind, (date_part('epoch', clock_timestamp() - arrived_at) * 1e6)::bigint, client, permits FROM {queue}
-WHERE name = decode($1, 'hex') AND expires_at > now()
+SELECT q.owner, kind, (date_part('epoch', clock_timestamp() - arrived_at) * 1e6)::bigint, q.client, q.permits
+FROM {queue} AS q LEFT JOIN LATERAL (SELECT owner FROM {locks} WHERE name = q.name OFFSET 0) AS l ON true
+WHERE q.name = decode($1, 'hex') AND {waits}
 ORDER BY arrival LIMIT {size}

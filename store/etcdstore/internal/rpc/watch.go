@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // minStreamLife turns watches that keep failing into polling at this interval.
@@ -133,14 +134,7 @@ func (all *watcher) endIfUnused(s *watchStream) {
 
 func (s *watchStream) post(r *pb.WatchRequest) {
 	s.outbox = append(s.outbox, r)
-	signal(s.wake)
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	task.Signal(s.wake)
 }
 
 // runWatches serves s until it fails, and then ends its watches.
@@ -197,7 +191,7 @@ func (all *watcher) receive(s *watchStream, stream pb.Watch_WatchClient) {
 			for _, event := range reply.Events {
 				w.deleted = append(w.deleted, event.Kv)
 			}
-			signal(w.Deleted)
+			task.Signal(w.Deleted)
 		default:
 			for _, event := range reply.Events {
 				if w.last == nil || !Same(event.Kv, w.last) {

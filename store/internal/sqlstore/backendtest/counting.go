@@ -130,11 +130,11 @@ func PermitBatch(t *testing.T, s driver.Store, b sqlstore.Backend) {
 		{ID: 130, Name: odd, Owner: "first", Kind: driver.Permit, Left: time.Hour, Permits: 1, Capacity: 2},
 		{ID: 131, Name: odd, Owner: "second", Kind: driver.Permit, Left: time.Hour, Permits: 2, Capacity: 2},
 	}
-	check(t, b.Enqueue(ctx, "c", tickets))
+	Enqueue(t, b, tickets...)
 	if got, err := b.Waiting(ctx, names, 1); len(got) != 1 || got[0].ID != 130 || got[0].Permits != 1 || got[0].Capacity != 2 {
 		t.Errorf("Waiting returned %+v, %v, want the ticket 130", got, err)
 	}
-	check(t, b.Dequeue(ctx, []int64{third[0].ID, 130, 131}))
+	Leave(t, b, tickets...)
 }
 
 // A batch has more holds than MySQL can join.
@@ -146,16 +146,16 @@ func (t countingTest) largeBatch() {
 	WantCount(t, t.Backend, t.name, 0)
 }
 
-// More tickets fit than Front returns.
+// More tickets fit than are read at first.
 func (t countingTest) longQueue() {
-	const n = sqlstore.FrontSize + 8
+	const n = 40
 	var tickets []sqlstore.Ticket
 	for i := range int64(n) {
 		tickets = append(tickets, sqlstore.Ticket{
 			ID: 2000 + i, Name: t.name, Owner: fmt.Sprint(i), Kind: driver.Permit, Left: time.Hour, Permits: 1, Capacity: n + 2,
 		})
 	}
-	check(t, t.Backend.Enqueue(t.Context(), "c", tickets))
+	Enqueue(t, t.Backend, tickets...)
 	t.busy(PermitRequest(t.name, 3, n+2))
 	t.take(2, n+2)
 }
@@ -164,9 +164,9 @@ func (t countingTest) longQueue() {
 func (t countingTest) grantedTicket() {
 	holds := PermitOps(t.name, 3000, 1, 2)
 	check(t, t.Backend.GrantPermits(t.Context(), "c", holds))
-	check(t, t.Backend.Enqueue(t.Context(), "c", []sqlstore.Ticket{
-		{ID: holds[0].ID, Name: t.name, Owner: holds[0].Owner, Kind: driver.Permit, Left: time.Hour, Permits: 1, Capacity: 2},
-	}))
+	Enqueue(t, t.Backend, sqlstore.Ticket{
+		ID: holds[0].ID, Name: t.name, Owner: holds[0].Owner, Kind: driver.Permit, Left: time.Hour, Permits: 1, Capacity: 2,
+	})
 	t.take(1, 2)
 }
 

@@ -212,9 +212,9 @@ func (t sharingTest) lostCover() {
 	}
 }
 
-// More readers wait than Front returns, before and after a writer.
+// More readers wait than Stand counts, before and after a writer.
 func (t sharingTest) longQueue() {
-	const n = sqlstore.FrontSize + 2
+	const n = sqlstore.MaxAhead + 2
 	h := t.acquire(driver.Write, time.Hour)
 	var queue []driver.Request
 	for i := range n + 2 {
@@ -227,6 +227,7 @@ func (t sharingTest) longQueue() {
 	}
 	t.release(h)
 	t.busy(queue[n+1])
+	t.busy(Request(driver.Read, "a", time.Hour))
 	_, err := t.Store.Try(t.Context(), queue[n-1])
 	check(t, err)
 }

@@ -15,8 +15,8 @@ import (
 // directSender sends each request at once.
 type directSender struct{}
 
-func (directSender) Background(f func(context.Context) error) error { return f(context.Background()) }
-func (directSender) Busy() bool                                     { return false }
+func (directSender) Probe(f func(context.Context) error) error { return f(context.Background()) }
+func (directSender) Busy() bool                                { return false }
 
 func run(t *testing.T, test func(*testing.T, *Scarcity, *fakebackend.Backend)) {
 	synctest.Test(t, func(t *testing.T) {
@@ -27,26 +27,40 @@ func run(t *testing.T, test func(*testing.T, *Scarcity, *fakebackend.Backend)) {
 	})
 }
 
-func TestConnectionsReturnLaterThanTheyWereGivenUp(t *testing.T) {
-	run(t, func(t *testing.T, c *Scarcity, pool *fakebackend.Backend) {
-		for i, step := range []struct {
-			used                 int64
-			crowded, disconnects bool
-		}{{50, false, false}, {51, true, false}, {80, true, false}, {81, true, true}, {51, true, true}, {50, true, false}, {25, false, false}} {
-			pool.Used.Store(step.used)
-			c.Count()
-			if c.IsCrowded() != step.crowded || c.Disconnects() != step.disconnects {
-				t.Errorf("step %d: with %d in use, IsCrowded = %t and Disconnects = %t", i, step.used, c.IsCrowded(), c.Disconnects())
+func TestLastConnectionsGoToTheWaitersThatNeedThemMost(t *testing.T) {
+	run(t, func(t *testing.T, c *Scarcity, _ *fakebackend.Backend) {
+		for need, most := range map[Need]int{LongWait: 80, NewWait: 88, NearTurn: 92} {
+			c.SetNeed(need)
+			for used, want := range map[int]bool{most: false, most + 1: true} {
+				if c.RecordCount(sqlstore.Connections{Used: used, Limit: 100}); c.Disconnects(NoWait) != want {
+					t.Errorf("with the need %d and %d in use, Disconnects = %t", need, used, !want)
+				}
 			}
 		}
 	})
 }
 
+func TestFewClientsTakeTheRoomThatAllHaveCounted(t *testing.T) {
+	for used, want := range map[int][2]int{25: {400, 400}, 50: {40, 160}, 51: {0, 0}} {
+		found := 0
+		for range 400 {
+			c := New(nil, nil, nil)
+			if c.RecordCount(sqlstore.Connections{Used: used, Limit: 100}); c.HasRoom() {
+				found++
+			}
+		}
+		if found < want[0] || found > want[1] {
+			t.Errorf("with %d in use, %d of 400 clients have room", used, found)
+		}
+	}
+}
+
 func TestRefusedClientKeepsAConnectionOnlyWhileItHolds(t *testing.T) {
 	run(t, func(t *testing.T, c *Scarcity, pool *fakebackend.Backend) {
+		c.SetNeed(NearTurn)
 		c.Holds.Record("a", "owner", time.Now().Add(time.Hour))
 		c.RecordRequest(lockerr.ErrNoConnection)
-		pool.Want("keep", time.Second, 1)
+		pool.Want("keep", time.Second)
 		c.Holds.Remove("a", "owner")
 		c.RecordRequest(lockerr.ErrNoConnection)
 		pool.Want("keep", time.Second, 0)
@@ -59,10 +73,4 @@ func TestApplicationsPoolKeepsItsConnections(t *testing.T) {
 		c.RecordRequest(lockerr.ErrNoConnection)
 		pool.Want("keep", time.Second)
 	})
-}
-
-func TestSmallLimitHasNoRoomForSignals(t *testing.T) {
-	if ample(sqlstore.Connections{Used: 1, Limit: 10}) {
-		t.Error("a limit of ten leaves room for signals")
-	}
 }

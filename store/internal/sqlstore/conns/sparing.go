@@ -11,25 +11,9 @@ import (
 // cancelGrace is how long a holder's statement may run although its caller has canceled it.
 const cancelGrace = time.Second
 
-// RecordLeft notes a count that a caller has asked for. While few connections are left, the calls
-// of Sparingly share one.
-func (c *Scarcity) RecordLeft(left int) {
-	tight := left < reserve && c.pool.OwnsPool()
-	c.frugal.Store(tight)
-	if tight {
-		c.pool.CloseIdle(1)
-	}
-}
-
-// Sparingly calls f so that it costs no needless connection. The statements that acquire, renew
-// and release do without it: they must not wait, and only their deadlines end them.
+// Sparingly calls f so that its cancellation costs a holder no connection. The statements that
+// acquire, renew and release do without it, because only their deadlines end them.
 func (c *Scarcity) Sparingly(ctx context.Context, f func(context.Context) error) error {
-	if c.frugal.Load() {
-		if err := sqlstore.Take(ctx, c.frugalTurn); err != nil {
-			return err
-		}
-		defer func() { <-c.frugalTurn }()
-	}
 	if ctx.Err() != nil {
 		return sqlstore.NotSent(ctx.Err())
 	}

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -25,9 +23,10 @@ const Latency = 10 * time.Millisecond
 // poll, every lock is held with token 1.
 type Backend struct {
 	sqlstore.Backend
-	t             *testing.T
-	Notifications chan string // nil if there are none; "" breaks the listener, and NAME:VERSION is a value
+	t        *testing.T
+	listener atomic.Pointer[sqlstore.Notices]
 
+	Notifies bool
 	Borrowed bool         // the pool is the application's
 	Used     atomic.Int64 // of 100 connections
 
@@ -102,35 +101,51 @@ func (f *Backend) Sweep(context.Context, string) (string, error) {
 	return "", nil
 }
 
+func heldRow(name string) sqlstore.Row {
+	return sqlstore.Row{Name: name, State: sqlstore.Held, Owner: "holder", Token: 1, Left: time.Hour, Watched: true}
+}
+
 func (f *Backend) Poll(_ context.Context, names []string) (rows []sqlstore.Row, _ error) {
 	f.record("poll", len(names))
 	for _, name := range names {
-		rows = append(rows, sqlstore.Row{Name: name, State: sqlstore.Held, Token: 1, Left: time.Hour, Watched: true})
+		rows = append(rows, heldRow(name))
 	}
 	return rows, nil
 }
 
-func (f *Backend) Listen(ctx context.Context, ready func(), released func(sqlstore.Digest), written func(sqlstore.Digest, int64)) error {
-	if f.Notifications == nil {
+// Stand makes each ticket the first of its line.
+func (f *Backend) Stand(_ context.Context, _ string, places []*sqlstore.Place) error {
+	f.record("stand", len(places))
+	for _, p := range places {
+		p.Row, p.Arrival, p.Chained = heldRow(""), 1, true
+	}
+	return nil
+}
+
+func (f *Backend) Refresh(_ context.Context, ids []int64, _ time.Duration) (int, error) {
+	f.record("refresh", len(ids))
+	return len(ids), nil
+}
+
+func (*Backend) Leave(context.Context, []*sqlstore.Op) error { return nil }
+
+func (f *Backend) Listen(_ context.Context, to sqlstore.Notices) error {
+	if !f.Notifies {
 		return errors.ErrUnsupported
 	}
-	defer f.record("unlisten", 1)
-	for ready(); ; {
-		select {
-		case name := <-f.Notifications:
-			if name == "" {
-				return driver.ErrUnavailable
-			}
-			if name, version, ok := strings.Cut(name, ":"); ok {
-				n, _ := strconv.ParseInt(version, 10, 64)
-				written(sqlstore.DigestOf(name), n)
-				continue
-			}
-			released(sqlstore.DigestOf(name))
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	f.listener.Store(&to)
+	return nil
+}
+
+func (f *Backend) Unlisten(context.Context) error {
+	f.listener.Store(nil)
+	return nil
+}
+
+// Listener returns nil unless the client listens.
+func (f *Backend) Listener() *sqlstore.Notices {
+	synctest.Wait()
+	return f.listener.Load()
 }
 
 func (f *Backend) PoolSize() int      { return 0 }
@@ -140,6 +155,7 @@ func (f *Backend) OwnsPool() bool     { return !f.Borrowed }
 func (f *Backend) CloseIdle(keep int) { f.record("keep", keep) }
 
 func (f *Backend) Connections(context.Context) (sqlstore.Connections, error) {
+	f.record("count", 1)
 	return sqlstore.Connections{Used: int(f.Used.Load()), Limit: 100}, nil
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/wakeup"
 )
 
 // kill cuts off n waiters. It does so in the middle of a hold, when no request can be granted.
@@ -56,7 +56,7 @@ func TestClientsWithSeveralTicketsReadOnePlace(t *testing.T) {
 	})
 }
 
-func TestFailedNotesDelayTheLineOnce(t *testing.T) {
+func TestFailedWaitersDelayTheLineOnce(t *testing.T) {
 	for _, failed := range []int{1, 2, 20} {
 		withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
 			f.gather(40)
@@ -101,7 +101,7 @@ func (f *fleet) longestGap(d time.Duration) (gap time.Duration) {
 	return gap
 }
 
-func TestFailedNotesStopTheLineForAtMostSixSeconds(t *testing.T) {
+func TestFailedWaitersStopTheLineForAtMostSixSeconds(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		turn          time.Duration
@@ -139,34 +139,12 @@ func TestDistantClientGetsItsTurnInACrowd(t *testing.T) {
 	withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
 		f.gather(20)
 		distant := f.add(1, 80*time.Millisecond)
-		for began := time.Now(); distant.grants.Load() == 0; time.Sleep(line.MaxPoll) {
+		for began := time.Now(); distant.grants.Load() == 0; time.Sleep(wakeup.MaxPoll) {
 			if time.Since(began) > 8*time.Second {
 				t.Fatal("it is still waiting")
 			}
 		}
 		t.Log(time.Duration(f.longestWait.Load()))
-	})
-}
-
-func TestOccasionalCallWithAShortWaitGetsTheLockOfACrowd(t *testing.T) {
-	withFleet(t, holdfast.MutexOptions{}, func(t *testing.T, f *fleet) {
-		f.gather(20)
-		client, err := holdfast.New(New(&link{oneLock: f.oneLock, fleet: f, trip: time.Millisecond}, driver.Profile{Name: "fake"}), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer client.Close(t.Context())
-		granted := 0
-		for range 30 {
-			time.Sleep(250 * time.Millisecond)
-			if l, err := client.Mutex("a", &holdfast.MutexOptions{Wait: 200 * time.Millisecond}).Lock(t.Context()); err == nil && l.Unlock() == nil {
-				granted++
-			}
-		}
-		t.Logf("%d of 30 calls got the lock", granted)
-		if granted < 15 {
-			t.Fail()
-		}
 	})
 }
 

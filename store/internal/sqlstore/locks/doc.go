@@ -11,7 +11,7 @@
 //
 // Every grant changes the lock's one row. A mutex or a writer holds that row. Each reader and each
 // hold of permits has a row in the shared table, a share. The lock's row then stands for all of them,
-// and is called their cover. Tickets, notes and polls decide only when a request is sent.
+// and is called their cover. Tickets and polls decide only when a request is sent.
 //
 //   - After the last reader has expired, the cover can keep the lock held for up to 100 ms.
 //   - If a client dies in the middle of a release, the next request for the lock completes it. A
@@ -37,6 +37,6 @@
 //
 // A [Store] needs only a backend. It decides which statements a call of the driver needs, and what
 // their results mean. Start at [Store.Try]: it asks package erasure whether to hold off, and then
-// takes the way of a fair request (fair.go) or of a plain mutex (unfair.go). [Store.Watch] passes a
-// refused caller to package wakeup.
+// package wakeup whether it is the request's turn (turn.go). [Store.Watch] passes a refused caller
+// to that package.
 package locks

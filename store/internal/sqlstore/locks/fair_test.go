@@ -12,118 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
-
-// oneLock is a backend with one lock and its queue, which many stores can share.
-type oneLock struct {
-	sqlstore.Backend
-	t *testing.T
-
-	mu       sync.Mutex
-	row      sqlstore.Row
-	freed    time.Time
-	tickets  []sqlstore.Ticket
-	arrivals int64
-	expiry   map[int64]time.Time
-	calls    map[string]int
-	since    map[int64]time.Time
-	failing  string // the statement whose replies are lost
-}
-
-func newOneLock(t *testing.T) *oneLock {
-	return &oneLock{t: t, expiry: make(map[int64]time.Time), since: make(map[int64]time.Time), calls: make(map[string]int)}
-}
-
-func (l *oneLock) do(statement string, f func()) error {
-	time.Sleep(100 * time.Microsecond)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.calls[statement]++
-	if f(); statement == l.failing {
-		return driver.ErrUnknown
-	}
-	return nil
-}
-
-func (l *oneLock) Check(context.Context) (int, error)            { return sqlstore.Version, nil }
-func (l *oneLock) MaxPuts() int                                  { return sqlstore.MaxBatch }
-func (l *oneLock) Close()                                        {}
-func (l *oneLock) Sweep(context.Context, string) (string, error) { return "", nil }
-
-func (l *oneLock) Acquire(_ context.Context, _ string, ops []*sqlstore.Op) error {
-	return l.do("acquire", func() {
-		op := ops[0]
-		if !l.row.Live() {
-			l.row = sqlstore.Row{Name: op.Name, State: sqlstore.Held, Owner: op.Owner, Token: l.row.Token + 1 + op.Spare, Left: op.TTL}
-		}
-		op.Row, op.Applied = l.row, l.row.Owner == op.Owner
-	})
-}
-
-func (l *oneLock) Release(_ context.Context, ops []*sqlstore.Op) error {
-	return l.do("release", func() {
-		if l.row.Live() && l.row.Owner == ops[0].Owner {
-			l.row.State, l.freed, ops[0].Applied = sqlstore.Free, time.Now(), true
-		}
-	})
-}
-
-func (l *oneLock) Poll(context.Context, []string) (rows []sqlstore.Row, err error) {
-	err = l.do("poll", func() {
-		if rows = []sqlstore.Row{l.row}; l.row.State == sqlstore.Free {
-			rows[0].Left = time.Until(l.freed)
-		}
-	})
-	return rows, err
-}
-
-func (l *oneLock) Enqueue(_ context.Context, _ string, tickets []sqlstore.Ticket) error {
-	return l.do("enqueue", func() {
-		for _, t := range tickets {
-			if l.expiry[t.ID].IsZero() {
-				l.arrivals++
-				t.Arrival = l.arrivals
-				l.since[t.ID] = time.Now().Add(-t.Age)
-				l.tickets = append(l.tickets, t)
-			}
-			l.expiry[t.ID] = time.Now().Add(t.Left)
-		}
-	})
-}
-
-func (l *oneLock) Refresh(_ context.Context, ids []int64, ttl time.Duration) (found int, err error) {
-	err = l.do("refresh", func() {
-		for _, id := range ids {
-			if !l.expiry[id].IsZero() {
-				l.expiry[id] = time.Now().Add(ttl)
-				found++
-			}
-		}
-	})
-	return found, err
-}
-
-func (l *oneLock) Dequeue(_ context.Context, ids []int64) error {
-	return l.do("dequeue", func() {
-		l.tickets = slices.DeleteFunc(l.tickets, func(t sqlstore.Ticket) bool { return slices.Contains(ids, t.ID) })
-		for _, id := range ids {
-			delete(l.expiry, id)
-		}
-	})
-}
-
-func (l *oneLock) Front(_ context.Context, names []string) (front []sqlstore.Ticket, err error) {
-	err = l.do("front", func() {
-		for _, t := range l.tickets {
-			if t.Left = time.Until(l.expiry[t.ID]); t.Left > 0 && (names == nil || t.Name == names[0]) && len(front) < sqlstore.FrontSize {
-				t.Age = time.Since(l.since[t.ID])
-				front = append(front, t)
-			}
-		}
-	})
-	return front, err
-}
 
 // withHeldLock runs test while the owner "holder" has the lock.
 func withHeldLock(t *testing.T, test func(*testing.T, *oneLock, *Store)) {
@@ -173,6 +62,15 @@ func (l *oneLock) wantTickets(want int) {
 	}
 }
 
+func (l *oneLock) wantWaiting(want int) {
+	l.t.Helper()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if got := len(slices.Collect(l.waiting)); got != want {
+		l.t.Errorf("%d tickets wait, want %d", got, want)
+	}
+}
+
 func (l *oneLock) wantAtMost(statement string, limit int) {
 	l.t.Helper()
 	l.mu.Lock()
@@ -183,7 +81,7 @@ func (l *oneLock) wantAtMost(statement string, limit int) {
 }
 
 func TestFairCostPerGrant(t *testing.T) {
-	const n = 2 * sqlstore.FrontSize
+	const n = 64
 	withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
 		granted := make(chan int, n)
 		var wg sync.WaitGroup
@@ -196,7 +94,7 @@ func TestFairCostPerGrant(t *testing.T) {
 				granted <- i
 				time.Sleep(10 * time.Millisecond)
 				l.unlock(s, i)
-				if s.tickets.Retire(sqlstore.TicketID("a", fmt.Sprint(i))) {
+				if stored, _ := s.line.Forget(driver.Hold{Name: "a", Owner: fmt.Sprint(i), Token: 1}); stored {
 					t.Error("the client still has its ticket")
 				}
 			})
@@ -213,37 +111,51 @@ func TestFairCostPerGrant(t *testing.T) {
 		if d := time.Since(began) / n; d > 20*time.Millisecond {
 			t.Errorf("a turn of 10ms took %v", d)
 		}
-		l.wantAtMost("enqueue", n)
+		l.wantAtMost("enqueue", 2*n)
 		l.wantAtMost("acquire", 2*n+1)
 		l.wantTickets(0)
 	})
 }
 
-func TestTicketsShareStatements(t *testing.T) {
-	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
-		before := runtime.NumGoroutine()
-		for i := range sqlstore.MaxBatch {
-			go func() {
-				_, err := s.Try(t.Context(), fair(i))
-				s.Watch(fair(i), err.(*driver.Busy), func() {})
-			}()
+// Each caller sends its first request after that of the one before it, as in the engine.
+func TestThousandFairCallersOfOneClientShareTheirStatements(t *testing.T) {
+	const n = 1000
+	withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
+		s, before := l.open(), runtime.NumGoroutine()
+		turns := make(chan int, n)
+		for i := range n {
+			t.Cleanup(s.Watch(fair(i), refused(t, s, fair(i)), sync.OnceFunc(func() { turns <- i })))
 		}
+		l.wantAtMost("tickets counted", 10)
+		l.edit(func() { clear(l.calls) })
 		time.Sleep(10 * time.Second)
-		for statement, limit := range map[string]int{"acquire": 3, "enqueue": 4, "refresh": 10, "front": 130} {
+		for statement, limit := range map[string]int{"acquire": 0, "refresh": 22, "place": 110, "tickets counted": 0} {
 			l.wantAtMost(statement, limit)
 		}
-		if n := runtime.NumGoroutine() - before; n > 10 {
-			t.Errorf("the waiters use %d goroutines", n)
+		if added := runtime.NumGoroutine() - before; added > 10 {
+			t.Errorf("the waiters use %d goroutines", added)
 		}
-		if front, _ := l.Front(t.Context(), nil); len(front) != sqlstore.FrontSize {
-			t.Errorf("only %d tickets were kept", len(front))
+		l.wantWaiting(n)
+
+		l.edit(func() { clear(l.calls) })
+		l.unlock(holder, "holder")
+		for want := range n {
+			if got := <-turns; got != want {
+				t.Fatalf("waiter %d got turn %d", got, want)
+			}
+			if tries := l.lock(s, want); tries != 1 {
+				t.Fatalf("waiter %d needed %d tries", want, tries)
+			}
+			l.unlock(s, want)
 		}
+		l.wantAtMost("place", 2*n)
+		l.wantAtMost("tickets counted", n)
 	})
 }
 
 func TestShortTTLsCostNoMoreRefreshes(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
-		for i := range sqlstore.FrontSize {
+		for i := range 32 {
 			r := fair(i)
 			r.TTL = time.Duration(i+1) * 50 * time.Millisecond
 			_, err := s.Try(t.Context(), r)
@@ -251,9 +163,7 @@ func TestShortTTLsCostNoMoreRefreshes(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		l.wantAtMost("refresh", 10)
-		if front, _ := l.Front(t.Context(), nil); len(front) != sqlstore.FrontSize {
-			t.Errorf("only %d tickets were kept", len(front))
-		}
+		l.wantWaiting(32)
 	})
 }
 
@@ -277,7 +187,7 @@ func TestDeletedTicketIsReplaced(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
 		go l.lock(s, "waiter")
 		time.Sleep(time.Second)
-		l.Dequeue(t.Context(), []int64{sqlstore.TicketID("a", "waiter")})
+		l.edit(func() { l.tickets = nil })
 		time.Sleep(2 * time.Second)
 		l.wantTickets(1)
 	})
@@ -293,7 +203,7 @@ func TestLateTicketIsDeleted(t *testing.T) {
 		for range 2 {
 			l.unlock(s, "late")
 			l.wantTickets(0)
-			l.Enqueue(t.Context(), "", duplicate)
+			l.edit(func() { l.tickets = slices.Clone(duplicate) })
 		}
 	})
 }
@@ -301,17 +211,15 @@ func TestLateTicketIsDeleted(t *testing.T) {
 func TestFailureEndsRefreshes(t *testing.T) {
 	const maxTicketTTL = 4 * time.Second
 	withHeldLock(t, func(t *testing.T, l *oneLock, s *Store) {
-		s.Try(t.Context(), fair("first"))
-		l.fail("front")
+		s.Watch(fair("first"), refused(t, s, fair("first")), func() {})
+		l.fail("enqueue")
 		if _, err := s.Try(t.Context(), fair("second")); !errors.Is(err, driver.ErrUnknown) {
 			t.Errorf("a Try that left a ticket returned %v, want ErrUnknown", err)
 		}
 		l.fail("release")
 		s.Release(t.Context(), driver.Hold{Name: "a", Owner: "first"})
 		time.Sleep(maxTicketTTL + time.Millisecond)
-		if front, _ := l.Front(t.Context(), nil); len(front) > 0 {
-			t.Errorf("the tickets %v were kept", front)
-		}
+		l.wantWaiting(0)
 	})
 }
 
@@ -325,6 +233,17 @@ func TestBlockLimit(t *testing.T) {
 	})
 }
 
-func (*oneLock) Connections(context.Context) (sqlstore.Connections, error) {
-	return sqlstore.Connections{}, nil
+func TestWaiterOnAVerySlowLinkGetsItsTicketWithoutATimeout(t *testing.T) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, _ *Store) {
+		s := New(&link{oneLock: l, fleet: new(fleet), trip: 900 * time.Millisecond}, driver.Profile{})
+		defer s.Close(t.Context())
+		r := fair("slow")
+		r.Fair = false
+		for position := range 2 {
+			r.NotAfter = time.Now().Add(3 * time.Second)
+			if b := refused(t, s, r); b.Position != position || time.Now().After(r.NotAfter) {
+				t.Errorf("the reply has the position %d, with %v left", b.Position, time.Until(r.NotAfter))
+			}
+		}
+	})
 }

@@ -2,6 +2,7 @@ package locks
 
 import (
 	"context"
+	"errors"
 	"math"
 	"math/rand/v2"
 	"sync"
@@ -15,7 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-// A link is one client's way to a oneLock, which has no notifications.
+// A link is one client's way to a oneLock.
 type link struct {
 	*oneLock
 	fleet *fleet
@@ -24,6 +25,7 @@ type link struct {
 	cut       atomic.Bool
 	grants    atomic.Int64
 	connected atomic.Bool
+	listener  atomic.Pointer[sqlstore.Notices]
 }
 
 func (c *link) send(ctx context.Context, f func() error) error {
@@ -44,7 +46,6 @@ func (c *link) Acquire(ctx context.Context, client string, ops []*sqlstore.Op) e
 }
 
 func (c *link) Release(ctx context.Context, ops []*sqlstore.Op) error {
-	ops[0].Waiters = -1
 	return c.send(ctx, func() error { return c.oneLock.Release(ctx, ops) })
 }
 
@@ -53,17 +54,31 @@ func (c *link) Poll(ctx context.Context, names []string) (rows []sqlstore.Row, e
 	return rows, err
 }
 
-func (c *link) Front(ctx context.Context, names []string) (front []sqlstore.Ticket, err error) {
-	err = c.send(ctx, func() error { front, err = c.oneLock.Front(ctx, names); return err })
-	return front, err
+func (c *link) Stand(ctx context.Context, _ string, places []*sqlstore.Place) error {
+	return c.send(ctx, func() error { return c.stand(c, places) })
 }
 
-func (c *link) Enqueue(ctx context.Context, client string, tickets []sqlstore.Ticket) error {
-	return c.send(ctx, func() error { return c.oneLock.Enqueue(ctx, client, tickets) })
+func (c *link) Leave(ctx context.Context, ops []*sqlstore.Op) error {
+	return c.send(ctx, func() error { return c.oneLock.Leave(ctx, ops) })
 }
 
-func (c *link) Dequeue(ctx context.Context, ids []int64) error {
-	return c.send(ctx, func() error { return c.oneLock.Dequeue(ctx, ids) })
+func (c *link) Listen(ctx context.Context, to sqlstore.Notices) error {
+	if !c.notifies {
+		return errors.ErrUnsupported
+	}
+	return c.send(ctx, func() error { return c.do("listen", func() { c.listener.Store(&to) }) })
+}
+
+func (c *link) Unlisten(ctx context.Context) error {
+	c.listener.Store(nil)
+	return c.send(ctx, func() error { return c.do("listen", func() {}) })
+}
+
+// notify delivers a notification after the trip to the client.
+func (c *link) notify(deliver func(*sqlstore.Notices)) {
+	if to := c.listener.Load(); to != nil && !c.cut.Load() {
+		time.AfterFunc(c.trip, func() { deliver(to) })
+	}
 }
 
 func (c *link) Refresh(ctx context.Context, ids []int64, ttl time.Duration) (n int, err error) {
@@ -94,6 +109,9 @@ func (c *link) IdleConns() int {
 func (c *link) CloseIdle(keep int) {
 	if keep == 0 && c.connected.Swap(false) {
 		c.fleet.connections.Add(-1)
+		if to := c.listener.Swap(nil); to != nil {
+			to.Ended()
+		}
 	}
 }
 
@@ -113,11 +131,18 @@ type fleet struct {
 	running             sync.WaitGroup
 }
 
+// withFleet runs test on a server that notifies, and on one that does not.
 func withFleet(t *testing.T, o holdfast.MutexOptions, test func(*testing.T, *fleet)) {
+	t.Run("calls", func(t *testing.T) { withFleetOn(t, true, o, test) })
+	t.Run("polls", func(t *testing.T) { withFleetOn(t, false, o, test) })
+}
+
+func withFleetOn(t *testing.T, notifies bool, o holdfast.MutexOptions, test func(*testing.T, *fleet)) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		f := &fleet{oneLock: newOneLock(t), options: o, callers: 1, limit: math.MaxInt32, ctx: ctx, random: rand.New(rand.NewPCG(1, 2))}
 		f.turn = func(int64) time.Duration { return 5 * time.Millisecond }
+		f.notifies = notifies
 		defer f.running.Wait()
 		defer cancel()
 		test(t, f)
@@ -180,6 +205,7 @@ func (f *fleet) measure(d time.Duration) (grants, statements float64) {
 	time.Sleep(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	delete(f.calls, "tickets counted")
 	for _, n := range f.calls {
 		statements += float64(n)
 	}

@@ -18,13 +18,13 @@ func TestQueueKeepsMovingNearTheConnectionLimit(t *testing.T) {
 			grants, _ := f.measure(3 * time.Second)
 			left := f.connectionsLeft()
 			t.Logf("%d clients make %.0f grants a second, and leave %.1f connections", clients, grants, left)
-			if grants < least || left < 12 {
+			if grants < least || left < 7 {
 				t.Fail()
 			}
 
 			f.connections.Add(8)
 			time.Sleep(3 * time.Second)
-			if left := f.connectionsLeft(); left < 9 {
+			if left := f.connectionsLeft(); left < 4 {
 				t.Errorf("%d clients leave %.1f of the last 11 connections", clients, left)
 			}
 		})

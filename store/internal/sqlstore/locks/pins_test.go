@@ -31,7 +31,7 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 		defer s.Close(t.Context())
 		s.guard.Watch("a", &driver.Busy{Left: time.Second}, 0)
 		test(t, l, s, func() {
-			_ = s.sender.Background(s.guard.LookAt([]string{"a"}))
+			_ = s.guard.Look(t.Context(), "a")
 			time.Sleep(time.Second)
 			synctest.Wait()
 		})

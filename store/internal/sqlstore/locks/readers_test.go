@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/wakeup"
 )
 
 // sharedLock adds readers to a oneLock. They never expire.
@@ -40,20 +40,6 @@ func (l sharedLock) Covers(context.Context, []string) ([]sqlstore.Cover, error) 
 	return nil, driver.ErrUnavailable
 }
 
-func (l sharedLock) Arrivals(_ context.Context, _ []int64) (map[int64]int64, error) {
-	arrivals := make(map[int64]int64)
-	return arrivals, l.do("arrivals", func() {
-		for _, t := range l.tickets {
-			arrivals[t.ID] = t.Arrival
-		}
-	})
-}
-
-// The tests have no writer behind a reader.
-func (l sharedLock) FirstExclusive(context.Context, []string) ([]sqlstore.Ticket, error) {
-	return nil, l.do("first exclusive", func() {})
-}
-
 // The readers wait behind two writers, and then for the holder.
 func TestWaitingReadersShareStatements(t *testing.T) {
 	withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
@@ -80,14 +66,13 @@ func TestWaitingReadersShareStatements(t *testing.T) {
 			time.Sleep(time.Second)
 			l.unlock(holder, owner)
 		}
-		time.Sleep(2 * line.MaxPoll)
+		time.Sleep(2 * wakeup.MaxPoll)
 		if granted.Load() != sqlstore.MaxBatch || tries.Load() > 4*sqlstore.MaxBatch {
 			t.Errorf("%d readers were granted after %d tries, want %d after at most four each", granted.Load(), tries.Load(), sqlstore.MaxBatch)
 		}
-		for statement, limit := range map[string]int{"share": 20, "enqueue": 30, "dequeue": 20, "arrivals": 20, "first exclusive": 20, "front": 90, "poll": 70} {
+		for statement, limit := range map[string]int{"share": 20, "enqueue": 30, "refresh": 10, "place": 120, "poll": 120} {
 			l.wantAtMost(statement, limit)
 		}
-		l.wantTickets(0)
 	})
 }
 

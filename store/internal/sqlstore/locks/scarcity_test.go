@@ -3,41 +3,62 @@ package locks
 import (
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/fakebackend"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/wakeup"
 )
 
-func watchHeld(s *Store) (stop func()) {
-	return s.Watch(driver.Request{Name: "k"}, &driver.Busy{Left: time.Hour, Seen: line.Observation{Token: 1, State: sqlstore.Held, At: time.Now()}}, func() {})
+func watchHeld(t *testing.T, s *Store) (stop func()) {
+	r := driver.Request{Name: "held", Kind: driver.Mutex, Owner: "waiter", TTL: time.Minute, Queue: true}
+	return s.Watch(r, refused(t, s, r), func() {})
 }
 
-func TestWaiterGivesUpConnectionsAsTheyRunOut(t *testing.T) {
-	const minScarcity = time.Minute
+func TestWaiterGivesUpItsConnectionOnlyWhileFewAreLeft(t *testing.T) {
 	run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
-		f.Notifications = make(chan string)
-		defer watchHeld(s)()
-		f.Want("unlisten", 5*time.Second)
-		f.Used.Store(51)
-		f.Want("unlisten", 5*time.Second, 1)
-		f.Want("keep", 0)
+		f.Notifies = true
+		f.Used.Store(80)
+		defer watchHeld(t, s)()
+		if f.Want("keep", 10*time.Second); f.Listener() == nil {
+			t.Error("the waiter does not listen")
+		}
 
 		f.Used.Store(81)
-		f.Drain("poll", 5*time.Second)
-		f.Used.Store(51) // because the waiters have left
+		f.Drain("stand", 10*time.Second)
 		f.Drain("keep", 0)
-		if polls := f.Drain("poll", 10*time.Second); len(polls) != 10 {
-			t.Errorf("%d polls in 10 s, want 10", len(polls))
+		if polls := f.Drain("stand", 10*time.Second); len(polls) != 10 || f.Listener() != nil {
+			t.Errorf("%d polls in 10 s, want 10 without a listener", len(polls))
 		}
 		f.Want("keep", 0, slices.Repeat([]int{0}, 10)...)
-		f.Drain("keep", 2*minScarcity)
-		f.Want("keep", 5*time.Second)
 	})
+}
+
+func TestIdleClientGivesItsConnectionBackToACrowdedServer(t *testing.T) {
+	for _, c := range []struct {
+		used         int64
+		active, want time.Duration
+	}{{50, 0, time.Minute}, {51, 0, 5 * time.Second}, {90, 0, 0}, {90, 10 * time.Second, 5 * time.Second}} {
+		run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
+			f.Used.Store(c.used)
+			for start := time.Now(); ; time.Sleep(time.Second) {
+				if _, err := s.Get(t.Context(), "a"); err != nil {
+					t.Fatal(err)
+				}
+				if time.Since(start) >= c.active {
+					break
+				}
+			}
+			f.Drain("keep", 0)
+			idle := time.Now()
+			for time.Since(idle) < time.Minute && !slices.Contains(f.Drain("keep", 50*time.Millisecond), 0) {
+			}
+			if got := time.Since(idle); (got - c.want).Abs() > 200*time.Millisecond {
+				t.Errorf("%+v: it has kept it for %v", c, got)
+			}
+		})
+	}
 }
 
 func TestHolderKeepsAConnection(t *testing.T) {
@@ -51,8 +72,8 @@ func TestHolderKeepsAConnection(t *testing.T) {
 			t.Error("the connection stays idle for a minute, after which a pool closes it")
 		}
 		f.Used.Store(100)
-		defer watchHeld(s)()
-		if kept := f.Drain("keep", 5*time.Second); len(kept) == 0 || slices.Contains(kept, 0) {
+		defer watchHeld(t, s)()
+		if kept := f.Drain("keep", 5*time.Second); slices.Contains(kept, 0) {
 			t.Errorf("a holder has kept %v connections", kept)
 		}
 		if _, err := s.Release(t.Context(), g.Hold); err != nil {
@@ -72,19 +93,14 @@ func TestWaiterRecoversFromAPassingShortage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
-				f.Notifications = make(chan string)
-				defer watchHeld(s)()
+				f.Notifies = true
+				defer watchHeld(t, s)()
 				for range 50 {
-					time.Sleep(line.MaxPoll)
+					time.Sleep(wakeup.MaxPoll)
 					shortage(s, f)
 				}
 				f.Used.Store(10)
-				_ = s.sender.Background(s.guard.LookAt([]string{"k"})) // the caller's next request
-				time.Sleep(4 * time.Second)
-				synctest.Wait()
-				select {
-				case f.Notifications <- "k":
-				default:
+				if time.Sleep(6 * time.Second); f.Listener() == nil {
 					t.Error("the waiter does not listen")
 				}
 				f.Drain("keep", 0)

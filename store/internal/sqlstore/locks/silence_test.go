@@ -19,7 +19,7 @@ func renewerOf(s *Store, name string) func(context.Context) error {
 	}
 }
 
-func TestRenewalPassesStatementsOnlyAfterASilence(t *testing.T) {
+func TestRenewalPassesSilentStatementsOnTheStoresOwnPool(t *testing.T) {
 	for _, owned := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			f := fakebackend.New(t)
@@ -29,12 +29,9 @@ func TestRenewalPassesStatementsOnlyAfterASilence(t *testing.T) {
 			for range sqlstore.MaxCalls {
 				go renewerOf(s, "silent")(lockerr.Patient(t.Context()))
 			}
-			synctest.Wait()
-			// The first waits through the silence, and the reply to the second ends it.
-			for i, want := range []bool{false, owned, false} {
-				if err := lockerr.Request(3*time.Second).Do(t.Context(), renewerOf(s, "a")); (err == nil) != want {
-					t.Errorf("own pool %t: renewal %d returned %v", owned, i, err)
-				}
+			time.Sleep(time.Second)
+			if err := lockerr.Request(time.Second).Do(t.Context(), renewerOf(s, "a")); (err == nil) != owned {
+				t.Errorf("own pool %t: the renewal returned %v", owned, err)
 			}
 		})
 	}

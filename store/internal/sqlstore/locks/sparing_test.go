@@ -37,21 +37,15 @@ func TestOnlyAHoldersCancellationIsDelayed(t *testing.T) {
 		hold(t, s)
 		wantEnd("a holder's canceled read", cancelGrace, time.Hour, call)
 		wantEnd("a read with a deadline", 2*short, 2*short, func(func()) {})
-		wantEnd("a read at Close", short+fakebackend.Latency, time.Hour, func(func()) { s.Close(t.Context()) }) // which sweeps first
+		wantEnd("a read at Close", short+sweepGrace, time.Hour, func(func()) { s.Close(t.Context()) }) // whose sweep waits for the read
 	})
 }
 
-func TestClientReadsThroughOneConnectionWhileFewAreLeft(t *testing.T) {
+func TestConnectionsReportsOneForEachHolder(t *testing.T) {
 	run(t, func(t *testing.T, s *Store, f *fakebackend.Backend) {
-		for used, want := range map[int][]int{90: {1}, 10: {1, 1}} {
-			f.Used.Store(int64(used))
-			if n, err := s.Connections(t.Context()); err != nil || n != (driver.Connections{Used: used, Limit: 100, PerHolder: 1}) {
-				t.Errorf("Connections returned %+v, %v", n, err)
-			}
-			fakebackend.Start(t, time.Second, driver.ErrUnknown, func(ctx context.Context) error { _, err := s.Get(ctx, "silent"); return err })
-			fakebackend.Start(t, time.Minute, nil, func(ctx context.Context) error { _, err := s.Get(ctx, "other"); return err })
-			f.Want("get", time.Second/2, want...)
-			f.Drain("get", time.Minute)
+		f.Used.Store(90)
+		if n, err := s.Connections(t.Context()); err != nil || n != (driver.Connections{Used: 90, Limit: 100, PerHolder: 1}) {
+			t.Errorf("Connections returned %+v, %v", n, err)
 		}
 	})
 }

@@ -56,7 +56,7 @@ func TestReleasesWithoutGrantsHaveOwnBatches(t *testing.T) {
 				return err
 			})
 		}
-		f.Want("write", time.Second, 1, 1, 1, 1)
+		f.Want("write", time.Second, 1, 2, 1)
 	})
 }
 

@@ -125,13 +125,6 @@ func (w *sweeper) finish(ctx context.Context) {
 	w.mu.Lock()
 	first := w.firstPass
 	w.mu.Unlock()
-	signal(w.closing)
+	task.Signal(w.closing)
 	task.AwaitBriefly(ctx, first, sweepGrace)
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

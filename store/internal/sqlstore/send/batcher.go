@@ -89,13 +89,9 @@ func (b *Batcher) enqueue(c *Call, due time.Time) *flight {
 	defer b.mu.Unlock()
 	if f := b.flight; f == nil {
 		b.flight = &flight{}
-		if !b.concurrent {
-			select {
-			case b.sender.slots <- struct{}{}:
-				b.flight.sending = true
-				return b.flight
-			default:
-			}
+		if !b.concurrent && b.sender.gate.tryEnter(b.statement.rank()) {
+			b.flight.sending = true
+			return b.flight
 		}
 		b.sender.tasks.Go(b.sendQueue)
 	} else if f.sending && f.limit == nil {
@@ -124,7 +120,7 @@ func (b *Batcher) leave(c *Call) bool {
 func (b *Batcher) sendQueue() {
 	stack.Grow()
 	runtime.Gosched() // lets callers that are ready to run join the batch
-	if sqlstore.Take(b.sender.tasks.Context(), b.sender.slots) != nil {
+	if b.sender.gate.enter(b.sender.tasks.Context(), b.statement.rank()) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -9,10 +9,18 @@
 //
 // # The rule
 //
-// A client has three slots, and so runs at most three statements at once. Concurrent calls of one
-// kind share a statement, so their cost does not grow with the number of holders
-// (TestManyHoldersOfPermits). A [Batcher] sends a call at once if it is idle. Those that arrive in
-// the meantime form the next batch.
+// A client's statements follow each other, so that one connection serves them all (gate.go). Up to
+// three run at once in these cases, and the further connections are closed two seconds later:
+//
+//   - Callers overlap, and the server has room.
+//   - A caller has waited for 250 ms, and the server is not known to be crowded.
+//   - A renewal or a release has waited for 250 ms, however full the server is. It may even be a
+//     fourth statement, because the three may be on dead connections.
+//   - The pool is the application's.
+//
+// Concurrent calls of one kind share a statement, so their cost does not grow with the number of
+// holders (TestManyHoldersOfPermits). A [Batcher] sends a call at once if it is idle. Those that
+// arrive in the meantime form the next batch.
 //
 //   - A batch is sorted by name, so that two batches cannot deadlock.
 //   - Only an operation that had no effect is repeated. A batch that meets a locked row is split,
@@ -23,12 +31,9 @@
 //   - The first request checks the tables and their version, and so does the next after one was
 //     missing. Only a request that stores something creates them.
 //
-// Renewals must get past dead connections (silence.go). If nothing has got a reply for 2.5 s since
-// a renewal began, its retry may be a fourth statement on the client's own pool, because the three
-// may be on such connections. A patient renewal waits for its reply until the lease ends. If
-// another renewal times out meanwhile, the client closes the idle connections of its own pool. Each
-// dead one would cost another timeout. The patient renewal keeps its connection, in case the server
-// is only slow.
+// A patient renewal waits for its reply until the lease ends. If another renewal times out meanwhile,
+// the client closes the idle connections of its own pool, because each dead one would cost another
+// timeout (silence.go). The patient renewal keeps its connection, in case the server is only slow.
 //
 // # What it needs and decides
 //

@@ -109,3 +109,10 @@ func (s *Sender) Update(f func(context.Context, []*sqlstore.Op) error) Statement
 		return sqlstore.IgnoreNoTable(s.WithTables(ctx, CreateNothing, func() error { return f(ctx, ops) }))
 	}}
 }
+
+// Urgent is like Update for a statement that renews a hold, or ends a hold or a wait.
+func (s *Sender) Urgent(f func(context.Context, []*sqlstore.Op) error) Statement {
+	st := s.Update(f)
+	st.urgent = true
+	return st
+}

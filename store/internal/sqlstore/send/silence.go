@@ -15,7 +15,7 @@ import (
 
 // Renewal returns the statement for a batch method that renews holds.
 func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Statement {
-	st := s.Update(func(ctx context.Context, ops []*sqlstore.Op) error {
+	return s.Urgent(func(ctx context.Context, ops []*sqlstore.Op) error {
 		if lockerr.IsPatient(ctx) {
 			s.patient.Add(1)
 			defer s.patient.Add(-1)
@@ -39,25 +39,6 @@ func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Stat
 		}
 		return err
 	})
-	st.renews = true
-	return st
-}
-
-// maxSilence is just below the time after which a renewal is overdue by default.
-const maxSilence = 2500 * time.Millisecond
-
-// slotsFor returns the semaphore for a statement. Calls on dead connections can keep all slots until
-// a lease has ended, so one renewal at a time may pass them while nothing gets a reply.
-func (s *Sender) slotsFor(ctx context.Context, st Statement) chan struct{} {
-	urgent := st.renews && !lockerr.IsPatient(ctx)
-	full := len(s.slots) == cap(s.slots)
-	if !urgent || !full || !s.backend.OwnsPool() {
-		return s.slots
-	}
-	if since := s.silentSince.Load(); since != nil && time.Since(*since) > maxSilence {
-		return s.extraSlot
-	}
-	return s.slots
 }
 
 // An idlePoolError replaces the text of a timeout whose retry will get another idle connection of
@@ -73,6 +54,3 @@ func (e idlePoolError) Error() string {
 	return fmt.Sprintf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
 		"if the server is healthy, open the store from a URL", e.idle)
 }
-
-// RecordRenewal notes the start of a renewal, from which a silence counts.
-func (s *Sender) RecordRenewal(sent time.Time) { s.silentSince.CompareAndSwap(nil, &sent) }

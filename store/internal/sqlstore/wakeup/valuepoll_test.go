@@ -3,31 +3,34 @@ package wakeup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/fakebackend"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/line"
 )
 
-func waitValue(p *Poller, name string, version int64) func(context.Context) error {
+func waitValue(l *Line, name string, version int64) func(context.Context) error {
 	return func(ctx context.Context) error {
-		woken, stop := p.WatchValue(name, version)
+		woken, stop := l.WatchValue(name, version)
 		defer stop()
 		return await(ctx, woken)
 	}
 }
 
 func TestOnePollForAllValues(t *testing.T) {
-	run(t, func(t *testing.T, p *Poller, f *fakebackend.Backend) {
+	run(t, func(t *testing.T, l *Line, f *fakebackend.Backend) {
 		for i := range 100 {
-			fakebackend.Start(t, time.Minute, context.DeadlineExceeded, waitValue(p, fmt.Sprint(i), 1))
+			fakebackend.Start(t, time.Minute, context.DeadlineExceeded, waitValue(l, fmt.Sprint(i), 1))
 		}
-		fakebackend.Start(t, 2*line.MaxPoll, nil, waitValue(p, "has changed", 0))
-		f.Want("poll values", 250*time.Millisecond, 101, 100)
+		fakebackend.Start(t, 2*MaxPoll, nil, waitValue(l, "has changed", 0))
+		if polls := f.Drain("poll values", 250*time.Millisecond); !slices.Equal(polls[1:], []int{101, 100}) {
+			t.Errorf("the polls had the sizes %v", polls)
+		}
 		// The frequent polls for a new lock waiter do not include the values.
-		fakebackend.Start(t, time.Minute, context.DeadlineExceeded, wait(p, "0", 1))
-		if polls := f.Drain("poll values", 2*line.MaxPoll); len(polls) > 2 {
+		fakebackend.Start(t, time.Minute, context.DeadlineExceeded, wait(l, request("0")))
+		if polls := f.Drain("poll values", 2*MaxPoll); len(polls) > 2 {
 			t.Errorf("the polls had the sizes %v", polls)
 		}
 		f.Drain("poll values", time.Minute)
@@ -36,21 +39,23 @@ func TestOnePollForAllValues(t *testing.T) {
 }
 
 func TestValueWaitersUseTheListener(t *testing.T) {
-	run(t, func(t *testing.T, p *Poller, f *fakebackend.Backend) {
-		f.Notifications = make(chan string)
-		fakebackend.Start(t, 10*time.Second, context.DeadlineExceeded, waitValue(p, "a", 1))
-		f.Notifications <- "a"   // the lock of that name
-		f.Notifications <- "a:1" // a rewrite
+	run(t, func(t *testing.T, l *Line, f *fakebackend.Backend) {
+		f.Notifies = true
+		a := sqlstore.DigestOf("a")
+		fakebackend.Start(t, 10*time.Second, context.DeadlineExceeded, waitValue(l, "a", 1))
+		f.Listener().Released(a)   // the lock of that name
+		f.Listener().Written(a, 1) // a rewrite
 		f.Want("poll values", 11*time.Second, 1)
-		f.Want("unlisten", 0) // It stays for the next call.
+		if f.Listener() == nil {
+			t.Error("the listener has not stayed for the next call")
+		}
 
-		fakebackend.Start(t, time.Minute, nil, waitValue(p, "a", 1))
+		fakebackend.Start(t, time.Minute, nil, waitValue(l, "a", 1))
 		f.Want("poll values", time.Second, 1)
-		f.Notifications <- ""
-		if len(f.Drain("poll values", 2*line.MaxPoll)) == 0 {
+		f.Listener().Ended()
+		if len(f.Drain("poll values", 2*MaxPoll)) == 0 {
 			t.Error("nothing polls after the listener has failed")
 		}
-		f.Notifications <- "a:2"
-		f.Want("unlisten", 5*time.Second, 1, 1)
+		f.Listener().Written(a, 2)
 	})
 }

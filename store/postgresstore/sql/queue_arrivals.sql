@@ -1,1 +1,0 @@
-SELECT id, arrival FROM {queue} WHERE id = ANY ($1::bigint[])
