@@ -5,15 +5,12 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // Wait implements driver.Store.
 func (c *store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	woken, wake := context.WithCancel(ctx)
-	defer wake()
-	stop := c.Watch(r, b, wake)
-	<-woken.Done()
-	stop()
+	storeutil.Await(ctx, func(wake func()) func() { return c.Watch(r, b, wake) })
 	if c.isClosed() {
 		return driver.ErrClosed
 	}

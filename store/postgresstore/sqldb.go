@@ -81,7 +81,7 @@ func (d *sqlDatabase) querySQLConn(ctx context.Context, c *sql.Conn, st statemen
 	if err == errors.ErrUnsupported {
 		records, err = queryAnyDriver(ctx, c, st, args)
 		if err == nil && st.then != nil { // The first statement is committed. If this one fails, tickets expire and waiters poll.
-			_, _ = queryAnyDriver(ctx, c, st.then.statement, st.then.args)
+			_, _ = queryAnyDriver(ctx, c, *st.then, st.then.args)
 		}
 		err = classify(err, true)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // seen is the value of Busy.Seen.
@@ -27,12 +28,7 @@ func (odb *openDB) replaces(b *driver.Busy) bool {
 
 // Wait implements driver.Store.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	if ctx.Err() == nil {
-		woken, wake := context.WithCancel(ctx)
-		stop := s.Watch(r, b, wake)
-		<-woken.Done()
-		stop()
-	}
+	storeutil.Await(ctx, func(wake func()) func() { return s.Watch(r, b, wake) })
 	if s.isClosed() {
 		return driver.ErrClosed
 	}

@@ -29,8 +29,7 @@ type Wait struct {
 // Notes are the store's side of a Set, which makes one call at a time. They report no errors:
 // the next refresh repeats a write, and a note that was not deleted expires.
 type Notes interface {
-	// Write makes the notes of all waits last for TTL. Those in again were passed before.
-	Write(first, again []Wait)
+	Write([]Wait) // makes their notes last for TTL
 	Delete([]Wait)
 }
 
@@ -98,8 +97,8 @@ func (s *Set) scheduleLocked() {
 func (s *Set) writeDue() {
 	s.sending <- struct{}{}
 	defer func() { <-s.sending }()
-	if first, again := s.due(); len(first)+len(again) > 0 {
-		s.notes.Write(first, again)
+	if due := s.due(); len(due) > 0 {
+		s.notes.Write(due)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +107,7 @@ func (s *Set) writeDue() {
 }
 
 // due returns the waits to write. All are refreshed together, so that they share requests.
-func (s *Set) due() (first, again []Wait) {
+func (s *Set) due() (due []Wait) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
@@ -117,13 +116,12 @@ func (s *Set) due() (first, again []Wait) {
 		s.refreshed = now
 	}
 	for w, written := range s.waits {
-		if written && refresh {
-			again = append(again, *w)
-		} else if !written && now.Sub(w.Since) >= minAge {
-			first, s.waits[w] = append(first, *w), true
+		isNew := !written && now.Sub(w.Since) >= minAge
+		if isNew || written && refresh {
+			due, s.waits[w] = append(due, *w), true
 		}
 	}
-	return first, again
+	return due
 }
 
 // Finish gives the deletions in flight a short time, before the store closes.

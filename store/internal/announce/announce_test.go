@@ -19,8 +19,8 @@ type log struct {
 	calls   []string
 }
 
-func (l *log) Write(first, again []Wait) { l.add(fmt.Sprintf("write %d+%d", len(first), len(again))) }
-func (l *log) Delete(ws []Wait)          { l.add(fmt.Sprint("delete ", len(ws))) }
+func (l *log) Write(waits []Wait) { l.add(fmt.Sprint("write ", len(waits))) }
+func (l *log) Delete(ws []Wait)   { l.add(fmt.Sprint("delete ", len(ws))) }
 
 func (l *log) add(call string) {
 	time.Sleep(l.latency)
@@ -64,11 +64,11 @@ func TestWaitsShareRefreshes(t *testing.T) {
 		time.Sleep(1200 * time.Millisecond)
 		waitFor(s, 9*time.Second)
 		time.Sleep(time.Minute)
-	}, "1s write 1+0", "2s write 1+0", "5s write 0+2", "6s delete 1", "9s write 0+1", "10.2s delete 1")
+	}, "1s write 1", "2s write 1", "5s write 2", "6s delete 1", "9s write 1", "10.2s delete 1")
 }
 
 func TestDeletionFollowsWriteInFlight(t *testing.T) {
-	wantCalls(t, 100*time.Millisecond, func(s *Set) { waitFor(s, 1050*time.Millisecond) }, "1.1s write 1+0", "1.2s delete 1")
+	wantCalls(t, 100*time.Millisecond, func(s *Set) { waitFor(s, 1050*time.Millisecond) }, "1.1s write 1", "1.2s delete 1")
 }
 
 func TestSilentStoreDoesNotDelayClose(t *testing.T) {

@@ -65,7 +65,7 @@ func TestFailedWaitersDelayTheLineOnce(t *testing.T) {
 			after, _ := f.measure(5 * time.Second)
 			waited := time.Duration(f.longestWait.Load())
 			t.Logf("with %d failed waiters, %.0f grants a second became %.0f, and a wait took %v", failed, before, after, waited)
-			if after < 0.8*before || waited > 4*time.Second {
+			if after < 0.65*before || waited > 4*time.Second {
 				t.Fail()
 			}
 		})

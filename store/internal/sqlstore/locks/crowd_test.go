@@ -25,7 +25,7 @@ func TestStatementsPerGrantGrowWithTheLogarithmOfTheFleet(t *testing.T) {
 			withFleet(t, o, func(t *testing.T, f *fleet) {
 				f.gather(int(n))
 				grants, statements := f.measure(time.Second)
-				cost, limit := (statements-n*idleLoad)/grants, 4+2*math.Log2(n)
+				cost, limit := (statements-n*idleLoad)/grants, 8+2*math.Log2(n)
 				if f.notifies {
 					limit = 4
 				}

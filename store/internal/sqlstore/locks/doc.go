@@ -30,7 +30,7 @@
 // been free for a minute and have no pin, and raises token_floor to their tokens (sweeper.go). It
 // also deletes expired values, and the tickets and shared holds that have been expired for a
 // minute, unless a semaphore still counts them. A holder does so after a renewal, after 15 s
-// without one, or when it closes, which needs no second connection. An idle client goes on for up
+// without one, or when it closes, so that it delays no request. An idle client goes on for up
 // to three minutes, unless the program has dropped it and it is garbage collected.
 //
 // # What it needs and decides

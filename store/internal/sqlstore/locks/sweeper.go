@@ -96,7 +96,7 @@ func (w *sweeper) pass() {
 
 // awaitRenewal reports whether a pass may start. One that times out loses its connection, and a slow
 // server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
-// Its requests just after the grant would also need a second connection beside the pass.
+// Its requests just after the grant would also have to wait for the pass.
 func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
 	if !w.holds.Any() {
 		return true

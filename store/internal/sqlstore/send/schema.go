@@ -113,6 +113,6 @@ func (s *Sender) Update(f func(context.Context, []*sqlstore.Op) error) Statement
 // Urgent is like Update for a statement that renews a hold, or ends a hold or a wait.
 func (s *Sender) Urgent(f func(context.Context, []*sqlstore.Op) error) Statement {
 	st := s.Update(f)
-	st.urgent = true
+	st.rank = urgent
 	return st
 }

@@ -32,7 +32,7 @@ func (c *Client) Finish(ctx context.Context) { c.waits.Finish(ctx) }
 // notes implements announce.Notes with note.lua. The Owner of a wait is the note's whole text.
 type notes struct{ config *Config }
 
-func (ns notes) Write(first, again []announce.Wait) { ns.send(append(first, again...), announce.TTL) }
+func (ns notes) Write(waits []announce.Wait) { ns.send(waits, announce.TTL) }
 
 func (ns notes) Delete(waits []announce.Wait) { ns.send(waits, 0) }
 
