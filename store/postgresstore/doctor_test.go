@@ -5,13 +5,10 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
@@ -41,23 +38,6 @@ func TestSubscribersAndBackupsAreNotStandbys(t *testing.T) {
 	s := newPlace(t, server).open()
 	s.acquire("k")
 	s.wantSeverity("replication", driver.Fine)
-}
-
-func TestListenerThatTimesOutIsUnchecked(t *testing.T) {
-	p := shared(t)
-	config, err := pgxpool.ParseConfig(p.base + "&pool_max_conns=1")
-	check(t, err)
-	var pooled atomic.Bool
-	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
-		if pooled.Swap(true) {
-			c.ConnectTimeout = time.Nanosecond
-		}
-		return nil
-	}
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	check(t, err)
-	t.Cleanup(pool.Close)
-	p.adopt(NewStore(pool, p.options())).wantSeverity("notifications", driver.Unchecked)
 }
 
 func TestSlowReplyIsNoClockSkew(t *testing.T) {

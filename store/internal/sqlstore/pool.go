@@ -43,15 +43,3 @@ type Pool interface {
 	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
 	CloseIdle(keep int)
 }
-
-// Take acquires a semaphore.
-func Take(ctx context.Context, semaphore chan<- struct{}) error {
-	if ctx.Err() == nil {
-		select {
-		case semaphore <- struct{}{}:
-			return nil
-		case <-ctx.Done():
-		}
-	}
-	return NotSent(ctx.Err())
-}

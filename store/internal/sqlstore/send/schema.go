@@ -64,10 +64,12 @@ func (s *Sender) CheckTables(ctx context.Context, create Creation) error {
 	if s.checked.Load() {
 		return nil
 	}
-	if err := sqlstore.Take(ctx, s.checking); err != nil {
-		return err
+	select {
+	case s.checking <- struct{}{}:
+		defer func() { <-s.checking }()
+	case <-ctx.Done():
+		return sqlstore.NotSent(ctx.Err())
 	}
-	defer func() { <-s.checking }()
 	if s.checked.Load() {
 		return nil
 	}
