@@ -81,7 +81,7 @@ var sqlMutants = []mutant{
 		{sqlstore + "send/gate.go", "overdue && r == urgent && ", "false && "},
 	}},
 	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll"}, []edit{
-		{sqlstore + "locks/wait.go", "r.Name, b, token)", "r.Name, b, 0*token)"},
+		{sqlstore + "locks/wait.go", "&seen, token)", "&seen, 0*token)"},
 	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{
 		{sqlstore + "locks/store.go", " Spare: spare,", ""},

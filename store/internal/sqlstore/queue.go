@@ -95,11 +95,14 @@ type Place struct {
 // Busy returns the reply to a request that must wait.
 func (p *Place) Busy() *driver.Busy {
 	row := p.Row
+	b := &driver.Busy{Owner: row.Owner, Kind: row.Kind(), Left: row.Left, Resting: row.State == Resting}
 	if !row.Live() {
-		return &driver.Busy{Owner: p.First.Owner, Kind: p.Kind, Left: p.First.Left, Reserved: true}
+		b = &driver.Busy{Owner: p.First.Owner, Kind: p.Kind, Left: p.First.Left, Reserved: true}
 	}
-	b := &driver.Busy{Owner: row.Owner, Kind: row.Kind(), Left: row.Left, Resting: row.State == Resting, Seen: row.Token}
-	if row.State == Shared && p.Holder.Owner != "" {
+	if row.Token > 0 && row.Left > -Retention/2 { // The cleanup cannot delete the row soon; see package erasure.
+		b.Seen = row.Token
+	}
+	if row.Live() && row.State == Shared && p.Holder.Owner != "" {
 		b.Owner, b.Left = p.Holder.Owner, max(min(row.Left, p.Holder.Left), 1)
 	}
 	return b

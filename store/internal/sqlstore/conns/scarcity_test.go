@@ -29,11 +29,11 @@ func run(t *testing.T, test func(*testing.T, *Scarcity, *fakebackend.Backend)) {
 
 func TestLastConnectionsGoToTheWaitersThatNeedThemMost(t *testing.T) {
 	run(t, func(t *testing.T, c *Scarcity, _ *fakebackend.Backend) {
-		for need, most := range map[Need]int{LongWait: 80, NewWait: 88, NearTurn: 92} {
+		for need, most := range map[Need]int{LongWait: 80, NewWait: 86, NextTurn: 95} {
 			c.SetNeed(need)
 			for used, want := range map[int]bool{most: false, most + 1: true} {
-				if c.RecordCount(sqlstore.Connections{Used: used, Limit: 100}); c.Disconnects(NoWait) != want {
-					t.Errorf("with the need %d and %d in use, Disconnects = %t", need, used, !want)
+				if c.RecordCount(sqlstore.Connections{Used: used, Limit: 100}); (c.LoginPause(NoWait) > 0) != want {
+					t.Errorf("with the need %d and %d in use, disconnecting is %t", need, used, !want)
 				}
 			}
 		}
@@ -57,7 +57,7 @@ func TestFewClientsTakeTheRoomThatAllHaveCounted(t *testing.T) {
 
 func TestRefusedClientKeepsAConnectionOnlyWhileItHolds(t *testing.T) {
 	run(t, func(t *testing.T, c *Scarcity, pool *fakebackend.Backend) {
-		c.SetNeed(NearTurn)
+		c.SetNeed(NextTurn)
 		c.Holds.Record("a", "owner", time.Now().Add(time.Hour))
 		c.RecordRequest(lockerr.ErrNoConnection)
 		pool.Want("keep", time.Second)

@@ -9,7 +9,7 @@ import (
 
 func TestQueueKeepsMovingNearTheConnectionLimit(t *testing.T) {
 	const others = 81 // That leaves too few for the first waiters of 30 clients to keep up.
-	for clients, least := range map[int]float64{2: 25, 4: 25, 30: 0} {
+	for clients, least := range map[int]float64{2: 25, 4: 25, 30: 3} {
 		withFleet(t, holdfast.MutexOptions{Fair: true}, func(t *testing.T, f *fleet) {
 			f.limit, f.turn = 100, func(int64) time.Duration { return 20 * time.Millisecond }
 			f.connections.Add(others)
@@ -18,12 +18,12 @@ func TestQueueKeepsMovingNearTheConnectionLimit(t *testing.T) {
 			grants, _ := f.measure(3 * time.Second)
 			left := f.connectionsLeft()
 			t.Logf("%d clients make %.0f grants a second, and leave %.1f connections", clients, grants, left)
-			if grants < least || left < 7 {
+			if grants < least || left < 6 {
 				t.Fail()
 			}
 
 			f.connections.Add(8)
-			time.Sleep(3 * time.Second)
+			time.Sleep(5 * time.Second)
 			if left := f.connectionsLeft(); left < 4 {
 				t.Errorf("%d clients leave %.1f of the last 11 connections", clients, left)
 			}

@@ -28,10 +28,13 @@ func TestWaiterGivesUpItsConnectionOnlyWhileFewAreLeft(t *testing.T) {
 		f.Used.Store(81)
 		f.Drain("stand", 10*time.Second)
 		f.Drain("keep", 0)
-		if polls := f.Drain("stand", 10*time.Second); len(polls) != 10 || f.Listener() != nil {
-			t.Errorf("%d polls in 10 s, want 10 without a listener", len(polls))
+		f.Drain("poll", 0)
+		if polls := f.Drain("stand", 10*time.Second); len(polls)+len(f.Drain("poll", 0)) > 16 || f.Listener() != nil {
+			t.Errorf("%d polls in 10 s, want about one a second without a listener", len(polls))
 		}
-		f.Want("keep", 0, slices.Repeat([]int{0}, 10)...)
+		if kept := f.Drain("keep", 0); len(kept) < 9 || slices.Max(kept) > 0 {
+			t.Errorf("it has kept %v connections", kept)
+		}
 	})
 }
 

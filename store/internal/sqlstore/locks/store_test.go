@@ -56,7 +56,9 @@ func TestReleasesWithoutGrantsHaveOwnBatches(t *testing.T) {
 				return err
 			})
 		}
-		f.Want("write", time.Second, 1, 2, 1)
+		if sizes := f.Drain("write", time.Second); !slices.Equal(slices.Sorted(slices.Values(sizes)), []int{1, 1, 2}) {
+			t.Errorf("the statements had the sizes %v", sizes)
+		}
 	})
 }
 

@@ -65,3 +65,22 @@ func TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll(t *testing.T) {
 		})
 	}
 }
+
+// A client that has just had its turn stands in line before the next holder has acquired.
+func TestWaiterThatHasSeenOnlyAFreeLockStaysOutIfItsRowVanishes(t *testing.T) {
+	for idle, want := range map[time.Duration]bool{0: true, sqlstore.Retention: false} { // The cleanup deletes an old row.
+		withHeldLock(t, func(t *testing.T, l *oneLock, first *Store) {
+			defer first.Watch(fair("first"), refused(t, first, fair("first")), func() {})()
+			l.unlock(l.open(), "holder")
+			time.Sleep(idle)
+			l.edit(func() { l.tickets[0].expiry = time.Now().Add(time.Minute) })
+			s := l.open()
+			busy := refused(t, s, fair("waiter"))
+			l.edit(func() { l.row = sqlstore.Row{} })
+			defer s.Watch(fair("waiter"), busy, func() {})()
+			if b := refused(t, s, fair("waiter")); b.Vanished != want || want && b.Left < 59*time.Minute {
+				t.Errorf("%v after the release, the reply is %#v", idle, b)
+			}
+		})
+	}
+}

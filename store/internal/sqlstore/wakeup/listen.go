@@ -59,7 +59,7 @@ func (l *Line) listenerEnded(id int) {
 		return
 	}
 	l.listener.id = 0
-	if l.scarcity.Disconnects(conns.NoWait) { // The client has closed it.
+	if l.scarcity.LoginPause(conns.NoWait) > 0 { // The client has closed it.
 		return
 	}
 	for _, t := range l.tickets {

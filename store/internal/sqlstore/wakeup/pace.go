@@ -1,6 +1,7 @@
 package wakeup
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -29,7 +30,6 @@ type pace struct {
 
 	read, due time.Time
 	again     bool // the next read is due at once
-	near      bool // see conns.NearTurn
 }
 
 func (c *pace) isFirst() bool { return c.reads > 0 && c.ahead == 0 }
@@ -47,8 +47,6 @@ func (c *pace) record(p *sqlstore.Place, distance int, sent, now time.Time) {
 	}
 	c.reads++
 	c.read, c.ahead, c.distance, c.token = now, p.Ahead, distance, p.Row.Token
-	measured := c.reads > 1 || distance <= nearTurns
-	c.near = measured && c.halfWay() < MaxPoll
 }
 
 // halfWay estimates when half of those ahead will be gone. That grows while nothing moves.
@@ -58,21 +56,26 @@ func (c *pace) halfWay() time.Duration {
 	return max(time.Duration(c.distance)*max(c.turnTime, minPoll)/2, still, minPoll)
 }
 
-// pause returns the time from the start of the read of p to the next.
-func (c *pace) pause(p *sqlstore.Place, listens, disconnects bool) (pause time.Duration) {
-	byDistance := time.Duration(c.distance) * maxPausePerTurn
+// pause returns the time from the read of p to the next. Login is the shortest pause
+// if the next read needs a new connection, and otherwise 0.
+func (c *pace) pause(p *sqlstore.Place, listens bool, login time.Duration) (pause time.Duration) {
 	willBeCalled := listens && p.Chained && (c.distance > 0 || p.Row.Watched)
 	switch {
-	case disconnects:
-		pause = max(c.halfWay(), byDistance, MaxPoll)
+	case login > 0: // Waiters that logged in together would fill the server, and all find it full.
+		pause = max(min(2*c.halfWay(), beat+time.Duration(c.distance)*maxPausePerTurn, 2*beat), login)
+		pause -= rand.N(pause / 3)
 	case !willBeCalled:
-		pause = min(c.halfWay(), max(byDistance, MaxPoll))
+		pause = min(c.halfWay(), max(time.Duration(c.distance)*maxPausePerTurn, MaxPoll))
 	case c.reads == 1 && c.distance <= missedTurns:
 		pause = 2 * MaxPoll
 	default:
 		pause = beat
 	}
-	if b := p.Busy(); c.distance == 0 || b.Reserved { // Nobody tells of an expiry.
+	b := p.Busy()
+	if b.Seen == nil && login == 0 { // It could not tell yet if the next hold were erased.
+		pause = min(pause, MaxPoll)
+	}
+	if c.distance == 0 || b.Reserved { // Nobody tells of an expiry.
 		pause = min(pause, max(b.Left, minPoll))
 	}
 	return pause

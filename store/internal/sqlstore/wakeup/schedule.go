@@ -50,7 +50,7 @@ func (l *Line) run() {
 		delay = min(delay, time.Until(refreshDue))
 		if l.hasValues() {
 			if !time.Now().Before(valuesDue) {
-				valuesDue = time.Now().Add(l.scarcity.Stretch(MaxPoll))
+				valuesDue = time.Now().Add(max(4*l.scarcity.LoginPause(conns.NoWait), MaxPoll)) // Nobody waits behind them.
 				names += l.pollValues()
 			}
 			delay = min(delay, time.Until(valuesDue))
@@ -104,14 +104,16 @@ func (l *Line) due() (due []*ticket, delay time.Duration, waits bool) {
 	return due, delay, now.Sub(l.active) < linger
 }
 
+// need gives the last connections to the first waiters, so that those are awake when their turn comes.
 func (t *ticket) need(now time.Time) conns.Need {
-	switch {
-	case t.near:
-		return conns.NearTurn
-	case now.Sub(t.arrived) < newWait:
-		return conns.NewWait
+	need := conns.LongWait
+	if now.Sub(t.arrived) < newWait {
+		need = conns.NewWait
 	}
-	return conns.LongWait
+	if isMoving := now.Sub(t.moved) < 2*beat; isMoving {
+		need = max(need, conns.NextTurn-conns.Need(min(t.distance, 4)+t.distance/nearTurns))
+	}
+	return need
 }
 
 // unread returns the waiting tickets that no poll refreshes. It also drops the records that have ended.
