@@ -247,3 +247,10 @@ func TestWaiterOnAVerySlowLinkGetsItsTicketWithoutATimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestFairCallOnAFreeLockReadsNoPlace(t *testing.T) {
+	withHeldLock(t, func(_ *testing.T, l *oneLock, _ *Store) {
+		l.wantAtMost("place", 0)
+		l.wantTickets(0)
+	})
+}

@@ -113,6 +113,16 @@ func (l *oneLock) waiting(yield func(*storedTicket) bool) {
 	}
 }
 
+func (l *oneLock) Waiting(context.Context, []string, int) (first []sqlstore.Ticket, err error) {
+	err = l.do("waiting", func() {
+		for t := range l.waiting {
+			first = append(first, t.Ticket)
+			break
+		}
+	})
+	return first, err
+}
+
 func (l *oneLock) Stand(_ context.Context, _ string, places []*sqlstore.Place) error {
 	return l.stand(nil, places)
 }
