@@ -48,12 +48,11 @@ func (l *Line) run() {
 		}
 		l.tendListener(true)
 		delay = min(delay, time.Until(refreshDue))
-		if l.hasValues() {
-			if !time.Now().Before(valuesDue) {
-				valuesDue = time.Now().Add(max(4*l.scarcity.LoginPause(conns.NoWait), MaxPoll)) // Nobody waits behind them.
-				names += l.pollValues()
-			}
-			delay = min(delay, time.Until(valuesDue))
+		if left := time.Until(valuesDue); left > 0 {
+			delay = min(delay, left)
+		} else if n, awaited := l.pollValues(); awaited {
+			pause := max(4*l.scarcity.LoginPause(conns.NoWait), MaxPoll) // Nobody waits behind them.
+			names, valuesDue, delay = names+n, time.Now().Add(pause), min(delay, pause)
 		}
 		backoff.Sleep(ctx, time.Duration(names-1)*pausePerName)
 		if len(due) == 0 {
