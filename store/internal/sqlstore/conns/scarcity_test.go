@@ -15,8 +15,8 @@ import (
 // directSender sends each request at once.
 type directSender struct{}
 
-func (directSender) Probe(f func(context.Context) error) error { return f(context.Background()) }
-func (directSender) Busy() bool                                { return false }
+func (directSender) Optional(f func(context.Context) error) error { return f(context.Background()) }
+func (directSender) Busy() bool                                   { return false }
 
 func run(t *testing.T, test func(*testing.T, *Scarcity, *fakebackend.Backend)) {
 	synctest.Test(t, func(t *testing.T) {

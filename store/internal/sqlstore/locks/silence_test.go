@@ -36,3 +36,27 @@ func TestRenewalPassesSilentStatementsOnTheStoresOwnPool(t *testing.T) {
 		})
 	}
 }
+
+// slowRenewals takes five seconds for each renewal.
+type slowRenewals struct{ *fakebackend.Backend }
+
+func (b slowRenewals) Renew(ctx context.Context, ops []*sqlstore.Op) error {
+	time.Sleep(5 * time.Second)
+	return b.Backend.Renew(ctx, ops)
+}
+
+// They would get the holder's connection as the renewal ends, and lose it in their timeout.
+func TestNoCountOrSweepFollowsASlowRenewal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := fakebackend.New(t)
+		s := New(slowRenewals{f}, driver.Profile{})
+		defer s.Close(context.Background())
+		hold(t, s)
+		time.Sleep(12 * time.Second)
+		fakebackend.Start(t, time.Minute, nil, func(ctx context.Context) error { return renewerOf(s, "own")(lockerr.Patient(ctx)) })
+		time.Sleep(4 * time.Second)
+		s.scarcity.HasRoom()
+		f.Want("count", 5*time.Second)
+		f.Want("sweep", 0)
+	})
+}

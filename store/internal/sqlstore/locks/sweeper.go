@@ -29,8 +29,8 @@ type sweeper struct {
 	sender  *send.Sender
 	holds   *conns.HoldSet
 
-	renewals chan time.Duration // see awaitRenewal
-	closing  chan struct{}      // signaled by finish
+	renewals chan struct{} // see awaitRenewal
+	closing  chan struct{} // signaled by finish
 
 	mu        sync.Mutex    // guards the fields below
 	passes    int           // that remain; 0 if none is running or scheduled
@@ -41,7 +41,7 @@ type sweeper struct {
 // value of which it is a field.
 func (w *sweeper) init(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, holds *conns.HoldSet) {
 	w.backend, w.tasks, w.sender, w.holds = b, tasks, sender, holds
-	w.renewals, w.closing = make(chan time.Duration), make(chan struct{}, 1)
+	w.renewals, w.closing = make(chan struct{}), make(chan struct{}, 1)
 }
 
 func (w *sweeper) recordUse() {
@@ -51,9 +51,8 @@ func (w *sweeper) recordUse() {
 		first := make(chan struct{})
 		w.firstPass = first
 		w.tasks.Go(func() {
-			if w.awaitRenewal(w.closing) {
-				w.pass()
-			}
+			w.awaitRenewal(w.closing)
+			w.pass()
 			close(first)
 			w.scheduleNext()
 		})
@@ -74,9 +73,8 @@ func (w *sweeper) scheduleNext() {
 
 func (w *sweeper) startNext() {
 	w.tasks.Go(func() {
-		if w.awaitRenewal(nil) {
-			w.pass()
-		}
+		w.awaitRenewal(nil)
+		w.pass()
 		w.scheduleNext()
 	})
 }
@@ -84,39 +82,27 @@ func (w *sweeper) startNext() {
 // pass goes through the table once. After a failure, the next pass finds the same rows.
 func (w *sweeper) pass() {
 	for after := ""; ; {
-		err := w.sender.Background(func(ctx context.Context) (err error) {
+		err := w.sender.Optional(w.sender.IfTablesExist(func(ctx context.Context) (err error) {
 			after, err = w.backend.Sweep(ctx, after)
 			return err
-		})
+		}))
 		if err != nil || after == "" {
 			return
 		}
 	}
 }
 
-// awaitRenewal reports whether a pass may start. One that times out loses its connection, and a slow
-// server may leave a renewal no time to open another. So a holder sweeps after a prompt renewal.
-// Its requests just after the grant would also have to wait for the pass.
-func (w *sweeper) awaitRenewal(hurry <-chan struct{}) bool {
+// awaitRenewal delays a holder's pass until a renewal has shown whether the server is slow. Its
+// requests just after the grant would also have to wait for the pass.
+func (w *sweeper) awaitRenewal(hurry <-chan struct{}) {
 	if !w.holds.Any() {
-		return true
+		return
 	}
 	select {
-	case took := <-w.renewals:
-		return took < send.BackgroundTimeout/3
+	case <-w.renewals:
 	case <-time.After(sqlstore.SweepInterval / 2): // A pool closes a connection that is idle for a minute.
-		return true
 	case <-hurry:
-		return true
 	case <-w.tasks.Context().Done():
-		return false
-	}
-}
-
-func (w *sweeper) recordRenewal(sent time.Time) {
-	select {
-	case w.renewals <- time.Since(sent):
-	default:
 	}
 }
 

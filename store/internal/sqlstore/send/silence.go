@@ -16,9 +16,10 @@ import (
 // Renewal returns the statement for a batch method that renews holds.
 func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Statement {
 	return s.Urgent(func(ctx context.Context, ops []*sqlstore.Op) error {
-		if lockerr.IsPatient(ctx) {
+		if sent := time.Now(); lockerr.IsPatient(ctx) {
 			s.patient.Add(1)
 			defer s.patient.Add(-1)
+			defer func() { s.slow.Store(time.Since(sent) > BackgroundTimeout/3) }()
 			return renew(ctx, ops)
 		}
 		hadIdle := s.backend.IdleConns() > 0 // If not, the request may only have waited for the pool.
