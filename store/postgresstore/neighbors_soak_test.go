@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
@@ -23,8 +24,7 @@ func TestFullNotifyQueueStopsNothing(t *testing.T) {
 	p := newPlace(t, server)
 	s, waiter := p.open(), p.open()
 	h := s.acquire("a")
-	r, busy := request("a"), waiter.busy("a")
-	woken := async(func() error { return waiter.Wait(t.Context(), r, busy) })
+	r, woken := backendtest.Stand(t, waiter, "a")
 	p.await("SELECT waiters IS NOT NULL FROM holdfast_locks WHERE name = 'a'")
 
 	_, err := p.begin("LISTEN app; COMMIT").Exec(t.Context(), "BEGIN")
@@ -38,7 +38,11 @@ func TestFullNotifyQueueStopsNothing(t *testing.T) {
 		}
 	}
 	s.release(h)
-	check(t, <-woken)
+	testutil.Receive(t, "the turn", woken)
+	g, err := waiter.Try(t.Context(), r)
+	check(t, err)
+	backendtest.Stand(t, s, "a")
+	waiter.release(g.Hold) // It would call that ticket.
 	_, err = s.Put(t.Context(), driver.Put{Name: "v", Version: 1, Data: []byte("x")})
 	check(t, err)
 	wantFindings(t, s, driver.Warning, "notify-queue")

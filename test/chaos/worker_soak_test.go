@@ -346,7 +346,8 @@ func (w worker) readTwice(lease *holdfast.Lease, g grant) {
 
 // post sends a request to the resource. It returns false if the fence rejects it.
 func (w worker) post(lease *holdfast.Lease, path string, in, out any) bool {
-	return w.send(fence.Client(nil, lease), path, in, out)
+	// The client sends nothing for a lease that has ended, but a paused holder is already past that check.
+	return w.send(fence.Client(nil, struct{ fence.Lease }{lease}), path, in, out)
 }
 
 func (w worker) send(client *http.Client, path string, in, out any) bool {

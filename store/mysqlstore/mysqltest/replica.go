@@ -28,7 +28,7 @@ func (s *Server) StartReplica(tb testing.TB) *Replica {
 	}
 	r := &Replica{&Server{Certificates: s.Certificates, opts: s.opts}, servertest.NewLink(tb, s.Addr()), s}
 	r.start(tb)
-	source := "SOURCE_HOST = '127.0.0.1', SOURCE_USER = 'root', SOURCE_PORT = " + servertest.Port(r.Link.Addr())
+	source := "SOURCE_HOST = '127.0.0.1', SOURCE_USER = 'root', SOURCE_SSL = 0, SOURCE_PORT = " + servertest.Port(r.Link.Addr())
 	if !s.opts.Defaults {
 		source += ", SOURCE_CONNECT_RETRY = 1"
 	}
