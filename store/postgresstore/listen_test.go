@@ -49,7 +49,6 @@ func (p place) calledWaiter(ticket sqlstore.Ticket) <-chan int64 {
 		Released: func(sqlstore.Digest) {}, Written: func(sqlstore.Digest, int64) {}, Ended: func() {},
 		Called: func(_, token int64) { calls <- token },
 	}))
-	p.Cleanup(b.Close)
 	backendtest.Enqueue(p, b, ticket)
 	return calls
 }

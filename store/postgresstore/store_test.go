@@ -23,6 +23,7 @@ func (p place) backend() *backend {
 	t, err := parseTable(p.table(), "")
 	check(p, err)
 	b := &backend{database: borrowPool(p.pool()), table: t, id: fmt.Sprint(rand.Int64())}
+	p.Cleanup(b.Close)
 	_, err = b.Check(p.Context())
 	check(p, err)
 	return b

@@ -110,11 +110,7 @@ func testHandOver(t *testing.T, kind storeKind, base int64, a, b cli) {
 	waiter := b.start(t, "run --json --wait 20s job -- true")
 	waiter.event(t, "waiting")
 	if kind.has(queues) {
-		counter := a
-		if kind.name == "postgres" || kind.name == "mysql" { // Only v0.10.0 itself reads the notes of its plain waiters.
-			counter = b
-		}
-		pollCommand(t, "the waiter is counted", func() bool { return counter.show(t, "job")["waiters"] == 1.0 })
+		pollCommand(t, "the waiter is counted", func() bool { return a.show(t, "job")["waiters"] == 1.0 })
 	}
 	holder.release(t)
 	waiter.wait(t, 0)

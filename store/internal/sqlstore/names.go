@@ -12,6 +12,9 @@ func TicketID(name, owner string) int64 {
 	return int64(binary.BigEndian.Uint64(sum[:]) >> 1)
 }
 
+// NotesName returns the name under which v0.10.0 and earlier store the plain waiters of a lock.
+func NotesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256([]byte(name))) }
+
 // PinName returns the name of a lock's pin. No lock can have that name.
 func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
 

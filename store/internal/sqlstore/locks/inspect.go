@@ -116,29 +116,35 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 // unknown if the table of tickets cannot be read.
 func (s *Store) countWaiters(ctx context.Context, name string, holdings []driver.Holding) {
 	counts, err := s.backend.CountTickets(ctx, name)
+	notes := counts
+	if err == nil && name != "" {
+		notes, err = s.backend.CountTickets(ctx, sqlstore.NotesName(name))
+	}
 	for i, h := range holdings {
 		holdings[i].Waiters = -1
 		if err == nil {
-			holdings[i].Waiters = counts[h.Name]
+			holdings[i].Waiters = counts[h.Name] + notes[sqlstore.NotesName(h.Name)]
 		}
 	}
 }
 
 // Tickets implements driver.Store.
 func (s *Store) Tickets(ctx context.Context, name string) (tickets []driver.Ticket, err error) {
-	var rows []sqlstore.Ticket
+	var rows, notes []sqlstore.Ticket
 	err = s.sender.RequestRows(ctx, func(ctx context.Context) (err error) {
-		rows, err = s.backend.ListTickets(ctx, name)
+		if rows, err = s.backend.ListTickets(ctx, name); err == nil {
+			notes, err = s.backend.ListTickets(ctx, sqlstore.NotesName(name))
+		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	for _, t := range rows {
+	for _, t := range append(rows, notes...) {
 		tickets = append(tickets, driver.Ticket{
 			Kind: t.Kind, Owner: t.Owner, Client: clientInfo(t.Owner, t.Client), Since: now.Add(-t.Age), Permits: t.Permits,
 		})
 	}
-	return tickets, nil
+	return tickets[:min(len(tickets), driver.MaxTickets)], nil
 }
