@@ -88,8 +88,12 @@ func Places(t *testing.T, b sqlstore.Backend) {
 
 	for _, size := range []int{1, 6} {
 		places := []*sqlstore.Place{
-			{Ticket: tickets[2]}, {Ticket: tickets[4]}, {Ticket: tickets[5]}, {Ticket: tickets[last-1], Behind: true},
-			{Ticket: sqlstore.Ticket{ID: -1, Name: name, Kind: driver.Mutex}}, {Ticket: sqlstore.Ticket{ID: -2, Name: "none", Kind: driver.Mutex}},
+			{Ticket: tickets[2]},
+			{Ticket: tickets[4]},
+			{Ticket: tickets[5]},
+			{Ticket: tickets[last-1], Behind: true},
+			{Ticket: sqlstore.Ticket{ID: -1, Name: name, Kind: driver.Mutex}},
+			{Ticket: sqlstore.Ticket{ID: -2, Name: "none", Kind: driver.Mutex}},
 		}
 		for batch := range slices.Chunk(places, size) {
 			check(t, b.Stand(ctx, "c", batch))
