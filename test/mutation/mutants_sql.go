@@ -78,7 +78,7 @@ var sqlMutants = []mutant{
 		{sqlstore + "wakeup/ticket.go", "max(q.window, 1)", "len(q.stored)"},
 	}},
 	{"a renewal waits for room", test{sqlstore + "send/", "TestWhenAStatementGetsASecondConnection"}, []edit{
-		{sqlstore + "send/gate.go", "overdue && r == urgent && ", "false && "},
+		{sqlstore + "send/gate.go", "overdue && r == Urgent && ", "false && "},
 	}},
 	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll"}, []edit{
 		{sqlstore + "locks/wait.go", "&seen, token)", "&seen, 0*token)"},

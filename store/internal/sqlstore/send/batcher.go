@@ -89,7 +89,7 @@ func (b *Batcher) enqueue(c *Call, due time.Time) *flight {
 	defer b.mu.Unlock()
 	if f := b.flight; f == nil {
 		b.flight = &flight{}
-		if !b.concurrent && b.sender.gate.tryEnter(b.statement.rank) {
+		if !b.concurrent && b.sender.gate.tryEnter(b.statement.Rank) {
 			b.flight.sending = true
 			return b.flight
 		}
@@ -120,7 +120,7 @@ func (b *Batcher) leave(c *Call) bool {
 func (b *Batcher) sendQueue() {
 	stack.Grow()
 	runtime.Gosched() // lets callers that are ready to run join the batch
-	if b.sender.gate.enter(b.sender.tasks.Context(), b.statement.rank) != nil {
+	if b.sender.gate.enter(b.sender.tasks.Context(), b.statement.Rank) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -29,7 +29,7 @@ func run(t *testing.T, test func(*testing.T, *Batcher, *fakebackend.Backend)) {
 	synctest.Test(t, func(t *testing.T) {
 		f := fakebackend.New(t)
 		s := newSender(t, f)
-		test(t, s.NewBatcher(s.Update(f.Renew)), f)
+		test(t, s.NewBatcher(s.Update(Ordinary, f.Renew)), f)
 	})
 }
 

@@ -18,16 +18,16 @@ func TestWhenAStatementGetsASecondConnection(t *testing.T) {
 	roomy, uncounted, crowded := fullness{room: true}, fullness{}, fullness{crowded: true}
 	for name, c := range map[string]struct {
 		server        fullness
-		running, next rank
+		running, next Rank
 		want          time.Duration
 	}{
-		"callers with room":           {roomy, ordinary, ordinary, 0},
-		"callers before a count":      {uncounted, ordinary, ordinary, maxPatience},
-		"callers on a crowded server": {crowded, ordinary, ordinary, never},
-		"renewal on a crowded server": {crowded, ordinary, urgent, maxPatience},
-		"caller behind a poll":        {roomy, background, ordinary, maxPatience},
-		"poll with room":              {roomy, ordinary, background, maxPatience},
-		"poll before a count":         {uncounted, ordinary, background, never},
+		"callers with room":           {roomy, Ordinary, Ordinary, 0},
+		"callers before a count":      {uncounted, Ordinary, Ordinary, maxPatience},
+		"callers on a crowded server": {crowded, Ordinary, Ordinary, never},
+		"renewal on a crowded server": {crowded, Ordinary, Urgent, maxPatience},
+		"caller behind a poll":        {roomy, Unattended, Ordinary, maxPatience},
+		"poll with room":              {roomy, Ordinary, Unattended, maxPatience},
+		"poll before a count":         {uncounted, Ordinary, Unattended, never},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g, start := &gate{server: c.server, closeIdle: func(int) {}}, time.Now()
@@ -46,8 +46,8 @@ func TestRenewalOfAShortTTLDoesNotSpendItAtTheGate(t *testing.T) {
 		g := &gate{server: fullness{crowded: true}, closeIdle: func(int) {}}
 		ctx, cancel := context.WithTimeout(t.Context(), maxPatience/2)
 		defer cancel()
-		g.tryEnter(ordinary)
-		if err := g.enter(ctx, urgent); err != nil {
+		g.tryEnter(Ordinary)
+		if err := g.enter(ctx, Urgent); err != nil {
 			t.Error(err)
 		}
 	})
@@ -56,10 +56,10 @@ func TestRenewalOfAShortTTLDoesNotSpendItAtTheGate(t *testing.T) {
 func TestPollThatFollowsAnotherAtOnceStarvesNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &gate{server: fullness{crowded: true}}
-		g.tryEnter(background)
-		go g.enter(t.Context(), ordinary)
+		g.tryEnter(Unattended)
+		go g.enter(t.Context(), Ordinary)
 		synctest.Wait()
-		if g.leave(background); g.tryEnter(background) {
+		if g.leave(Unattended); g.tryEnter(Unattended) {
 			t.Error("the poll has passed the caller")
 		}
 	})
@@ -69,14 +69,14 @@ func TestFurtherConnectionsAreClosedAfterTheirUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var kept []int
 		g := &gate{server: fullness{room: true}, closeIdle: func(keep int) { kept = append(kept, keep) }}
-		g.tryEnter(ordinary)
-		g.tryEnter(ordinary)
-		g.leave(ordinary)
+		g.tryEnter(Ordinary)
+		g.tryEnter(Ordinary)
+		g.leave(Ordinary)
 		time.Sleep(2 * wideTime)
 		if g.isBusy(); kept != nil {
 			t.Error("it has closed connections while the one in use may be dead")
 		}
-		if g.leave(ordinary); !slices.Equal(kept, []int{1}) {
+		if g.leave(Ordinary); !slices.Equal(kept, []int{1}) {
 			t.Errorf("it has kept %v connections", kept)
 		}
 	})

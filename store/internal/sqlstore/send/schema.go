@@ -106,15 +106,8 @@ func (s *Sender) IfTablesExist(f func(context.Context) error) func(context.Conte
 }
 
 // Update returns a statement that finds no rows if the tables are missing.
-func (s *Sender) Update(f func(context.Context, []*sqlstore.Op) error) Statement {
-	return Statement{Run: func(ctx context.Context, ops []*sqlstore.Op) error {
+func (s *Sender) Update(r Rank, f func(context.Context, []*sqlstore.Op) error) Statement {
+	return Statement{Rank: r, Run: func(ctx context.Context, ops []*sqlstore.Op) error {
 		return sqlstore.IgnoreNoTable(s.WithTables(ctx, CreateNothing, func() error { return f(ctx, ops) }))
 	}}
-}
-
-// Urgent is like Update for a statement that renews a hold, or ends a hold or a wait.
-func (s *Sender) Urgent(f func(context.Context, []*sqlstore.Op) error) Statement {
-	st := s.Update(f)
-	st.rank = urgent
-	return st
 }

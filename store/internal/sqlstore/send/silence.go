@@ -15,7 +15,7 @@ import (
 
 // Renewal returns the statement for a batch method that renews holds.
 func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Statement {
-	return s.Urgent(func(ctx context.Context, ops []*sqlstore.Op) error {
+	return s.Update(Urgent, func(ctx context.Context, ops []*sqlstore.Op) error {
 		if sent := time.Now(); lockerr.IsPatient(ctx) {
 			s.patient.Add(1)
 			defer s.patient.Add(-1)
