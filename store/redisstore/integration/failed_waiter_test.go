@@ -199,7 +199,7 @@ func TestTicketIsWithdrawnOnAFullServer(t *testing.T) {
 				e.Errorf("the ticket for a %v is still there", kind)
 			}
 			e.Do("CONFIG", "SET", "maxmemory", 0)
-			e.Do("FLUSHALL")
+			e.release(holder)
 		}
 	})
 }
