@@ -102,6 +102,7 @@ func TestOneTimeoutDropsAllDeadConnections(t *testing.T) {
 				case isDead:
 					time.AfterFunc(silence, expire)
 					<-r.Context().Done()
+					panic(http.ErrAbortHandler) // A return would send 200, which a closing client can still read.
 				}
 			}))
 			s.EnableHTTP2 = h2
