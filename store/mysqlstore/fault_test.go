@@ -59,10 +59,10 @@ func TestRefusedReadBackIsUnknown(t *testing.T) {
 	url, link := s.URL(t), servertest.NewLink(t, s.Addr())
 	f := open(t, link.URL(url)).init()
 	open(t, url).acquire("b")
-	link.ClearHistory() // Init has sent such a read too.
-	link.HoldRequests("FOR UPDATE")
+	link.ClearHistory()
+	link.HoldRequests(readBackQuery)
 	result := background(t, func() error { return f.backend.Acquire(t.Context(), "c", newOps("a", "b")) })
-	link.WaitRequest(t, "FOR UPDATE")
+	link.WaitRequest(t, readBackQuery)
 	mysqltest.Exec(t, url, "RENAME TABLE holdfast_locks TO moved")
 	link.Resume()
 	if err := result(); !errors.Is(err, driver.ErrUnknown) || errors.Is(err, driver.ErrRefused) {

@@ -119,6 +119,10 @@ func (c pausedClient) pauseRead(text string, g *driver.Grant) (resume func() err
 
 const insertReader, extendCover = "INSERT INTO `holdfast_locks_shared`", "shared_from <="
 
+// readBackQuery starts read_back.sql. FOR UPDATE would also match the count of connections, which
+// a new client sends in the background.
+const readBackQuery = "SELECT name, state, owner, token"
+
 // A reader is paused before its insert, and the lock is freed. A writer may come and go, and
 // another reader may follow.
 func TestPausedReader(t *testing.T) {
@@ -225,7 +229,7 @@ func TestReleaseBesideDowngradedHold(t *testing.T) {
 	a, b := backendtest.Acquire(t, f, driver.Write, "a", time.Hour), f.acquire("b")
 	check(t, f.Downgrade(t.Context(), a))
 	ops := []*sqlstore.Op{{Name: "a", Owner: a.Owner, Token: a.Token}, {Name: "b", Owner: b.Owner, Token: b.Token}}
-	resume := slow.pause("FOR UPDATE", func() error { return slow.backend.Release(t.Context(), ops) })
+	resume := slow.pause(readBackQuery, func() error { return slow.backend.Release(t.Context(), ops) })
 	f.acquire("b")
 	check(t, resume())
 	wantApplied(t, ops, "-+")
@@ -260,7 +264,7 @@ func TestReaderTokensOfOverwrittenBatch(t *testing.T) {
 	slow := openPaused(t, url)
 	ops := newOps("a", "b")
 	ops[0].ID, ops[1].ID = 1, 2
-	resume := slow.pause("FOR UPDATE", func() error { return slow.backend.Share(t.Context(), "c", ops) })
+	resume := slow.pause(readBackQuery, func() error { return slow.backend.Share(t.Context(), "c", ops) })
 	other := backendtest.Acquire(t, open(t, url), driver.Read, "a", time.Hour)
 	check(t, resume())
 	wantApplied(t, ops, "++")
