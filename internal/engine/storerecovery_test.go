@@ -113,11 +113,13 @@ func TestCloseEndsATryDuringARecovery(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c, start := e.open(nil), time.Now()
 		c.recovers(1)
-		time.AfterFunc(briefWait, func() { e.noErr(c.Close(e.Context())) })
+		closed := make(chan error, 1)
+		time.AfterFunc(briefWait, func() { closed <- c.Close(e.Context()) })
 		e.wantErr(limitedCalls["TryDo"](e.Context(), c), driver.ErrClosed)
 		if took := time.Since(start); took != briefWait {
 			t.Errorf("the call ended after %v, want %v", took, briefWait)
 		}
+		e.noErr(<-closed)
 	})
 }
 
