@@ -32,7 +32,25 @@ func newTestEnv(t testing.TB) *testEnv {
 	if err := os.Mkdir(e.path("root"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(e.killOrphans)
 	return e
+}
+
+// killOrphans ends the processes that were started in the test's directory and have outlived their
+// parents. A run outlives its daemon, and would create files in the store while that is being removed.
+func (e *testEnv) killOrphans() {
+	testutil.Eventually(e.t, "the test's processes have ended", func() bool {
+		links, _ := filepath.Glob("/proc/[0-9]*/cwd")
+		none := true
+		for _, link := range links {
+			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(link)))
+			if dir, _ := os.Readlink(link); dir == e.dir && pid != os.Getpid() {
+				none = false
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
+		}
+		return none
+	})
 }
 
 func (e *testEnv) path(name string) string { return filepath.Join(e.dir, name) }
