@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -33,10 +32,11 @@ func (s *Store) try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		}
 	}
 	var life *transport.Life // nil unless a request may have been granted
+	var node *transport.Node
 	g, err := s.acquire(ctx, r, func(ctx context.Context, n *transport.Node, keys keyspace.LockKeys, r driver.Request) (reply script.Reply, err error) {
 		if life != nil {
 			life = nil
-			s.keeper.EndGrant()
+			s.listeners.endGrant()
 		}
 		if err = s.checkEviction(ctx, n, keys.Lock); err != nil {
 			return reply, err
@@ -44,14 +44,15 @@ func (s *Store) try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		if life, err = s.transport.Life(ctx, n); err != nil {
 			return reply, err
 		}
-		s.keeper.BeginGrant()
+		node = n
+		s.listeners.beginGrant()
 		return s.sendAcquire(ctx, n, keys, r, life)
 	})
 	if err == nil {
-		registry.HoldOf(g.Hold).StandIn().Granted(life)
+		s.keep(node, life, r, g)
 	}
 	if life != nil {
-		s.keeper.EndGrant()
+		s.listeners.endGrant()
 	}
 	return g, err
 }

@@ -100,7 +100,7 @@ type Options struct {
 	// of a request's remaining time. Defaults to 500 ms.
 	ReplicasTimeout time.Duration
 	// NoRestartPause turns off the pause of two seconds in which a server grants nothing after a
-	// restart, a promotion or a flush. It is for test suites that start many servers. Without the
+	// start, a promotion or a flush. It is for test suites that start many servers. Without the
 	// pause, a lock that the server has lost can get a second holder.
 	NoRestartPause bool
 	// AcceptEviction allows locks on a server whose maxmemory-policy starts with "allkeys-". Such a

@@ -38,5 +38,6 @@ func (s *Store) Refill(ctx context.Context, r driver.Request) (first, last int64
 		return 0, 0, reply.Unexpected()
 	}
 	s.registry.Refilled(r.Owner, last)
+	s.keeper.Refilled(r.Owner, last)
 	return s.firstToken(r, last), last, nil
 }

@@ -20,12 +20,16 @@ import (
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
 	keys := s.keys.All(h.Name)
 	detached := s.registry.MayBeDetached(h)
+	s.keeper.Retire(h.Owner)
 	r, err := s.release(ctx, keys, h, detached)
-	stoodIn := false
+	var standIn driver.Released
 	if err == nil {
-		stoodIn, err = s.releaseStandIn(ctx, keys, h)
+		err = s.keeper.Released(ctx, h.Owner, func(owner string) (err error) {
+			standIn, err = s.release(ctx, keys, driver.Hold{Name: h.Name, Kind: h.Kind, Owner: owner, TTL: h.TTL, Rest: h.Rest}, false)
+			return err
+		})
 	}
-	if (r.Freed || stoodIn) && h.Rest == 0 && h.Kind != driver.Permit {
+	if (r.Freed || standIn.Freed) && h.Rest == 0 && h.Kind != driver.Permit {
 		s.wakePeers(ctx, keys.Lock)
 	}
 	if r.Freed && h.Rest == 0 && detached {

@@ -210,7 +210,11 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 		case err != nil:
 			if errors.Is(err, driver.ErrGone) {
 				r.s.registry.Missing(r.holds[i].Owner)
-				r.s.keeper.Missing(registry.HoldOf(r.holds[i]).StandIn(), reply.Int(j+1) == onlyShadowLeft)
+				if reply.Int(j+1) == onlyShadowLeft { // The hold still needs a stand-in in any later life.
+					r.s.keeper.Check()
+				} else {
+					r.s.keeper.Missing(r.holds[i].Owner)
+				}
 			}
 			r.done(i, driver.Validity{}, err)
 		default:
@@ -221,6 +225,7 @@ func (r *renewal) handleReply(ctx context.Context, n *transport.Node, indexes []
 				r.s.registry.DetachedRenewed(ctx, r.holds[i].Owner, ttl)
 			}
 			ttl = r.s.registry.Renewed(r.holds[i], r.sent, ttl)
+			r.s.keeper.Renewed(r.holds[i].Owner, r.sent.Add(ttl))
 			r.done(i, driver.Validity{Sent: r.sent, TTL: ttl, Early: r.s.transport.EarlyExpiry(n)}, nil)
 		}
 	}

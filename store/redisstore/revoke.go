@@ -90,7 +90,7 @@ func (s *Store) verifyHolds(ifGone driver.EventKind, list func() []driver.Hold) 
 			case !errors.Is(err, driver.ErrGone):
 			case ifGone == driver.Revoked: // The operator has removed it.
 				registry.HoldOf(holds[i]).AddDoubt()
-				registry.HoldOf(holds[i]).StandIn().Retire()
+				s.keeper.Retire(holds[i].Owner)
 				s.emit(e)
 			default:
 				s.emitLost(holds[i])

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/task"
+	"github.com/holdfast-go/holdfast/store/internal/standin"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/doctor"
@@ -23,7 +24,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/standin"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/witness"
 )
@@ -48,6 +48,7 @@ type Store struct {
 	queue      *queue.Client
 	registry   *registry.Registry
 	keeper     *standin.Keeper
+	listeners  listeners
 	witness    *witness.Witness // nil unless the URL names sentinels
 
 	pinned   atomic.Pointer[pinnedPropose] // for a quorum node; nil if none is loaded
@@ -135,7 +136,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		OnClusterChange: func() { s.subscriber.Reroute() },
 	}
 	if source != rediserr.FromQuorumURL {
-		config.HeldLife = func(n *transport.Node) string { return s.keeper.HeldLife(n) }
+		config.HeldLife = s.heldLife
 		config.OnNewLife = func() { s.keeper.Check() }
 	}
 	if master != nil {
@@ -158,9 +159,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		OnSubscribe: s.verifyAllHolds,
 		OnTick:      s.watchServers,
 	})
-	s.keeper = standin.New(standin.Config{
-		Server: standInServer{s}, Subscriber: s.subscriber, Tasks: s.tasks, Holds: s.registry.Standing, OnLost: s.emitLost,
-	})
+	s.startKeeper()
 	s.queue = queue.New(queue.Config{
 		Transport:    s.transport,
 		Subscriber:   s.subscriber,

@@ -20,7 +20,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return driver.Grant{}, fmt.Errorf("%w: a hold of kind %s cannot change its owner", driver.ErrRefused, from.Kind)
 	}
 	// A stand-in would take the new owner for a restored one. If the transfer fails, the hold is released.
-	registry.HoldOf(from).StandIn().Retire()
+	s.keeper.Retire(from.Owner)
 	keys := []string{s.keys.Lock(from.Name)}
 	n, err := s.transport.Route(ctx, keys[0], transport.NeedHandshake)
 	if err != nil {
@@ -56,11 +56,14 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 	}
 	to := driver.Hold{Name: from.Name, Kind: driver.Mutex, Owner: t.To, Token: from.Token, TTL: t.TTL}
 	to.Proof = s.registerTransfer(ctx, t, to, sent, ttl)
-	registry.HoldOf(to).StandIn().Granted(life)
-	return driver.Grant{
+	g := driver.Grant{
 		Hold: to, First: to.Token, Last: to.Token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl, Early: s.transport.EarlyExpiry(n)},
-	}, nil
+	}
+	if s.keeper.Forget(from.Owner); !t.Detached {
+		s.keep(n, life, driver.Request{Name: to.Name, Kind: to.Kind, Owner: to.Owner}, g)
+	}
+	return g, nil
 }
 
 // registerTransfer replaces the old hold by the new one in the client registry. It returns the

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -48,7 +47,7 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 		return driver.Grant{}, false
 	}
 	g := s.grant(n, r, notified.Token, notified.Sent, notified.Life)
-	registry.HoldOf(g.Hold).StandIn().Granted(life)
+	s.keep(n, life, r, g)
 	return g, true
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/standin"
 )
 
 // A Hold is what a client knows about one of its holds. It is also the hold's driver.Hold.Proof,
@@ -17,10 +16,6 @@ type Hold struct {
 	name   string
 	since  time.Time
 	waited bool
-
-	permits, capacity int32
-
-	standIn standin.State
 
 	doubts   atomic.Int32 // see AddDoubt
 	shadowed atomic.Bool  // see LacksShadow
@@ -42,12 +37,11 @@ func HoldOf(h driver.Hold) *Hold {
 	return own
 }
 
-// StandIn returns the state of the hold's stand-in.
-func (h *Hold) StandIn() *standin.State {
-	if h == nil {
-		return new(standin.State)
-	}
-	return &h.standIn
+// Find returns the Hold of owner, or nil.
+func (r *Registry) Find(owner string) *Hold {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.holds[owner]
 }
 
 // SetShadowed records whether a request has given the hold a shadow.

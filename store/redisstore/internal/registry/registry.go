@@ -31,9 +31,9 @@ type Config struct {
 	OnRevoke    func(name string) // called for each revocation message
 	OnSubscribe func()            // called when revocation messages may have been missed
 
-	// OnTick is called at least every holdingInterval while the client has holds or waits where
-	// the master may change, and once after that. holding says whether any hold may need a stand-in.
-	OnTick func(holding bool)
+	// OnTick is called every flushInterval while the client's holds change, or while it holds or waits
+	// where the master may change, and once after that.
+	OnTick func()
 }
 
 // A Registry tracks the holds of one client and writes its record.
@@ -52,6 +52,7 @@ type Registry struct {
 	paused      bool             // only in tests: the record never becomes due with time
 	dirty       bool             // the listed holds have changed since writtenAt
 	writtenAt   time.Time
+	quietUntil  time.Time     // all holds are listed, and none expires before; zero after a change
 	lastsUntil  time.Time     // when the record that was last written expires
 	longestTTL  time.Duration // of all acquires so far, up to maxCoveredTTL
 	drainedAt   time.Time     // when the writes so far would be complete at writeRate
@@ -79,7 +80,6 @@ func (r *Registry) Acquired(req driver.Request, token int64, expires time.Time, 
 	h := r.holds[req.Owner]
 	if h == nil { // otherwise the request was repeated
 		h = &Hold{name: req.Name, kind: req.Kind, token: token, since: time.Now(), waited: waited}
-		h.permits, h.capacity = int32(req.Permits), int32(req.Capacity)
 		r.holds[req.Owner] = h
 		r.activate()
 	}
@@ -128,7 +128,6 @@ func (r *Registry) Released(owner string, rest time.Duration) (expires time.Time
 	if h == nil {
 		return expires
 	}
-	h.standIn.Retire()
 	if expires = h.expires; rest > 0 {
 		h.resting, h.expires = true, time.Now().Add(rest)
 		r.changed(h) // the record may need a longer TTL

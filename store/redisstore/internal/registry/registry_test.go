@@ -98,6 +98,7 @@ func TestListedHoldNeedsNoFlushesUntilItChanges(t *testing.T) {
 			t.Error("the flushes ended before the hold was listed")
 		}
 		r.holds["owner"].listed, r.writtenAt = true, begin
+		r.listHolds(begin)
 		if idle := r.deactivateIfIdle(timer); !idle || (<-timer.C).Sub(begin) != refreshInterval {
 			t.Errorf("idle is %v, and the next flush came after %v, want %v", idle, time.Since(begin), refreshInterval)
 		}
@@ -113,7 +114,7 @@ func TestFlushesEndWithTheLastHoldWithoutAServer(t *testing.T) {
 		rdb, tasks := redis.NewClient(&redis.Options{Addr: "127.0.0.1:1"}), task.NewGroup()
 		rdb.Close()
 		defer tasks.Stop()
-		r := New(Config{Transport: transport.New(rdb, tasks, transport.Config{}), Tasks: tasks, OnTick: func(bool) {}})
+		r := New(Config{Transport: transport.New(rdb, tasks, transport.Config{}), Tasks: tasks, OnTick: func() {}})
 		want := func(after time.Duration, running bool) {
 			t.Helper()
 			time.Sleep(after)

@@ -13,9 +13,6 @@ import (
 const (
 	// flushInterval is the period of flushLoop and the age at which a hold is listed.
 	flushInterval = 400 * time.Millisecond
-	// holdingInterval is the period of flushLoop while all holds are on record. It is just over
-	// the time for which a reply confirms a server.
-	holdingInterval = 1100 * time.Millisecond
 	// refreshInterval is how often an unchanged record is rewritten.
 	refreshInterval = 10 * time.Second
 	// recordMargin is how much longer a record lasts than the holds that it must name. Those may be
@@ -73,7 +70,7 @@ func (r *Registry) markWritten() time.Duration {
 
 // activate starts the periodic flushes. The caller must hold r.mu.
 func (r *Registry) activate() {
-	if r.active {
+	if r.quietUntil = (time.Time{}); r.active {
 		return
 	}
 	r.active = true
@@ -98,10 +95,10 @@ func (r *Registry) flushLoop() {
 			return
 		case <-r.wakeup:
 		case <-timer.C:
-			r.config.OnTick(r.holding())
+			r.config.OnTick()
 			if !r.flush(ctx) && r.deactivateIfIdle(timer) {
 				if !r.keepFlushing() {
-					r.config.OnTick(false)
+					r.config.OnTick()
 					return
 				}
 				continue
@@ -123,21 +120,9 @@ func (r *Registry) flush(ctx context.Context) bool {
 		case ok := <-written:
 			return ok
 		case <-time.After(flushInterval):
-			r.config.OnTick(r.holding())
+			r.config.OnTick()
 		}
 	}
-}
-
-// holding reports whether any hold may need a stand-in.
-func (r *Registry) holding() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, h := range r.holds {
-		if h.standIn.Life() != nil {
-			return true
-		}
-	}
-	return false
 }
 
 func (r *Registry) keepFlushing() bool {
@@ -157,16 +142,13 @@ func (r *Registry) deactivateIfIdle(timer *time.Timer) (idle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	inUse := r.inUse()
-	watchAt := time.Now().Add(holdingInterval)
-	next, unlisted := r.writtenAt.Add(refreshInterval), false
-	for _, h := range r.holds {
-		next, unlisted = clock.Earlier(next, h.expires), unlisted || !h.listed
-		if h.standIn.Life() != nil {
-			next = clock.Earlier(next, watchAt)
-		}
-	}
-	r.active = unlisted || r.dirty || r.hasNewWait() || inUse && r.config.Transport.MayFailOver()
+	changing := len(r.holds) > 0 && r.quietUntil.IsZero()
+	r.active = changing || r.dirty || r.hasNewWait() || inUse && r.config.Transport.MayFailOver()
 	if !r.active && inUse {
+		next := r.writtenAt.Add(refreshInterval)
+		if len(r.holds) > 0 {
+			next = clock.Earlier(next, r.quietUntil)
+		}
 		timer.Reset(max(time.Until(next), flushInterval))
 	}
 	return !r.active
@@ -226,18 +208,11 @@ func (r *Registry) giveUpIfUnused() bool {
 // update lists the holds that are old enough and removes expired ones. It returns the
 // record to write, or nil if none is due. The caller must hold r.mu.
 func (r *Registry) update(n *transport.Node) *snapshot {
-	now, holding := time.Now(), false
-	for owner, h := range r.holds {
-		switch {
-		case now.After(h.expires):
-			r.remove(owner)
-			continue
-		case !h.listed && now.Sub(h.since) >= flushInterval:
-			h.listed, r.dirty = true, true
-		}
-		holding = holding || h.listed && !h.resting
+	now := time.Now()
+	if !now.Before(r.quietUntil) {
+		r.watchRevocations(r.listHolds(now))
 	}
-	r.watchRevocations(holding)
+	holding := r.revocations != nil
 	r.dirty = r.dirty || r.hasNewWait()
 	stale := (holding || len(r.waiters) > 0) && now.Sub(r.writtenAt) >= refreshInterval
 	throttled := r.drainedAt.Sub(now) > maxBacklog
@@ -245,6 +220,27 @@ func (r *Registry) update(n *transport.Node) *snapshot {
 		return nil
 	}
 	return r.snapshot(n)
+}
+
+// listHolds is the part of update that looks at each hold. It reports whether a listed one is not
+// resting. The caller must hold r.mu.
+func (r *Registry) listHolds(now time.Time) (holding bool) {
+	r.quietUntil = now.Add(refreshInterval)
+	for owner, h := range r.holds {
+		switch {
+		case now.After(h.expires):
+			r.remove(owner)
+			continue
+		case h.listed:
+		case now.Sub(h.since) >= flushInterval:
+			h.listed, r.dirty = true, true
+		default:
+			r.quietUntil = time.Time{}
+		}
+		r.quietUntil = clock.Earlier(r.quietUntil, h.expires)
+		holding = holding || h.listed && !h.resting
+	}
+	return holding
 }
 
 // watchRevocations joins or leaves this client's channel. The caller must hold r.mu.

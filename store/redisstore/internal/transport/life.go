@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/store/internal/standin"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
@@ -22,7 +23,7 @@ import (
 
 // RestartPause is how long a server grants nothing after it may have lost holds. Their holders
 // return within that time and place stand-ins; see package standin.
-const RestartPause = 2 * time.Second
+const RestartPause = standin.Prolongation
 
 // A Life is the time in which a server has kept its data, as far as clients can tell. It ends with
 // a restart, a promotion or a flush. life.lua keeps its record, and batch.lua grants only if
@@ -68,6 +69,19 @@ func (n *Node) KnownLife() *Life {
 		return l
 	}
 	return nil
+}
+
+// LatestLife returns the life that n had last, which may have ended. It is nil before the first.
+func (n *Node) LatestLife() *Life { return n.life.Load() }
+
+// Prolong implements standin.Server.Prolong. It requires that n has had a life.
+func (t *Transport) Prolong(ctx context.Context, n *Node) (*Life, error) {
+	old := n.life.Load()
+	r, now, err := t.runLife(ctx, n, n.last.Load(), old.key, standin.MaxPause)
+	if err != nil {
+		return nil, err
+	}
+	return t.setLife(n, &Life{key: old.key, hiddenUntil: old.hiddenUntil}, r, now), nil
 }
 
 // Life returns the life of n. It requires NeedHandshake. Concurrent callers share one request.
@@ -192,7 +206,7 @@ func (t *Transport) awaitListeners(ctx context.Context, n *Node, m *masterState,
 	deadline, limited := ctx.Deadline()
 	for delay := time.Millisecond; ; delay *= 2 {
 		sent := time.Now()
-		r, now, err = t.runLife(ctx, n, m, key)
+		r, now, err = t.runLife(ctx, n, m, key, 0)
 		if err != nil || !r.tentative || t.config.NoPause || now >= r.since+listenerPatience.Milliseconds() {
 			return r, now, err
 		}
@@ -204,8 +218,9 @@ func (t *Transport) awaitListeners(ctx context.Context, n *Node, m *masterState,
 
 var errSlotMoving = errors.New("the slot is moving")
 
-// runLife runs life.lua once, and returns the record and the server's time in milliseconds.
-func (t *Transport) runLife(ctx context.Context, n *Node, m *masterState, key string) (lifeRecord, int64, error) {
+// runLife runs life.lua once, and returns the record and the server's time in milliseconds. It
+// prolongs a pause up to the length limit.
+func (t *Transport) runLife(ctx context.Context, n *Node, m *masterState, key string, limit time.Duration) (lifeRecord, int64, error) {
 	evidence, otherRun := "lost", ""
 	if !n.restarted.Load() {
 		evidence = t.config.HeldLife(n)
@@ -213,9 +228,11 @@ func (t *Transport) runLife(ctx context.Context, n *Node, m *masterState, key st
 	if m.startedRecently() {
 		otherRun = "1"
 	}
-	call := func(began any) Call {
-		args := []any{n.Clock.Now(), m.run, t.holdersChannel(key), evidence, otherRun, began, RestartPause.Milliseconds()}
-		return Call{Script: script.Life.PinnedTo(m.run), Keys: []string{key}, Args: args}
+	// Each record has a script of its own, because other databases and prefixes have other clients.
+	life := script.Life.PinnedTo(m.run + " " + strconv.Quote(t.holdersChannel(key)))
+	call := func(unseen string) Call {
+		args := []any{n.Clock.Now(), m.run, t.holdersChannel(key), evidence, otherRun, unseen, RestartPause.Milliseconds(), limit.Milliseconds()}
+		return Call{Script: life, Keys: []string{key}, Args: args}
 	}
 	moving := false
 	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
@@ -223,17 +240,17 @@ func (t *Transport) runLife(ctx context.Context, n *Node, m *masterState, key st
 		var cmd *redis.Cmd
 		send := func() error { return n.rdb.Process(ctx, noRetryCmd{cmd}) }
 		err := t.onOpenConn(ctx, n, key, func() error {
-			if !m.promoted {
-				cmd = call(m.latestStart).eval(ctx)
+			if !m.promoted && (m.latestStart == 0 || !m.startedRecently()) {
+				cmd = call("").eval(ctx)
 				return send()
 			}
-			// A promoted server may never have received the record. A flush leaves scripts alone,
-			// so this one is missing only if no client has seen the server since its promotion.
-			cmd = call(m.latestStart).evalSHA(ctx)
+			// The server may have lost the record, or never received it. A flush leaves scripts alone,
+			// so this one is missing only if no client has been here since the start or the promotion.
+			cmd = call("").evalSHA(ctx)
 			if err := send(); !redis.HasErrorPrefix(err, "NOSCRIPT") {
 				return err
 			}
-			cmd = call("now").eval(ctx)
+			cmd = call("1").eval(ctx)
 			return send()
 		})
 		switch {

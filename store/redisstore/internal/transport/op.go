@@ -149,7 +149,10 @@ func (t *Transport) newOpState(n *Node, m *masterState, op *Op) *opState {
 	case t.config.HeldLife == nil:
 	case l == nil, l.Paused() && !op.StandsIn:
 		s.header.lifeKey = "none"
-	case !l.hidden() && !n.Sharded():
+	case l.hidden(), n.Sharded():
+	case op.StandsIn: // Holders prolong the pause meanwhile.
+		s.header.lifeKey, s.header.life = l.key, l.ID
+	default:
 		s.header.lifeKey, s.header.life = l.key, l.record
 	}
 	return s

@@ -9,7 +9,7 @@
 --           they are unknown, in which case nothing is granted
 --        3  publish mode
 --        Then, optionally, "@", the key of the life's record, and the record with which the call
---        may grant, or "" if it may not; see life.lua.
+--        may grant, or "" if it may not; see life.lua. Stand-ins omit the record's END.
 --        Then, if the server evicts, "#", the setting of lib/shadow.lua, and the index of shadows.
 --        Then, for each series: "*" and its length, unless that is 1; the arguments of its
 --        first operation; and for each further one the owner ID, with the channel if it is a

@@ -13,9 +13,9 @@
 --        4  "RUN SINCE" of a life in which the client holds locks, "lost" if it has other evidence
 --           of a restart, or ""
 --        5  "1" if the record of another run is evidence of a restart, otherwise ""
---        6  the latest time at which the run may have begun, "now" if a missing record is evidence
---           of a restart, or 0
+--        6  "1" if a missing record is evidence of a restart, otherwise ""
 --        7  length of a pause in ms
+--        8  the length up to which to prolong a pause, for a holder that is still placing stand-ins, or 0
 -- Reply  {record, time in ms}
 --
 -- A repeated request finds its record, and a delayed one that reaches another run fails.
@@ -31,14 +31,11 @@ local stored = redis.pcall('GET', key)
 local was, since, ends, tentative = string.match(type(stored) == 'string' and stored or '', '^(%S+) (%d+) (%d+)(%??)$')
 -- A run goes on when the server forgets that it was promoted.
 if not was or string.sub(was, 1, #run) ~= run then
-  local restarted = was and was ~= '?' and ARGV[5] == '1' or not was and ARGV[6] == 'now'
-  local began = not was and math.min(tonumber(ARGV[6]) or 0, now) or 0
+  local restarted = was and was ~= '?' and ARGV[5] == '1' or not was and ARGV[6] == '1'
   local listeners = tonumber(redis.pcall('PUBLISH', channel, '')) or 0
   was, since, ends, tentative = run ~= '' and run or '?', now, 0, ''
   if restarted then
     ends = now + pause
-  elseif began + pause > now then
-    ends = listeners > 0 and now + pause or began + pause
   elseif listeners > 0 then
     ends, tentative = now + pause, '?'
   end
@@ -48,7 +45,10 @@ end
 
 local life = string.format('%s %.0f', was, since + 0)
 if held ~= '' and held ~= life and since + pause > now then
-  ends, tentative = since + pause, ''
+  ends, tentative = math.max(ends, since + pause), ''
+end
+if ends + 0 > now and since + ARGV[8] > ends + 0 then
+  ends, tentative = math.min(now + pause, since + ARGV[8]), ''
 end
 local record = string.format('%s %.0f%s', life, math.min(ends, now + pause), tentative) -- the clock may have been set back
 if record == stored then

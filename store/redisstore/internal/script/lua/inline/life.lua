@@ -3,4 +3,5 @@
 if mayGrant == nil then
   local record = lifeKey and lifeRecord ~= '' and try('GET', lifeKey)
   mayGrant = not lifeKey or record == lifeRecord or type(record) == 'table'
+    or record and string.match(record, '^%S+ %d+') == lifeRecord
 end

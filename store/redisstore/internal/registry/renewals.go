@@ -4,25 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/standin"
 )
-
-// Standing returns the holds that need a stand-in if the server loses them.
-func (r *Registry) Standing() (holds []standin.Hold) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	now := time.Now()
-	for owner, h := range r.holds {
-		if h.standIn.Life() != nil && now.Before(h.validUntil) {
-			holds = append(holds, standin.Hold{
-				Hold:    driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, Token: h.token, Proof: h},
-				Permits: int(h.permits), Capacity: int(h.capacity),
-				Granted: h.since, Until: h.validUntil, State: &h.standIn,
-			})
-		}
-	}
-	return holds
-}
 
 // Downgraded records that the write hold of owner has become a read hold.
 func (r *Registry) Downgraded(owner string) {
