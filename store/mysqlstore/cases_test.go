@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
@@ -24,10 +25,10 @@ func TestB009RenewalNeverInserts(t *testing.T) {
 	url := newURL(t)
 	f := open(t, url)
 	h := f.acquire("k")
-	mysqltest.Exec(t, url, "DELETE FROM holdfast_locks")
+	mysqltest.Exec(t, url, "DELETE FROM holdfast_locks"+backendtest.LockRows)
 	wantError(t, f.renew(h), driver.ErrGone, "")
 	f.acquire("k")
-	mysqltest.Exec(t, url, "UPDATE holdfast_locks SET expires_at = 1")
+	mysqltest.Exec(t, url, "UPDATE holdfast_locks SET expires_at = 1"+backendtest.LockRows)
 	wantError(t, f.renew(h), driver.ErrGone, "")
 	f.acquire("k")
 }

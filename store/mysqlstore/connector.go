@@ -26,14 +26,15 @@ type connector struct {
 	password *urlfile.Password // nil if there is none
 	tls      *urlfile.TLS      // nil without TLS
 
-	nodeQuery string // node.sql
+	nodeQuery string       // node.sql
+	cluster   *atomic.Bool // gets the result of hasSeveralPrimaries
 	lookup    func(ctx context.Context, host string) ([]string, error)
 	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 	first     atomic.Pointer[string] // the address after the latest that failed
 }
 
 func newConnector(cfg *config) (c *connector, err error) {
-	c = &connector{config: cfg, lookup: net.DefaultResolver.LookupHost, dial: new(net.Dialer).DialContext}
+	c = &connector{config: cfg, cluster: new(atomic.Bool), lookup: net.DefaultResolver.LookupHost, dial: new(net.Dialer).DialContext}
 	switch {
 	case cfg.driver.User == "":
 		err = lockerr.Invalid("the URL has no user, and %s is empty; use the form %s", userEnv, urlForm)
@@ -137,6 +138,7 @@ func (c *connector) setUp(ctx context.Context, conn sqldriver.Conn) (writable bo
 	if rows.Close(); err != io.EOF {
 		return false, err
 	}
+	c.cluster.Store(v.hasSeveralPrimaries())
 	if err = nil; v.lags() {
 		_, err = conn.(sqldriver.ExecerContext).ExecContext(ctx, syncWait, nil)
 	}

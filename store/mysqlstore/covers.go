@@ -15,6 +15,7 @@ import (
 func coverOps(readers []*sqlstore.Op) (covers []*sqlstore.Op) {
 	for ops := range sqlstore.ByName(readers) {
 		c := &sqlstore.Op{Name: ops[0].Name, Owner: sqlstore.CoverOwner(ops[0].Capacity), Token: ops[0].Token, Spare: ops[0].Spare, Room: ops[0].Room}
+		c.StandsIn = ops[0].StandsIn
 		for _, op := range ops {
 			c.TTL, c.Token, c.Floor = max(c.TTL, op.TTL), min(c.Token, op.Token), max(c.Floor, op.Floor)
 			c.Permits += op.Permits
@@ -31,10 +32,10 @@ func (b *backend) acquireCovers(ctx context.Context, ops []*sqlstore.Op) error {
 	for _, op := range ops {
 		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
 	}
-	op := ops[0]
-	c := single("cover_acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, floor, request, spare)
+	op, file := ops[0], b.grantFile("cover_acquire", ops[0])
+	c := single(file, toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, floor, request, spare)
 	if len(ops) > 1 {
-		c = plain("cover_acquire", acquireMacros(ops), floor, spare, floor, request, spare)
+		c = plain(file, acquireMacros(ops), floor, spare, floor, request, spare)
 	}
 	if err := b.grant(ctx, c, ops, request, sqlstore.Shared); err != nil || len(ops) == 1 {
 		return err

@@ -31,6 +31,9 @@ func (p *pool) checkLag(ctx context.Context) error {
 		return nil
 	}
 	v, err := p.variables(ctx, "node")
+	if err == nil {
+		p.cluster.Store(v.hasSeveralPrimaries())
+	}
 	if v.lags() {
 		p.syncWaitBefore.Store(new(v["wsrep_sync_wait"]))
 	}

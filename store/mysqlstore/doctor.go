@@ -89,7 +89,7 @@ func (v variables) role(primary bool) driver.Finding {
 	case !primary:
 		f.Severity, f.Found = driver.Critical, "the server is read-only"
 		f.Risk, f.Remedy = "No lock can be acquired.", "Connect to the primary."
-	case v["wsrep_on"] == "ON", v["group_replication_single_primary_mode"] == "OFF" && v["group_replication_group_name"] != "":
+	case v.hasSeveralPrimaries():
 		f.Found = "the server is one of several primaries in a cluster"
 		f.Risk = "Each node judges expiry by its own clock. A node whose clock is ahead grants a held lock early."
 	case v.number("slaves_running") > 0:
@@ -132,8 +132,8 @@ const endlessTimeout = 7 * 24 * 3600 * 1000
 func (v variables) semiSynchronous(prefix, replica string) driver.Finding {
 	f := driver.Finding{
 		Check: "replication", Severity: driver.Warning,
-		Risk:   "A failover can then lose the latest grants, so that a lock gets a second holder.",
-		Remedy: "Check fencing tokens at the protected resource, or make commits wait for a replica without a limit:",
+		Risk:   sqlstore.AsynchronousRisk,
+		Remedy: "If that matters, make commits wait for a replica without a limit:",
 	}
 	timeout, waitAlone := prefix+"timeout", prefix+"wait_no_"+replica
 	if v[prefix+"status"] == "ON" && v[prefix+"clients"] == "0" && v[waitAlone] != "OFF" {
@@ -150,7 +150,7 @@ func (v variables) semiSynchronous(prefix, replica string) driver.Finding {
 	if v[prefix+"status"] != "ON" {
 		f.Found = "semi-synchronous replication has become asynchronous"
 		if f.Settings == nil {
-			f.Remedy = "Let a replica catch up, or check fencing tokens at the protected resource."
+			f.Remedy = "Let a replica catch up."
 		}
 	}
 	if f.Found == "" {
@@ -172,8 +172,8 @@ func (v variables) replication() driver.Finding {
 	}
 	return driver.Finding{
 		Check: "replication", Severity: driver.Warning, Found: "replication is asynchronous",
-		Risk:   "A failover can lose the latest grants, so that a lock gets a second holder.",
-		Remedy: "Check fencing tokens at the protected resource, or use semi-synchronous replication with a timeout that never ends (rpl_semi_sync_source_timeout or rpl_semi_sync_master_timeout).",
+		Risk:   sqlstore.AsynchronousRisk,
+		Remedy: "If that matters, use semi-synchronous replication with a timeout that never ends (rpl_semi_sync_source_timeout or rpl_semi_sync_master_timeout).",
 	}
 }
 

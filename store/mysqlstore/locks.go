@@ -30,10 +30,10 @@ func (b *backend) Acquire(ctx context.Context, client string, ops []*sqlstore.Op
 	for _, op := range ops {
 		floor, spare = max(floor, op.Floor), max(spare, op.Spare)
 	}
-	op := ops[0]
-	c := single("acquire", toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, request, toHex(client), spare)
+	op, file := ops[0], b.grantFile("acquire", ops[0])
+	c := single(file, toHex(op.Name), toHex(op.Owner), op.TTL.Microseconds(), floor, spare, request, toHex(client), spare)
 	if len(ops) > 1 {
-		c = plain("acquire", acquireMacros(ops), floor, spare, request, toHex(client), spare)
+		c = plain(file, acquireMacros(ops), floor, spare, request, toHex(client), spare)
 	}
 	return b.grant(ctx, c, ops, request, sqlstore.Held)
 }

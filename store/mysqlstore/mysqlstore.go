@@ -91,7 +91,7 @@ func openBackend(url string, timeout time.Duration) (*backend, error) {
 		return nil, err
 	}
 	b := newBackend(sql.OpenDB(c), cfg.table, cfg.timeout)
-	b.connector, b.owned, c.nodeQuery = c, true, b.statements["node"]
+	b.connector, b.owned, c.nodeQuery, c.cluster = c, true, b.statements["node"], &b.cluster
 	b.db.SetMaxIdleConns(sqlstore.MaxCalls)
 	b.db.SetConnMaxIdleTime(maxIdleTime)
 	return b, nil

@@ -25,8 +25,10 @@ func TestStoredFormat(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
 		}
 	}
-	const row = "SELECT CONCAT_WS(' ', name, state, owner, token, granted_at, expires_at, wanted_at, request > 0, client) FROM holdfast_locks"
+	const row = "SELECT CONCAT_WS(' ', name, state, owner, token, granted_at, expires_at, wanted_at, request > 0, client) FROM holdfast_locks" + backendtest.LockRows
 	want("SELECT CONCAT_WS(' ', id, version, token_floor, swept_at) FROM holdfast_locks_meta", "1 2 0 0")
+	want("SELECT CONCAT_WS(' ', HEX(name), state, token, granted_at, expires_at, request = @@server_id) FROM holdfast_locks",
+		"03 free 1700000000000000 0 7258118400000000 1")
 	ops := []*sqlstore.Op{{Name: "ä", Owner: "o:1", TTL: time.Second}}
 	check(t, f.backend.Acquire(t.Context(), "pid=1", ops))
 	want(row, "ä held o:1 1700000000000000 1700000000000000 1700000001000000 0 1 pid=1")
@@ -125,7 +127,7 @@ func TestTableOfAnotherShape(t *testing.T) {
 	} {
 		url := newURL(t)
 		running := open(t, url).init()
-		mysqltest.Exec(t, url, change)
+		mysqltest.Exec(t, url, "UPDATE holdfast_locks SET expires_at = 1e9; "+change)
 		wantError(t, open(t, url).try("a"), driver.ErrRefused, want)
 		if strings.Contains(change, "version") && !strings.Contains(change, "permits") {
 			wantError(t, running.try("a"), driver.ErrRefused, want)

@@ -51,7 +51,7 @@ func TestAsynchronousFailover(t *testing.T) {
 	f.release(f.acquire("swept"))
 	sweepAll(t, url, f)
 	replica.CatchUp(t)
-	if n := mysqltest.Exec(t, servertest.WithAddr(t, url, replica.Addr()), "SELECT COUNT(*) FROM holdfast_locks"); n != "1" {
+	if n := mysqltest.Exec(t, servertest.WithAddr(t, url, replica.Addr()), "SELECT COUNT(*) FROM holdfast_locks"+backendtest.LockRows); n != "1" {
 		t.Errorf("the replica has %s rows, want 1", n)
 	}
 	open(t, admin).wantFinding("replication", driver.Warning)

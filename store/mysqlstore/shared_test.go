@@ -48,7 +48,7 @@ func TestReadersAndWriters(t *testing.T) {
 	backendtest.ReadersAndWriters(t, testutil.Rounds(t, 8, 100), clientPerLevel(t)...)
 }
 
-const stateAndReaders = "SELECT CONCAT(state, (SELECT COUNT(*) FROM holdfast_locks_shared)) FROM holdfast_locks"
+const stateAndReaders = "SELECT CONCAT(state, (SELECT COUNT(*) FROM holdfast_locks_shared)) FROM holdfast_locks" + backendtest.LockRows
 
 func TestSharedFormat(t *testing.T) {
 	url := newURL(t)
@@ -65,9 +65,9 @@ func TestSharedFormat(t *testing.T) {
 		}
 	}
 	const client = "host=&label=&pid=7&program=&started=5"
-	want("SELECT client FROM holdfast_locks", "kind=write&"+client)
+	want("SELECT client FROM holdfast_locks"+backendtest.LockRows, "kind=write&"+client)
 	check(t, f.Downgrade(t.Context(), g.Hold))
-	want("SELECT CONCAT_WS(' ', state, owner, shared_from, expires_at) FROM holdfast_locks", "shared readers 2000000000000001 1700000001000000")
+	want("SELECT CONCAT_WS(' ', state, owner, shared_from, expires_at) FROM holdfast_locks"+backendtest.LockRows, "shared readers 2000000000000001 1700000001000000")
 	want("SELECT CONCAT_WS(' ', id, name, state, owner, token, granted_at, expires_at, client) FROM holdfast_locks_shared",
 		"1258613504894522363 a held c:1 2000000000000001 1700000000000000 1700000001000000 "+client)
 	f.release(g.Hold)
@@ -166,7 +166,7 @@ func TestPausedRelease(t *testing.T) {
 	grant := reader.pauseRead(insertReader, &g)
 	release := releaser.pause("'free', state", func() error { _, err := releaser.Release(t.Context(), h); return err })
 	check(t, errors.Join(grant(), release()))
-	if state := mysqltest.Exec(t, url, "SELECT state FROM holdfast_locks"); state != "shared" {
+	if state := mysqltest.Exec(t, url, "SELECT state FROM holdfast_locks"+backendtest.LockRows); state != "shared" {
 		t.Errorf("the lock is %s", state)
 	}
 }
@@ -201,7 +201,7 @@ func TestLateDiscardLeavesReader(t *testing.T) {
 	f, slow, r := open(t, url), openPaused(t, url), backendtest.Request(driver.Read, "a", time.Hour)
 	try := func(f *fixture) error { _, err := f.Try(t.Context(), r); return err }
 	check(t, try(f))
-	mysqltest.Exec(t, url, "DELETE FROM holdfast_locks")
+	mysqltest.Exec(t, url, "DELETE FROM holdfast_locks"+backendtest.LockRows)
 	ops := []*sqlstore.Op{{Name: "a", Owner: r.Owner, TTL: time.Hour}}
 	fmt.Sscan(mysqltest.Exec(t, url, "SELECT id FROM holdfast_locks_shared"), &ops[0].ID)
 	resume := slow.pause("DELETE", func() error { return slow.backend.Share(t.Context(), "c", ops) })

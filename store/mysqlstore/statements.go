@@ -38,9 +38,13 @@ var commonMacros = macros{
 	"primary": isPrimary,
 	// A replica lets privileged users write, and without autocommit a grant could be rolled back.
 	"writable": "@@autocommit AND " + isPrimary,
-	"free":     "(state = 'free' OR expires_at <= VALUES(granted_at))",
-	"ours":     "(state = 'held' AND owner = VALUES(owner))",
-	"joins":    "(state = 'shared' AND owner = VALUES(owner))",
+	// The row sqlstore.LifeName is current, and its pause is over.
+	"open": "EXISTS (SELECT 1 FROM $locks life WHERE life.name = X'03' AND life.request = @@server_id AND life.granted_at - " +
+		startTime + " NOT BETWEEN 0 AND " + strconv.FormatInt(sqlstore.MaxPauseLeft.Microseconds(), 10) + ")",
+	"least": startTime, // of a shared hold's token
+	"free":  "(state = 'free' OR expires_at <= VALUES(granted_at))",
+	"ours":  "(state = 'held' AND owner = VALUES(owner))",
+	"joins": "(state = 'shared' AND owner = VALUES(owner))",
 	// The condition of a Put holds.
 	"replaceable": "(version <= $at_most OR expires_at <= " + startTime + ")",
 	// Somebody was refused during this hold, or in the second before it.
@@ -87,7 +91,13 @@ func loadStatements(t table) map[string]string {
 			return strings.HasPrefix(strings.TrimSpace(line), "--")
 		})
 		text := strings.TrimSpace(strings.Join(lines, "\n"))
-		statements[strings.TrimSuffix(f.Name(), ".sql")] = tables.expand(commonMacros.expand(text))
+		name := strings.TrimSuffix(f.Name(), ".sql")
+		statements[name] = tables.expand(commonMacros.expand(text))
+		for suffix, m := range grantVariants {
+			if strings.Contains(text, "$open") {
+				statements[name+suffix] = tables.expand(commonMacros.expand(m.expand(text)))
+			}
+		}
 	}
 	return statements
 }

@@ -3,6 +3,7 @@ package mysqlstore
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
-const makeIdle = "UPDATE holdfast_locks SET expires_at = 1 WHERE state = 'free'"
+const makeIdle = "UPDATE holdfast_locks SET expires_at = 1 WHERE state = 'free' AND name > ' '"
 
 // atOffset returns a store for which the server's clock is stopped at an offset from now.
 func atOffset(t *testing.T, url string, d time.Duration) *fixture {
@@ -25,7 +26,7 @@ func sweepAll(t *testing.T, url string, f *fixture) {
 	mysqltest.Exec(t, url, makeIdle)
 	_, err := f.backend.Sweep(t.Context(), " ")
 	check(t, err)
-	if n := mysqltest.Exec(t, url, "SELECT COUNT(*) FROM holdfast_locks WHERE state = 'free'"); n != "0" {
+	if n := mysqltest.Exec(t, url, "SELECT COUNT(*) FROM holdfast_locks WHERE state = 'free' AND name > ' '"); n != "0" {
 		t.Fatalf("%s idle rows remain", n)
 	}
 }
@@ -99,7 +100,10 @@ func TestTokensSurviveDroppedTables(t *testing.T) {
 	for _, loss := range []string{"DROP TABLE holdfast_locks, holdfast_locks_meta", "DROP TABLE holdfast_locks", "TRUNCATE holdfast_locks; TRUNCATE holdfast_locks_meta"} {
 		mysqltest.Exec(t, url, loss)
 		wantError(t, f.renew(h), driver.ErrGone, "")
+		f.Close(t.Context()) // It would wait for a pause, and place a stand-in.
 		last := h.Token
+		mysqltest.Exec(t, url, strings.Replace(loss, "TABLE", "TABLE IF EXISTS", 1))
+		f = open(t, url)
 		h = f.acquire("a")
 		wantAbove(t, h.Token, last)
 	}

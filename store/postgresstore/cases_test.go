@@ -14,11 +14,11 @@ func TestB009RenewalNeverInserts(t *testing.T) {
 	p := shared(t)
 	s := p.open()
 	h := s.acquire("a")
-	p.exec("DELETE FROM holdfast_locks")
+	p.exec("DELETE FROM holdfast_locks" + lockRows)
 	wantError(t, s.renew(h), driver.ErrGone, "")
 	s.acquire("a")
 	wantError(t, s.renew(h), driver.ErrGone, "")
-	p.exec("UPDATE holdfast_locks SET expires_at = now()")
+	p.exec("UPDATE holdfast_locks SET expires_at = now()" + lockRows)
 	wantError(t, s.renew(h), driver.ErrGone, "")
 	s.acquire("a")
 }

@@ -32,14 +32,14 @@ func TestB019LostReplies(t *testing.T) {
 			t.Helper()
 			link.DropReplies(r.Owner)
 			done := async(func() error { return f(t.Context()) })
-			p.await("SELECT count(*) = 1 FROM holdfast_locks WHERE " + applied)
+			p.await("SELECT count(*) = 1 FROM holdfast_locks" + lockRows + " AND " + applied)
 			link.WaitDroppedReply(t, "")
 			link.Heal()
 			link.ClearHistory()
 			wantError(t, testutil.Receive(t, "the error", done), driver.ErrUnknown, "")
 		}
 		lose("state = 'held'", func(ctx context.Context) error { _, err := s.Try(ctx, r); return err })
-		token := record{p.exec("SELECT token FROM holdfast_locks")}.int(0)
+		token := record{p.exec("SELECT token FROM holdfast_locks" + lockRows)}.int(0)
 		g, err := s.Try(t.Context(), r)
 		if err != nil || g.First != token {
 			t.Fatalf("the repeated Try returned %+v, %v; want token %d", g, err, token)
@@ -77,6 +77,7 @@ func TestLateReply(t *testing.T) {
 	forEachOpener(t, func(t *testing.T, open func(place) store) {
 		p, link := linked(t)
 		s, r := open(p), request("a")
+		check(t, s.Init(t.Context(), driver.InitOptions{}))
 		ctx, cancel := context.WithCancel(t.Context())
 		link.HoldReplies(r.Owner)
 		done := async(func() error { _, err := s.Try(ctx, r); return err })

@@ -61,6 +61,14 @@ func (p place) exec(statements string) string {
 	return pgtest.Exec(p, p.admin, statements)
 }
 
+const lockRows = backendtest.LockRows
+
+// endPause begins the life of the server without its pause.
+func (p place) endPause() {
+	check(p, p.open().Init(p.Context(), driver.InitOptions{}))
+	p.exec("UPDATE " + p.table() + " SET granted_at = 'epoch' WHERE name = " + lifeName)
+}
+
 // await waits until a query returns true.
 func (p place) await(query string) {
 	p.Helper()

@@ -39,7 +39,7 @@ func (b *backend) Usage(ctx context.Context, names []string) ([]sqlstore.Usage, 
 }
 
 func (b *backend) GrantPermits(ctx context.Context, client string, ops []*sqlstore.Op) error {
-	grants, err := b.query(ctx, b.statements.Load().grantPermits, append(b.shareArgs(client, ops),
+	grants, err := b.query(ctx, b.grant(b.statements.Load().grantPermits, "permit_grant", ops), append(b.shareArgs(client, ops),
 		integers(ops, func(op *sqlstore.Op) int { return op.Permits }),
 		array(ops, func(b []byte, op *sqlstore.Op) []byte { return append(b, sqlstore.CoverOwner(op.Capacity)...) }),
 		integers(ops, func(op *sqlstore.Op) int { return op.Room }))...)

@@ -48,14 +48,14 @@ func TestSharedFormat(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
 		}
 	}
-	want("SELECT client FROM holdfast_locks", "kind=write&host=&label=&pid=7&program=&started=5")
+	want("SELECT client FROM holdfast_locks"+lockRows, "kind=write&host=&label=&pid=7&program=&started=5")
 	check(t, s.Downgrade(t.Context(), g.Hold))
 	want(`SELECT concat_ws(' ', l.state, l.owner, shared_from, l.expires_at = s.expires_at, to_jsonb(s) - 'granted_at' - 'expires_at')
-		FROM holdfast_locks l, holdfast_locks_shared s`,
+		FROM holdfast_locks l JOIN holdfast_locks_shared s USING (name)`,
 		`shared readers 4503599627370497 t {"id": 1258613504894522363, "name": "\\x61", "owner": "c:1", "state": "held", `+
 			`"token": 4503599627370497, "client": "host=&label=&pid=7&program=&started=5", "permits": 0}`)
 	s.release(g.Hold)
-	want("SELECT state || (SELECT count(*) FROM holdfast_locks_shared) FROM holdfast_locks", "free0")
+	want("SELECT state || (SELECT count(*) FROM holdfast_locks_shared) FROM holdfast_locks"+lockRows, "free0")
 }
 
 func TestReaderCleanup(t *testing.T) {

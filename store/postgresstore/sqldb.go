@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	sqldriver "database/sql/driver"
 	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -21,6 +22,12 @@ func (d *sqlDatabase) IdleConns() int              { return d.db.Stats().Idle }
 func (*sqlDatabase) OwnsPool() bool                { return false }
 func (*sqlDatabase) CloseIdle(int)                 {}
 func (*sqlDatabase) Close()                        {}
+
+func (*sqlDatabase) moveTo(string) bool { return false }
+
+func (*sqlDatabase) Aside(ctx context.Context, _ time.Duration) (context.Context, func()) {
+	return ctx, func() {}
+}
 
 func (d *sqlDatabase) Full() bool {
 	stats := d.db.Stats()

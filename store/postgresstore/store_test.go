@@ -41,16 +41,21 @@ func TestStoredFormat(t *testing.T) {
 		`"client": "host=h&label=%C3%A9+%26&pid=7&program=job&started=5", "permits": null, "waiters": null, "shared_from": null} 1 day 01:01:01.000001 ` +
 		`{"id": 1, "version": 2, "token_floor": 0}`
 	got := p.exec(`SELECT concat_ws(' ', to_jsonb(l) - 'granted_at' - 'expires_at', expires_at - granted_at, to_jsonb(m) - 'swept_at')
-		FROM holdfast_locks l, holdfast_locks_meta m`)
+		FROM holdfast_locks l, holdfast_locks_meta m` + lockRows)
 	if got != want {
 		t.Errorf("stored\n%s\nwant\n%s", got, want)
 	}
 	if hs, err := s.Inspect(t.Context(), ""); len(hs) != 1 || hs[0].Client.Label != "é &" || hs[0].Client.PID != 7 {
 		t.Errorf("Inspect returned %+v, %v", hs, err)
 	}
+	const life = "SELECT concat_ws(' ', state, granted_at = 'epoch', owner = concat(" + serverStart + ", ' ', tableoid), " +
+		"client = '00000001 ' || tableoid) FROM holdfast_locks WHERE name = " + lifeName
+	if got := p.exec(life); got != "free t t t" {
+		t.Errorf("the row of the life is %q", got)
+	}
 	wantState := func(want string) {
 		t.Helper()
-		if got := p.exec("SELECT state FROM holdfast_locks"); got != want {
+		if got := p.exec("SELECT state FROM holdfast_locks WHERE owner = 'c:1'"); got != want {
 			t.Errorf("the state is %q, want %q", got, want)
 		}
 	}
@@ -59,14 +64,14 @@ func TestStoredFormat(t *testing.T) {
 	g.Hold.Rest = time.Hour
 	s.release(g.Hold)
 	wantState("resting")
-	p.exec("UPDATE holdfast_locks SET state = 'of a later release'")
+	p.exec("UPDATE holdfast_locks SET state = 'of a later release'" + lockRows)
 	s.busy(r.Name)
 	check(t, s.Break(t.Context(), r.Name, r.Owner, g.First, true))
 	wantState("free")
 }
 
 // A token far ahead of the clock is what a backward step of the clock leaves behind.
-const ageRows = `UPDATE holdfast_locks SET token = 5e15, expires_at = now() - interval '2 minutes' WHERE state = 'free';`
+const ageRows = `UPDATE holdfast_locks SET token = 5e15, expires_at = now() - interval '2 minutes' ` + lockRows + ` AND state = 'free';`
 
 func TestTokensAfterCleanup(t *testing.T) {
 	p := shared(t)
@@ -77,7 +82,7 @@ func TestTokensAfterCleanup(t *testing.T) {
 	s.release(s.acquire("recent"))
 	p.exec(`UPDATE holdfast_locks_meta SET swept_at = now() - interval '1 hour'`)
 	p.open().acquire("first use")
-	p.await("SELECT count(*) = 3 FROM holdfast_locks")
+	p.await("SELECT count(*) = 3 FROM holdfast_locks" + lockRows)
 	check(t, s.renew(held))
 	if h := s.acquire("idle"); h.Token <= 5e15 {
 		t.Errorf("the token fell to %d", h.Token)
@@ -97,10 +102,10 @@ func TestTokensDuringCleanup(t *testing.T) {
 	p.await("SELECT count(*) > 0 FROM pg_locks WHERE objid = 41 AND NOT granted")
 	_, err := b.Sweep(t.Context(), "a")
 	check(t, err)
-	p.await("SELECT count(*) = 0 FROM holdfast_locks")
+	p.await("SELECT count(*) = 0 FROM holdfast_locks" + lockRows)
 	pause.Close(t.Context())
 	check(t, testutil.Receive(t, "the grant", done))
-	if got := p.exec("SELECT token FROM holdfast_locks"); got != "5000000000000001" {
+	if got := p.exec("SELECT token FROM holdfast_locks" + lockRows); got != "5000000000000001" {
 		t.Errorf("the token fell to %s", got)
 	}
 }
@@ -121,7 +126,7 @@ func TestBlockAfterConcurrentGrant(t *testing.T) {
 		return err
 	})
 	p.await("SELECT count(*) > 0 FROM pg_locks WHERE objid = 42 AND NOT granted")
-	p.exec("UPDATE holdfast_locks SET token = 5e15")
+	p.exec("UPDATE holdfast_locks SET token = 5e15" + lockRows)
 	pause.Close(t.Context())
 	check(t, testutil.Receive(t, "the grant", done))
 	if g.First != 5e15+1 {
@@ -135,15 +140,18 @@ func TestTokensAfterTablesAreDropped(t *testing.T) {
 	old := s.acquire("a")
 	p.exec("DROP TABLE holdfast_locks, holdfast_locks_meta")
 	wantError(t, s.renew(old), driver.ErrGone, "")
-	if h := s.acquire("a"); h.Token <= old.Token {
+	_, err := s.Release(t.Context(), old)
+	check(t, err)
+	if h := p.open().acquire("a"); h.Token <= old.Token {
 		t.Errorf("token %d follows %d", h.Token, old.Token)
 	}
-	p.exec("UPDATE holdfast_locks SET token = 9007199254740991, state = 'free'")
+	p.exec("UPDATE holdfast_locks SET token = 9007199254740991, state = 'free'" + lockRows)
 	wantError(t, s.try("a"), driver.ErrCorrupt, "2^53")
 }
 
 func TestClockStepsForward(t *testing.T) {
 	b := shared(t).backend()
+	check(t, b.BeginLife(t.Context(), false))
 	b.setClock(time.Now().Add(-time.Hour).UnixMicro())
 	for _, want := range []bool{false, true} {
 		op := &sqlstore.Op{Name: "a", Owner: "o", TTL: time.Hour, NotAfter: time.Now().Add(testutil.Timeout)}

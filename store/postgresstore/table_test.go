@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
@@ -102,6 +103,9 @@ func TestMissingPartsAreRecreated(t *testing.T) {
 			running.release(last)
 			for _, s := range []store{running, openURL(t, url)} {
 				p.exec(damage)
+				if err := s.try("other"); lockerr.RecoveryOf(err) != nil { // A client that has used the table pauses.
+					p.exec("UPDATE " + p.role + " SET granted_at = 'epoch' WHERE name = " + lifeName)
+				}
 				h := s.acquire("a")
 				if h.Token <= last.Token {
 					t.Errorf("token %d follows %d", h.Token, last.Token)

@@ -132,6 +132,14 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 	promoted := old.StartReplica(t)
 	promoted.CatchUp(t)
 	promoted.Promote(t)
+	onPromoted := base.via(promoted.Addr())
+	onPromoted.admin = onPromoted.base
+	onPromoted.endPause()
+	// The store's earlier lock may get a stand-in, so the test needs another name.
+	wantPromoted := func(p place, s store, name string) {
+		check(p, s.trySoon(name+" next"))
+		p.via(promoted.Addr()).open().busy(name + " next")
+	}
 	oldURL, newURL := base.base, base.via(promoted.Addr()).base
 	run := func(name string, f func(p place, name string)) {
 		t.Run(name, func(t *testing.T) {
@@ -180,7 +188,7 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		s.acquire(name)
 		pool.exhaust()
 		link.Redirect(promoted.Addr())
-		check(p, s.trySoon(name))
+		wantPromoted(p, s, name)
 	})
 	run("failover behind the dialer of the Config", func(p place, name string) {
 		var addr atomic.Value
@@ -192,7 +200,7 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		s.acquire(name)
 		pool.exhaust()
 		addr.Store(promoted.Addr())
-		check(p, s.trySoon(name))
+		wantPromoted(p, s, name)
 	})
 	run("failover behind one address", func(p place, name string) {
 		link := servertest.NewLink(p, old.Addr())
@@ -205,7 +213,7 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 		link.Redirect(promoted.Addr())
 		link.Forget() // The application keeps its connection, and does not notice.
 		defer link.HangUp()
-		check(p, s.trySoon(name))
+		wantPromoted(p, s, name)
 	})
 	run("failover by a hook", func(p place, name string) {
 		var url atomic.Value
@@ -224,8 +232,7 @@ func TestSparePoolFollowsOnlyItsPoolToAnotherServer(t *testing.T) {
 			return err == nil && own != nil && fmt.Sprint(own.config.Port) == servertest.Port(promoted.Addr())
 		})
 		pool.exhaust()
-		check(p, s.trySoon(name))
-		p.via(promoted.Addr()).open().wantNoGrant(name)
+		wantPromoted(p, s, name)
 	})
 }
 

@@ -17,7 +17,9 @@ func TestImportsPointOneWay(t *testing.T) {
 		"send":    {"conns"},
 		"erasure": {"send"},
 		"wakeup":  {"conns", "send", "erasure"},
-		"locks":   {"conns", "send", "erasure", "wakeup"},
+		"locks":   {"conns", "send", "erasure", "failover", "wakeup"},
+
+		"failover": {"send"},
 
 		"fakebackend": nil,
 		"backendtest": {"locks"},

@@ -18,6 +18,9 @@ func NotesName(name string) string { return fmt.Sprintf("\x01%x", sha256.Sum256(
 // PinName returns the name of a lock's pin. No lock can have that name.
 func PinName(name string) string { return fmt.Sprintf("\x02%x", sha256.Sum256([]byte(name))) }
 
+// RemovalName returns the name of the pin that records that an operator has freed the hold of owner.
+func RemovalName(name, owner string) string { return PinName(name + "\x00" + owner) }
+
 // A Digest stands for a name in a notification, which any user of the database can receive.
 type Digest string
 

@@ -1,6 +1,9 @@
 package sqlstore
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Connections is the use of the limit that has the fewest connections left: that of the server,
 // the database or the account.
@@ -39,6 +42,10 @@ type Pool interface {
 
 	// PoolSize returns the most connections that the pool may have, or 0 if there is no limit.
 	PoolSize() int
+
+	// Aside returns a context whose statements run on new connections outside the pool, if the backend can
+	// open those. It gives a login at most the time limit. The caller must call end, which closes them.
+	Aside(ctx context.Context, limit time.Duration) (_ context.Context, end func())
 
 	// CloseIdle closes all but keep of the idle connections of the backend's own pool.
 	CloseIdle(keep int)

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/holdfast-go/holdfast/driver"
 )
 
 // Sharing runs the statements for the table of shared holds, which has a row for each. A
@@ -87,6 +89,18 @@ func ByName(ops []*Op) iter.Seq[[]*Op] {
 		}
 	}
 }
+
+// SpreadTokens sets Op.Spare so that the shared holds of one name get distinct tokens.
+func SpreadTokens(sorted []*Op) {
+	for holds := range ByName(sorted) {
+		for i, op := range holds {
+			op.Spare = int64(len(holds) - 1 - i)
+		}
+	}
+}
+
+// IsShared reports whether holds of a kind are rows in the table of shared holds.
+func IsShared(k driver.Kind) bool { return k == driver.Read || k == driver.Permit }
 
 func DistinctNames(sorted []*Op) []string {
 	names := make([]string, len(sorted))

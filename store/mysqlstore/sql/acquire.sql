@@ -4,7 +4,7 @@ INSERT INTO $locks (name, owner, expires_at, token, request, client, state, gran
 SELECT $name, $owner, $now + $ttl,
   LAST_INSERT_ID(GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $now) + CAST(? AS SIGNED)), ?, UNHEX(?), 'held', $now
 FROM $meta $batch
-WHERE id = 1 AND version = 2 AND $writable
+WHERE id = 1 AND version = 2 AND $writable AND $open
 LOCK IN SHARE MODE
 -- Depending on sql_mode, an assignment sees the old or the new values of those before
 -- it. This order works with both. LAST_INSERT_ID returns a new grant's token, or else 0;

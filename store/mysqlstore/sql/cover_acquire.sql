@@ -1,10 +1,10 @@
 -- Like acquire.sql, but it also takes tokens from a cover with the same owner.
 INSERT INTO $locks (name, owner, expires_at, token, shared_from, request, client, state, granted_at)
 SELECT $name, $owner, $now + $ttl,
-  LAST_INSERT_ID(GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $now) + CAST(? AS SIGNED)),
-  GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $now), ?, X'', 'shared', $now
+  LAST_INSERT_ID(GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $least) + CAST(? AS SIGNED)),
+  GREATEST(token_floor + 1, CAST(? AS SIGNED) + 1, $least), ?, X'', 'shared', $now
 FROM $meta $batch
-WHERE id = 1 AND version = 2 AND $writable
+WHERE id = 1 AND version = 2 AND $writable AND $open
 LOCK IN SHARE MODE
 ON DUPLICATE KEY UPDATE
   -- Readers that are not yet covered stay valid until there is a grant of another kind.

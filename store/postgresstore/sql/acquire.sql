@@ -11,7 +11,7 @@ SELECT r.name, 'held', r.owner,
     now(), now() + r.ttl, $6::text
 FROM unnest($1::bytea[], $2::text[], $3::interval[]) AS r (name, owner, ttl)
     LEFT JOIN LATERAL (SELECT * FROM {locks} WHERE name = r.name OFFSET 0) AS seen ON true
-WHERE {durable} AND clock_timestamp() <= $5::timestamptz
+WHERE {durable} AND {open} AND clock_timestamp() <= $5::timestamptz
     AND (seen.state = 'free' OR seen.expires_at <= now() OR seen.state = 'held' AND seen.owner = r.owner) IS NOT FALSE
 ON CONFLICT (name) DO UPDATE SET
     state = 'held', owner = excluded.owner, client = excluded.client,

@@ -12,8 +12,8 @@ WITH r AS (
     SELECT r.name, 'shared', r.cover, first + $7::bigint, now(), now() + r.ttl, '', first, r.permits
     FROM (SELECT name, cover, max(ttl) AS ttl, sum(permits) AS permits FROM r GROUP BY name, cover ORDER BY name) AS r
         LEFT JOIN LATERAL (SELECT token FROM {locks} WHERE name = r.name OFFSET 0) AS seen ON true,
-        LATERAL (SELECT greatest(coalesce(seen.token, (SELECT token_floor FROM {meta} WHERE id = 1)) + 1, $4::bigint + 1, {clock})) AS t (first)
-    WHERE {durable} AND clock_timestamp() <= $5::timestamptz AND r.permits <= ($12::integer[])[width_bucket(r.name, $1::bytea[])]
+        LATERAL (SELECT greatest(coalesce(seen.token, (SELECT token_floor FROM {meta} WHERE id = 1)) + 1, $4::bigint + 1, {least})) AS t (first)
+    WHERE {durable} AND {open} AND clock_timestamp() <= $5::timestamptz AND r.permits <= ($12::integer[])[width_bucket(r.name, $1::bytea[])]
     ON CONFLICT (name) DO UPDATE SET
         state = 'shared', owner = excluded.owner, client = '',
         token = greatest(l.token + 1 + $7, excluded.token),

@@ -10,8 +10,8 @@ WITH r AS (
     SELECT r.name, 'shared', 'readers', first + $7::bigint, now(), now() + r.ttl, '', first
     FROM (SELECT name, max(ttl) AS ttl FROM r GROUP BY name ORDER BY name) AS r
         LEFT JOIN LATERAL (SELECT * FROM {locks} WHERE name = r.name OFFSET 0) AS seen ON true,
-        LATERAL (SELECT greatest(coalesce(seen.token, (SELECT token_floor FROM {meta} WHERE id = 1)) + 1, $4::bigint + 1, {clock})) AS t (first)
-    WHERE {durable} AND clock_timestamp() <= $5::timestamptz
+        LATERAL (SELECT greatest(coalesce(seen.token, (SELECT token_floor FROM {meta} WHERE id = 1)) + 1, $4::bigint + 1, {least})) AS t (first)
+    WHERE {durable} AND {open} AND clock_timestamp() <= $5::timestamptz
         AND (seen.state = 'free' OR seen.state = 'shared' AND seen.owner = 'readers' OR seen.expires_at <= now()) IS NOT FALSE
     ON CONFLICT (name) DO UPDATE SET
         state = 'shared', owner = 'readers', client = '',

@@ -79,6 +79,7 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 func Places(t *testing.T, b sqlstore.Backend) {
 	const name, last = `队\'"?$name`, sqlstore.MaxAhead + 10
 	ctx := t.Context()
+	check(t, b.BeginLife(ctx, false))
 	hold := &sqlstore.Op{Name: name, Owner: "c:1", TTL: time.Hour, NotAfter: time.Now().Add(time.Hour)}
 	check(t, b.Acquire(ctx, sqlstore.WritePrefix, []*sqlstore.Op{hold}))
 	tickets := writers(name, last)

@@ -185,7 +185,7 @@ func (t sharingTest) interruptedRelease() {
 	h := t.acquire(driver.Read, time.Hour)
 	t.Exec("DELETE FROM holdfast_locks_shared")
 	_, err := t.Store.Release(t.Context(), h)
-	if state := t.Exec("SELECT state FROM holdfast_locks"); state != "free" {
+	if state := t.Exec("SELECT state FROM holdfast_locks" + LockRows); state != "free" {
 		t.Errorf("after a repeated release (%v), the lock is %s", err, state)
 	}
 }
@@ -193,7 +193,7 @@ func (t sharingTest) interruptedRelease() {
 // A reader whose cover was deleted must not return after a writer has held the lock.
 func (t sharingTest) lostCover() {
 	old := t.acquire(driver.Read, 2*time.Hour)
-	t.Exec("DELETE FROM holdfast_locks")
+	t.Exec("DELETE FROM holdfast_locks" + LockRows)
 	t.release(t.acquire(driver.Write, time.Hour))
 	current := t.acquire(driver.Read, time.Hour)
 	if err := t.renew(old); !errors.Is(err, driver.ErrGone) {

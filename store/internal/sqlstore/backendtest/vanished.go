@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +19,8 @@ import (
 // returns a new client of the tables.
 func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	holder, waiter := open(), open()
+	var told sync.Map // The holder's watch may find a loss first, and its stand-in then hides the cause.
+	holder.Attach(driver.ClientInfo{}, func(e driver.Event) { told.Store(e.Name, e.Err) })
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	var holds []driver.Hold
@@ -55,12 +58,20 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 	slices.Reverse(waits) // A waiter further back must find out by itself.
 	for _, r := range waits {
 		_, err := waiter.Try(ctx, r)
-		if b, ok := errors.AsType[*driver.Busy](err); !ok || !b.Vanished || b.Left < time.Hour {
+		b, ok := errors.AsType[*driver.Busy](err)
+		// A shared stand-in must not hide the loss, because other holders may lack theirs.
+		if ok && !b.Vanished && r.Name != "read" && r.Name != "permit" && b.Left > time.Hour-testutil.Timeout {
+			continue // The only holder has placed its stand-in.
+		}
+		if !ok || !b.Vanished || b.Left < time.Hour {
 			t.Errorf("after the reset, Try(%q) = %v, want Busy for the holder's TTL", r.Name, err)
 		}
 	}
 	wantCause := func(h driver.Hold, err error) {
-		if !strings.Contains(fmt.Sprint(err), "tables were dropped") {
+		if !testutil.Poll(func() bool {
+			earlier, _ := told.Load(h.Name)
+			return strings.Contains(fmt.Sprint(err, earlier), "tables were dropped")
+		}) {
 			t.Errorf("the holder of %q is told %v", h.Name, err)
 		}
 	}
@@ -79,6 +90,7 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 // Pins checks that the cleanup leaves a pinned row. Age makes all rows with a token long idle.
 func Pins(t *testing.T, b sqlstore.Backend, age func()) {
 	ctx, names := t.Context(), []string{"expired", "none", "pinned é"}
+	check(t, b.BeginLife(ctx, false))
 	for _, name := range names {
 		op := &sqlstore.Op{Name: name, Owner: "o", TTL: time.Hour, NotAfter: time.Now().Add(time.Hour)}
 		check(t, b.Acquire(ctx, "", []*sqlstore.Op{op}))

@@ -2,6 +2,7 @@ package conns
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,7 +24,7 @@ func run(t *testing.T, test func(*testing.T, *Scarcity, *fakebackend.Backend)) {
 		pool, tasks := fakebackend.New(t), task.NewGroup()
 		defer tasks.Wait()
 		defer tasks.Stop()
-		test(t, New(pool, tasks, directSender{}), pool)
+		test(t, New(pool, tasks, directSender{}, func() bool { return false }), pool)
 	})
 }
 
@@ -44,7 +45,7 @@ func TestFewClientsTakeTheRoomThatAllHaveCounted(t *testing.T) {
 	for used, want := range map[int][2]int{25: {400, 400}, 50: {40, 160}, 51: {0, 0}} {
 		found := 0
 		for range 400 {
-			c := New(nil, nil, nil)
+			c := New(nil, nil, nil, nil)
 			if c.RecordCount(sqlstore.Connections{Used: used, Limit: 100}); c.HasRoom() {
 				found++
 			}
@@ -58,10 +59,12 @@ func TestFewClientsTakeTheRoomThatAllHaveCounted(t *testing.T) {
 func TestRefusedClientKeepsAConnectionOnlyWhileItHolds(t *testing.T) {
 	run(t, func(t *testing.T, c *Scarcity, pool *fakebackend.Backend) {
 		c.SetNeed(NextTurn)
-		c.Holds.Record("a", "owner", time.Now().Add(time.Hour))
+		var holding atomic.Bool
+		c.Holding = holding.Load
+		holding.Store(true)
 		c.RecordRequest(lockerr.ErrNoConnection)
 		pool.Want("keep", time.Second)
-		c.Holds.Remove("a", "owner")
+		holding.Store(false)
 		c.RecordRequest(lockerr.ErrNoConnection)
 		pool.Want("keep", time.Second, 0)
 	})

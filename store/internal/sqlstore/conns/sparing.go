@@ -31,7 +31,7 @@ func (c *Scarcity) Sparingly(ctx context.Context, f func(context.Context) error)
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return // limited has the same deadline
 		}
-		if c.Holds.Any() || c.trying.Load() > 0 {
+		if c.Holding() || c.trying.Load() > 0 {
 			_ = c.tasks.Sleep(delayed, time.Until(graceEnd))
 		}
 		cancel()

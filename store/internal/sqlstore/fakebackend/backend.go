@@ -181,6 +181,16 @@ func (f *Backend) PollValues(_ context.Context, names []string) (map[string]int6
 
 func (*Backend) Pin(context.Context, []*sqlstore.Op) error { return nil }
 
+// Life finds a life without a pause.
+func (f *Backend) Life(context.Context) (sqlstore.Life, error) {
+	f.record("life", 1)
+	return sqlstore.Life{Since: 1, Now: time.Now().UnixMicro(), Current: true}, nil
+}
+
+func (*Backend) Aside(ctx context.Context, _ time.Duration) (context.Context, func()) {
+	return ctx, func() {}
+}
+
 // Start runs f until it blocks, and later checks its result.
 func Start(t *testing.T, limit time.Duration, want error, f func(context.Context) error) {
 	go func() {

@@ -15,7 +15,8 @@ import (
 
 // Attach implements driver.Store. Each grant stores the client's description as a query
 // string, which is ASCII and so valid in a database of any encoding.
-func (s *Store) Attach(info driver.ClientInfo, _ func(driver.Event)) {
+func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
+	s.notify = notify
 	s.sender.Client = url.Values{
 		"host": {info.Host}, "pid": {strconv.Itoa(info.PID)}, "program": {info.Program},
 		"label": {info.Label}, "started": {strconv.FormatInt(info.Started.UnixMilli(), 10)},
@@ -100,7 +101,12 @@ func holding(r sqlstore.Row, kind driver.Kind, now time.Time) driver.Holding {
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	found := false
 	err := s.sender.RequestRows(ctx, func(ctx context.Context) (err error) {
-		found, err = s.backend.Break(ctx, name, owner, token, now)
+		if now {
+			err = s.failover.MarkRemoval(ctx, name, owner)
+		}
+		if err == nil {
+			found, err = s.backend.Break(ctx, name, owner, token, now)
+		}
 		return err
 	})
 	if err == nil && !found {

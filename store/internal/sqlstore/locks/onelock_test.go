@@ -57,6 +57,10 @@ func (*oneLock) Connections(context.Context) (sqlstore.Connections, error) {
 	return sqlstore.Connections{}, nil
 }
 
+func (*oneLock) Life(context.Context) (sqlstore.Life, error) {
+	return sqlstore.Life{Since: 1, Now: time.Now().UnixMicro(), Current: true}, nil
+}
+
 func (l *oneLock) Acquire(_ context.Context, _ string, ops []*sqlstore.Op) error {
 	return l.do("acquire", func() {
 		op := ops[0]

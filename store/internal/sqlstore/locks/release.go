@@ -12,6 +12,7 @@ import (
 
 // Release implements driver.Store.
 func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, error) {
+	s.keeper.Retire(h.Owner)
 	stored, waited := s.line.Forget(h)
 	var ticket int64
 	// Each release of permits may let a ticket in. An owner without a grant locks no row, as Leave must.
@@ -19,10 +20,15 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		ticket = sqlstore.TicketID(h.Name, h.Owner)
 	}
 	released, left, err := s.releaseHold(ctx, h, ticket)
-	if err != nil {
-		return released, err
+	if err == nil {
+		err = s.keeper.Released(ctx, h.Owner, func(standIn string) error {
+			_, _, err := s.releaseHold(ctx, driver.Hold{Name: h.Name, Kind: h.Kind, Owner: standIn, Rest: h.Rest}, 0)
+			return err
+		})
 	}
-	s.scarcity.Holds.Remove(h.Name, h.Owner)
+	if err != nil {
+		return driver.Released{}, err
+	}
 	if released.Freed && (waited || released.Waiters != 0) {
 		s.line.Contended(h.Name)
 	}
@@ -44,7 +50,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 
 // releaseHold also reports whether it has deleted the ticket, which may be 0.
 func (s *Store) releaseHold(ctx context.Context, h driver.Hold, ticket int64) (_ driver.Released, left bool, _ error) {
-	if isShared(h.Kind) {
+	if sqlstore.IsShared(h.Kind) {
 		return s.releaseShared(ctx, h, ticket)
 	}
 	c := &send.Call{Op: sqlstore.Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: sqlstore.RoundUp(max(h.Rest, 0)), Ticket: ticket}}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore/conns"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
 )
 
@@ -27,7 +26,7 @@ type sweeper struct {
 	backend sqlstore.Backend
 	tasks   *task.Group
 	sender  *send.Sender
-	holds   *conns.HoldSet
+	holding func() bool
 
 	renewals chan struct{} // see awaitRenewal
 	closing  chan struct{} // signaled by finish
@@ -39,8 +38,8 @@ type sweeper struct {
 
 // init prepares a sweeper in place. Its timer has only a weak pointer, so it lasts as long as the
 // value of which it is a field.
-func (w *sweeper) init(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, holds *conns.HoldSet) {
-	w.backend, w.tasks, w.sender, w.holds = b, tasks, sender, holds
+func (w *sweeper) init(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, holding func() bool) {
+	w.backend, w.tasks, w.sender, w.holding = b, tasks, sender, holding
 	w.renewals, w.closing = make(chan struct{}), make(chan struct{}, 1)
 }
 
@@ -63,7 +62,7 @@ func (w *sweeper) recordUse() {
 func (w *sweeper) scheduleNext() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.holds.Any() {
+	if !w.holding() {
 		w.passes--
 	}
 	if w.passes > 0 && !w.tasks.Stopped() {
@@ -95,7 +94,7 @@ func (w *sweeper) pass() {
 // awaitRenewal delays a holder's pass until a renewal has shown whether the server is slow. Its
 // requests just after the grant would also have to wait for the pass.
 func (w *sweeper) awaitRenewal(hurry <-chan struct{}) {
-	if !w.holds.Any() {
+	if !w.holding() {
 		return
 	}
 	select {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/wakeup"
 )
 
@@ -21,6 +22,11 @@ func (s *Store) tryInLine(ctx context.Context, r driver.Request, sent time.Time)
 			}
 			var refused bool
 			if refusal, refused = errors.AsType[*driver.Busy](err); refused && !r.Queue {
+				return g, err
+			} else if lockerr.RecoveryOf(err) != nil {
+				if stood && r.After == nil { // The engine does not know of the ticket.
+					s.leaveEarly(ctx, driver.Hold{Name: r.Name, Owner: r.Owner})
+				}
 				return g, err
 			} else if !refused {
 				return g, s.afterTicket(err, stood)

@@ -21,7 +21,7 @@ func newSender(t *testing.T, b sqlstore.Backend) *Sender {
 		tasks.Stop()
 		tasks.Wait()
 	})
-	s, _ := New(b, tasks)
+	s, _ := New(b, tasks, func() bool { return false })
 	return s
 }
 

@@ -24,7 +24,7 @@ func newLine(t *testing.T, b sqlstore.Backend) *Line {
 		tasks.Stop()
 		tasks.Wait()
 	})
-	sender, scarcity := send.New(b, tasks)
+	sender, scarcity := send.New(b, tasks, func() bool { return false })
 	return New(b, tasks, sender, scarcity, erasure.NewGuard(b, tasks, sender))
 }
 
