@@ -159,6 +159,7 @@ func (a *acquisition) request(w *waiter) pause {
 	case lockerr.RecoveryOf(err) != nil:
 		r := lockerr.RecoveryOf(err)
 		queues.recordRecovery(q, err, r)
+		a.engine.reportRecovery(w.values, q.key.Key, err)
 		return pause{delay: time.Until(r.End)}
 	case lockerr.IsPermanent(err), !a.engine.contacted.Load(): // If the store has never replied, its address may be wrong.
 		queues.fail(q, err)

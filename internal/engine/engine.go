@@ -59,6 +59,8 @@ type Engine struct {
 	contacted atomic.Bool // the store has replied at least once
 	fast      atomic.Bool // the last acquire request took less than fastReply, or needed no Leave
 
+	reportedRecovery atomic.Value // see reportRecovery
+
 	floors   tokenFloors
 	holdOffs holdOffs
 	brief    briefWaits

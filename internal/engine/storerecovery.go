@@ -15,6 +15,13 @@ import (
 // waits for its first recovery beyond its limits. Later ones count as failures, or a store that
 // keeps losing its data would keep a call forever.
 
+// reportRecovery tells the observer why a call waits, once for each recovery.
+func (e *Engine) reportRecovery(values context.Context, key Key, refusal error) {
+	if id := lockerr.RecoveryOf(refusal).ID; e.reportedRecovery.Swap(id) != id {
+		e.emit(values, Event{Kind: AcquireFailed, Name: key.Name, LockKind: key.Kind, Err: refusal})
+	}
+}
+
 // recordRecovery records err, the refusal of r.
 func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	s.mu.Lock()
@@ -87,6 +94,7 @@ func (r *requester) afterRecovery(ctx, caller context.Context, err error, refusa
 		}
 		r.recovery, r.retrying = rec, false
 		refusal.Store(new(err))
+		r.engine.reportRecovery(r.values, r.key, err)
 		timer := time.NewTimer(time.Until(rec.End))
 		select {
 		case <-timer.C:

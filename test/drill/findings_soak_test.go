@@ -4,6 +4,7 @@ package drill
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,7 +43,7 @@ func TestAdvisedTTLOutlastsTheOutageThatLostLeases(t *testing.T) {
 }
 
 // The waiters stay out after the erasure, which must not count as a stranded lock.
-func TestErasedStoreGivesSecondHoldersExceptOnRedis(t *testing.T) {
+func TestErasedStoreGivesSecondHoldersWithoutStandIns(t *testing.T) {
 	turns := newTurns()
 	defer turns.Wait()
 	for _, s := range stores.Without(stores.Quorum) {
@@ -65,6 +66,7 @@ func TestErasedStoreGivesSecondHoldersExceptOnRedis(t *testing.T) {
 			}
 			switch s.Name {
 			case "etcd": // Its holders hear of the loss within a second, which may be before another client tries.
+			case "postgres", "mysql": // A new client may come before the holders, and sees a new database.
 			case "redis": // Its holders place stand-ins.
 				if r.Code != 1 || r.SecondHolders > 0 {
 					t.Errorf("want no second holder, got %v", r)
@@ -73,6 +75,29 @@ func TestErasedStoreGivesSecondHoldersExceptOnRedis(t *testing.T) {
 				if r.Code != 2 {
 					t.Errorf("want second holders, got %v", r)
 				}
+			}
+		})
+	}
+}
+
+func TestFailoverToALaggingStandbyIsSafe(t *testing.T) {
+	turns := newTurns()
+	defer turns.Wait()
+	for _, s := range stores.All() {
+		if s.Name != "postgres" && s.Name != "mysql" {
+			continue
+		}
+		turns.run(t, s.Name, func(t *testing.T, started func()) {
+			trial := s.Prepare(t, stores.Unplanned)
+			drill := start(t, trial.Deployment)
+			started()
+			time.Sleep(spread)
+			trial.Inject()
+			time.Sleep(spread + 5*time.Second)
+			r := drill.End()
+			safe := strings.Contains(strings.Join(r.Advice, " "), "was safe")
+			if t.Log(r); r.Code > 1 || r.SecondHolders > 0 || r.LeasesLost > 0 && !safe {
+				t.Errorf("want a safe failover, got %v", r)
 			}
 		})
 	}

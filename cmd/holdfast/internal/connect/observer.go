@@ -8,12 +8,13 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // NewObserver returns an observer that prints a client's events. JSON mode prints each one,
 // but a deadlock only once for all calls that wait for one lock.
-// Text mode prints only deadlocks, staying out, the first failed acquire and the first failed renewal.
+// Text mode prints only deadlocks, staying out, the pauses of the store, the first failed acquire and the first failed renewal.
 func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	var acquire, renewal sync.Once
 	var deadlocks deadlock.Repeats
@@ -25,7 +26,11 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	return func(_ context.Context, e holdfast.Event) {
 		switch e.Kind {
 		case holdfast.AcquireFailed:
-			warnOnce(&acquire, "lock %q cannot be acquired (retrying): %v", e)
+			if lockerr.RecoveryOf(e.Err) != nil {
+				warnOnce(new(sync.Once), "waiting for lock %q: %v", e)
+			} else {
+				warnOnce(&acquire, "lock %q cannot be acquired (retrying): %v", e)
+			}
 		case holdfast.RenewalFailed:
 			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)
 		case holdfast.Deadlocked:

@@ -30,6 +30,7 @@ type health struct {
 	troubleAt  time.Time // the latest trouble
 	stallAt    time.Time // the end of the latest long stall
 	quarantine time.Time // the latest request that a quarantine refused
+	opensAt    time.Time // the end of the latest time in which the store has waited for its holders
 
 	interruptions int
 	longest       time.Duration
@@ -74,7 +75,7 @@ func (h *health) noteBlur() {
 }
 
 func (h *health) send(timed bool) *request {
-	r := &request{sent: h.now, stalled: h.stalled, timed: timed}
+	r := &request{sent: h.now, stalled: h.stalled, timed: timed && h.now.After(h.opensAt)}
 	h.inFlight[r] = struct{}{}
 	return r
 }
@@ -99,6 +100,15 @@ func (h *health) receive(r *request, err error) {
 func (h *health) hear(err error) {
 	if h.open != nil || h.now.Sub(h.troubleAt) >= h.plan.settle() {
 		h.receive(h.send(false), err)
+	}
+}
+
+// noteRecovery records that the store grants nothing for d, so that holders can return. It renews
+// meanwhile, so the requests that wait for it must not raise the advised TTL.
+func (h *health) noteRecovery(d time.Duration) {
+	h.opensAt = h.now.Add(d)
+	for r := range h.inFlight {
+		r.timed = false
 	}
 }
 
@@ -160,7 +170,7 @@ func (h *health) calmSince() time.Time {
 	if h.open != nil {
 		return h.now
 	}
-	return clock.Later(h.troubleAt, clock.Later(h.stallAt, h.quarantine))
+	return clock.Later(clock.Later(h.troubleAt, h.opensAt), clock.Later(h.stallAt, h.quarantine))
 }
 
 // excuses reports whether a stall, rather than the store, explains that a lease has run out.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // A ledger judges requests and leases as they happen. It keeps counts, and only the live leases.
@@ -52,6 +53,8 @@ type tally struct {
 	erased  int // leases that the store no longer had, although their time was not up
 	expired int // leases that could not be renewed in time
 	excused int // leases that expired because of a stall
+
+	guarded bool // the store has refused grants for a time, so that holders could return
 
 	stranded      int
 	longestStrand time.Duration
@@ -128,7 +131,14 @@ func (l *ledger) observe(_ context.Context, e holdfast.Event) {
 	switch e.Kind {
 	case holdfast.AcquireFailed, holdfast.RenewalFailed:
 		defer l.enter()()
-		l.health.hear(e.Err)
+		r := lockerr.RecoveryOf(e.Err)
+		if r == nil || l.tally.leases > 0 { // A new Redis pauses before its first grant.
+			l.health.hear(e.Err)
+		}
+		if r != nil {
+			l.health.noteRecovery(time.Until(r.End))
+			l.tally.guarded = l.tally.leases > 0
+		}
 	case holdfast.StayingOut:
 		defer l.enter()()
 		a := l.names[e.Name]

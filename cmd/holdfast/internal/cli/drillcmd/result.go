@@ -71,7 +71,10 @@ func (r result) advice() (list []string) {
 			list = append(list, fmt.Sprintf(format, args...))
 		}
 	}
-	add(r.secondHolders > 0 || r.erased > 0, "The store forgot locks that were held: it lost data, a replica lagged, or it had two masters. "+
+	safe := r.guarded && r.secondHolders == 0
+	add(safe && r.erased > 0, "The failover or restart was safe. The store forgot some locks, but granted none until their holders had closed them again. "+
+		"Only their work was interrupted. A synchronous replica, or a store that keeps its data, avoids that too.")
+	add(r.secondHolders > 0 || r.erased > 0 && !safe, "The store forgot locks that were held: it lost data, a replica lagged, or it had two masters. "+
 		"Run holdfast doctor, and follow the store's page in docs/stores for restarts, failovers and proxies. "+
 		"Any forgotten lock can get a second holder. A longer TTL does not help; fencing tokens protect your data.")
 	add(r.tokensBack > 0, "A fenced resource rejects a holder whose token went back. "+
