@@ -37,7 +37,7 @@ source scripts/gotest.sh
 
 run_area() {
   case $1 in
-    compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 12 ./test/compat/... ;;
+    compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 12 -skip '^TestSQLFailovers' ./test/compat/... ;;
     interop)
       # The area versions tests Valkey too.
       try_install etcdctl python3 node npm javac mvn faketime psql && try_use_servers "$KUBERNETES_SERVER" &&

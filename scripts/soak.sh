@@ -27,7 +27,7 @@ areas=("${stores[@]/%/:240}" promises:900 chaos:510 settings:120 shards:180 dril
 ! selected kubernetes s3 mongodb || areas+=(kvstore:260)
 ! selected redlock || areas+=(quorum:100)
 ! selected sqlite redis postgres mysql || areas+=(fence:120)
-! selected postgres mysql || areas+=(fleet:480)
+! selected postgres mysql || areas+=(fleet:480 failover:300)
 [ -n "$STORE" ] || areas+=(core:50 docs:65 deadlock:40 records:100 ticks:410)
 computing='kvstore quorum deadlock records ticks'
 
@@ -36,6 +36,8 @@ flags=(-tags soak -p 1 -timeout 1h)
 many_names_tests='^Test(ManyAwaitedNames|ManyHeldNames|CostOfManyNames|NamesDoNotStay|PermitsThroughLongQueue)'
 # The race detector would make this several times slower, like the simulations of kvstore. The gate uses it for a few seeds.
 many_seeds_tests='^TestSchedules$'
+
+sql_failover_tests='^Test(SQLFailovers|ReleaseRespectsAStandInOnSQL)'
 
 source scripts/gotest.sh
 go build -o "$TMPDIR/soaktests" ./scripts/soaktests
@@ -70,6 +72,7 @@ run_area() {
     promises | chaos | shards) try_install_stores && soak gotest "./test/$1/..." ;;
     drill) try_install_stores haproxy && soak gotest ./test/drill/... ;;
     fleet) try_install "${GATE_TOOLS[@]}" pgbouncer galera-4 && gotest "${flags[@]}" ./test/fleet ;;
+    failover) try_install "${GATE_TOOLS[@]}" git pgbouncer && gotest "${flags[@]}" -parallel=3 -run "$sql_failover_tests" ./test/compat ;;
     settings)
       try_install_stores && { ! selected s3 || try_install radosgw; } &&
         gotest "${flags[@]}" ./test/settings ./test/harness/stores && gotest "${flags[@]}" -run '^TestPrinted' ./cmd/holdfast

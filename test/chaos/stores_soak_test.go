@@ -36,10 +36,10 @@ func faultsOf(s stores.Store) (list []fault) {
 		add(s.Has(stores.Quorum), killMinority, partition)
 		add(s.Has(stores.Elected), killLeader, isolateLeader, isolateFollower)
 	}
-	if s.Has(stores.Volatile) { // Redis's holders place stand-ins.
+	if s.Has(stores.Volatile) { // Redis's clients notice that their master is cut off.
 		add(s.Has(stores.Promoted), failover, splitBrain)
 	} else {
-		add(s.Has(stores.Promoted), failover.allowing(exceptions{overlaps: true}), splitBrain.allowing(exceptions{overlaps: true, inversions: true}))
+		add(s.Has(stores.Promoted), failover, splitBrain.allowing(exceptions{overlaps: true, inversions: true}))
 	}
 	return list
 }

@@ -34,7 +34,7 @@ func (v version) tree(t *testing.T) string {
 		tree := servertest.SourceTree(tb, commits[v])
 		dir := filepath.Join(tree, "test", "compat")
 		must(tb, os.RemoveAll(dir))
-		for _, folder := range []string{"agent", "contender", "fencer", "internal", "sharder", "ticker"} {
+		for _, folder := range []string{"agent", "contender", "fencer", "internal", "jobber", "sharder", "ticker"} {
 			must(tb, os.CopyFS(filepath.Join(dir, folder), os.DirFS(folder)))
 		}
 		return tree
