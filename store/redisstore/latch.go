@@ -41,6 +41,9 @@ func (s *Store) UpdateLatch(ctx context.Context, u driver.LatchUpdate) (int64, e
 		reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.UpdateLatch, Keys: keys, Args: []any{
 			n.Clock.Now(), notAfter(n, u.NotAfter), op, u.Count, u.ID, script.Millis(driver.LatchMemory), string(s.publishMode()), s.latchChannel(u.Name),
 		}})
+		if errors.Is(err, driver.ErrFull) && n.Shadows() { // Old stamps may be what fills the server.
+			s.retainStamps(ctx, "")
+		}
 		if err != nil {
 			return 0, err
 		}

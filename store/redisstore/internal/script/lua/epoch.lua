@@ -23,5 +23,7 @@ if epoch or ARGV[3] == 'promoted' then
 else
   epoch = days
 end
+-- A full server accepts SET only after another write. Without an epoch, no acquire could sweep its shadows.
+redis.pcall('PEXPIRE', KEYS[1], '3000000000000')
 redis.call('SET', KEYS[1], string.format('%.0f', epoch) .. ' ' .. ARGV[1])
 return epoch

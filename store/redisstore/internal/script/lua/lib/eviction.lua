@@ -1,7 +1,7 @@
 -- Keeps the shadows for batch.lua; see shadow.lua. setting and index are its arguments.
 --
 -- A holder that dies leaves its shadow behind. The index therefore has each shadow's key, scored by
--- a time at which it may have expired, and each call that grants sweeps the oldest.
+-- a time at which it may have expired, and each call that acquires sweeps the oldest.
 
 local function isInLock(lock, stem, owner)
   if not hashLayout then
@@ -20,31 +20,10 @@ local function isInLock(lock, stem, owner)
   return type(score) == 'string' or type(score) == 'table' and string.find(score.err, 'OOM') -- it then grants nothing
 end
 
--- checkShadow returns the result of an acquire that must not go on, or nil.
---
--- One hold tells about all. If it is in the lock, it keeps out whatever the others would. If the lock
--- has been evicted, nothing is granted until the shadow is empty.
-function checkShadow(lock, stem, owner)
-  if keyCount == 1 then -- the shadow may be on the slot's other node
-    return { 'error', 'TRYAGAIN the slot is moving' }
-  end
-  local key = shadowKey(setting, lock)
-  while true do
-    local last = try('ZRANGE', key, '-2', '-1', 'WITHSCORES')
-    local i = last[#last - 1] == owner and #last - 3 or #last - 1
-    local holder, score = last[i], tonumber(last[i + 1] or 0)
-    if last.err then
-      return { 'unshadowed', last.err }
-    elseif score <= now or isInLock(lock, stem, holder) then
-      return nil
-    elseif mayBeEvicted(setting, score) or not removeShadow(setting, lock, holder) then
-      return { 'evicted', holder, math.ceil((score - now) / 1000) }
-    end
-  end
-end
-
 local swept
 
+-- sweep removes expired shadows. It must come before the grant, which a server that is full of them refuses.
+-- After a removal, that server accepts all writes of the call.
 local function sweep()
   swept = true
   for _ = 1, 200 do
@@ -64,6 +43,31 @@ local function sweep()
   end
 end
 
+-- checkShadow returns the result of an acquire that must not go on, or nil.
+--
+-- One hold tells about all. If it is in the lock, it keeps out whatever the others would. If the lock
+-- has been evicted, nothing is granted until the shadow is empty.
+function checkShadow(lock, stem, owner)
+  if keyCount == 1 then -- the shadow may be on the slot's other node
+    return { 'error', 'TRYAGAIN the slot is moving' }
+  elseif not swept then
+    sweep()
+  end
+  local key = shadowKey(setting, lock)
+  while true do
+    local last = try('ZRANGE', key, '-2', '-1', 'WITHSCORES')
+    local i = last[#last - 1] == owner and #last - 3 or #last - 1
+    local holder, score = last[i], tonumber(last[i + 1] or 0)
+    if last.err then
+      return { 'unshadowed', last.err }
+    elseif score <= now or isInLock(lock, stem, holder) then
+      return nil
+    elseif mayBeEvicted(setting, score) or not removeShadow(setting, lock, holder) then
+      return { 'evicted', holder, math.ceil((score - now) / 1000) }
+    end
+  end
+end
+
 -- updateShadow applies the result of an acquire or a release, and returns it. ms is the TTL of an
 -- acquire, or the minimum hold of a release.
 function updateShadow(lock, owner, releases, ms, result)
@@ -71,6 +75,8 @@ function updateShadow(lock, owner, releases, ms, result)
     --include inline/clock
     try('ZREMRANGEBYSCORE', index, '1', '0') -- has no effect, but lets a full server accept ZADD
     extendShadow(setting, lock, owner, now, ms)
+    -- The index has the end of the TTL, which may be hours later.
+    try('ZADD', index, 'XX', shadowScore(setting, now, ms), shadowKey(setting, lock))
   elseif releases then
     local key = shadowKey(setting, lock)
     if removeShadow(setting, lock, owner) and try('PTTL', key) == -2 then
@@ -84,9 +90,6 @@ function updateShadow(lock, owner, releases, ms, result)
       return { 'unshadowed', added.err }
     end
     try('ZADD', index, score, key)
-    if not swept then
-      sweep()
-    end
   end
   return result
 end

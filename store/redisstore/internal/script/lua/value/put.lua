@@ -24,7 +24,7 @@ else
   redis.call('SET', key, ARGV[2], 'PX', ARGV[3])
 end
 if shadow then
-  copyValue(ARGV[2], ARGV[3] + 0)
+  setCopy(copyOf(ARGV[2], ARGV[3] + 0))
 end
 publish(ARGV[4], key, '0')
 return { 'ok', ARGV[2], redis.call('PTTL', key) }
