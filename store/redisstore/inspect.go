@@ -116,7 +116,7 @@ func (s *Store) readLocks(ctx context.Context, n *transport.Node, names []string
 func (s *Store) readShared(ctx context.Context, n *transport.Node, locks []driver.Holding) (all []driver.Holding, failure error) {
 	calls := make([]transport.Call, len(locks))
 	for i, l := range locks {
-		calls[i] = transport.Call{Script: s.sharedScripts(l.Kind).Inspect, Keys: []string{l.Key, s.keys.Stem(l.Name)}, Args: []any{n.Clock.Now()}}
+		calls[i] = transport.Call{Script: s.sharedScripts(l.Kind).Inspect, Keys: []string{l.Key, s.keys.Stem(l.Name)}, Args: []any{n.Clock.Now(), n.ShadowSetting()}}
 	}
 	for i, result := range s.transport.RunPipeline(ctx, n, calls) {
 		holdings, err := s.decodeShared(n, locks[i].Name, result.Value)
@@ -139,7 +139,7 @@ func (s *Store) decodeShared(n *transport.Node, name string, value any) (holding
 		if err := reply.Err(); err != nil {
 			return nil, err
 		}
-		if h.Foreign = h.Token == 0; !h.Foreign && s.options.Tokens == OwnTokens {
+		if h.Foreign = h.Token == 0 && keyspace.ClientID(h.Owner) == ""; !h.Foreign && s.options.Tokens == OwnTokens {
 			h.Since = n.GrantTime(h.Token)
 		}
 		holdings = append(holdings, h)

@@ -86,7 +86,7 @@ local lifeKey, lifeRecord, mayGrant -- see inline/life.lua
 if ARGV[a] == '@' then
   lifeKey, lifeRecord, a = ARGV[a + 1], ARGV[a + 2], a + 3
 end
-local checkShadow, updateShadow
+local checkShadow, updateShadow, isShadowed
 if ARGV[a] == '#' then
   local setting, index = ARGV[a + 1], ARGV[a + 2]
   a = a + 3

@@ -31,8 +31,7 @@ if current == false then
   return { 'other', content }
 end
 if not current and ARGV[9] ~= '' then -- an evicted hold is as good as revoked
-  local evicted = ARGV[3] == 'now' and removeShadow(ARGV[9], lock, owner)
-    or type(redis.pcall('ZADD', shadowKey(ARGV[9], lock), 'XX', 'INCR', '0', owner)) == 'string'
+  local evicted = ARGV[3] == 'now' and removeShadow(ARGV[9], lock, owner) or hasShadow(ARGV[9], lock, owner)
   return evicted and 'ok' or 'gone'
 end
 local token = holdToken(KEYS[2] or ARGV[#ARGV], owner)

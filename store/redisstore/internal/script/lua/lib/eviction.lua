@@ -68,6 +68,10 @@ function checkShadow(lock, stem, owner)
   end
 end
 
+function isShadowed(lock, owner)
+  return hasShadow(setting, lock, owner)
+end
+
 -- updateShadow applies the result of an acquire or a release, and returns it. ms is the TTL of an
 -- acquire, or the minimum hold of a release.
 function updateShadow(lock, owner, releases, ms, result)

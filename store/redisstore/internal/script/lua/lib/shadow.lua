@@ -37,6 +37,13 @@ local function missingResult(setting, lock, owner)
   return (type(score) == 'string' or type(score) == 'table' and string.find(score.err, 'OOM')) and -4 or -2
 end
 
+-- hasShadow reports whether a hold is in the shadow. The ACL need not allow ZSCORE.
+local function hasShadow(setting, lock, owner)
+  local key = setting ~= '' and shadowKey(setting, lock)
+  return key and redis.pcall('ZREMRANGEBYSCORE', key, '1', '0') -- has no effect, but lets a full server accept ZADD
+    and type(redis.pcall('ZADD', key, 'XX', 'INCR', '0', owner)) == 'string'
+end
+
 -- removeShadow takes a hold out of the shadow, and reports whether it was there.
 local function removeShadow(setting, lock, owner)
   local key = setting ~= '' and shadowKey(setting, lock)
@@ -54,4 +61,14 @@ end
 local function mayBeEvicted(setting, score)
   local stats = score % 1000 == tonumber(string.sub(setting, 1, 3)) and redis.pcall('INFO', 'stats')
   return type(stats) ~= 'string' or not string.find(stats, '\nevicted_keys:0\r', 1, true)
+end
+
+-- shadowedHolds returns the remaining ms of each hold that an eviction may have left in the shadow, by owner ID.
+local function shadowedHolds(setting, lock, now)
+  local holds, members = {}, setting ~= '' and redis.pcall('ZRANGE', shadowKey(setting, lock), '0', '-1', 'WITHSCORES') or {}
+  local evicts = members[1] and mayBeEvicted(setting, members[2] + 0)
+  for i = 1, evicts and #members or 0, 2 do
+    holds[members[i]] = members[i + 1] - now > 0 and math.ceil((members[i + 1] - now) / 1000) or nil
+  end
+  return holds
 end

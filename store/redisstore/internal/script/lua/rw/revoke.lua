@@ -37,6 +37,12 @@ local function revokeForeign(field)
 end
 
 local field, token = ownHold(l, owner)
+if not field and hasShadow(ARGV[10], l.lock, owner) then -- an evicted hold is as good as revoked
+  if not atOnce then
+    return 'ok'
+  end
+  field, token = isHeldBy(l.lock, owner) and owner or owner .. ':write', ARGV[3]
+end
 if not field then
   -- A writer of Redisson may also be a reader.
   local found = false

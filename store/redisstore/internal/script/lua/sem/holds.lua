@@ -158,6 +158,24 @@ local function removeMember(s, owner, permits)
   return true
 end
 
+-- removeEvicted is removeMember for a hold without a record, which had the number of its permits. Most
+-- holds have as many as the last. It reads all members only for a hold with a shadow, because a waiter
+-- that gives up has no record either.
+local function removeEvicted(s, owner, shadowed)
+  if not s.limit then
+    return false
+  elseif removeMember(s, owner, string.match(s.lastMember, '%d+$')) then
+    return true
+  end
+  for _, member in ipairs(shadowed and redis.call('ZRANGE', s.lock, '1', '-1') or {}) do
+    local holder, permits = string.match(member, '^(.*) (%d+)$')
+    if holder == owner then
+      return removeMember(s, owner, permits)
+    end
+  end
+  return false
+end
+
 -- removeExpired returns the permits of the holds that have expired.
 local function removeExpired(s)
   while s.overdue and not s.data do

@@ -12,9 +12,13 @@ if not s then
   return 0
 end
 local reply, members = {}, redis.call('ZRANGE', s.lock, '1', '-1', 'WITHSCORES')
+local shadowed = shadowedHolds(ARGV[2], s.lock, (serverTime(ARGV[1])))
 for i = 1, #members, 2 do
   local owner, left = string.match(members[i], '^(.*) ') or '', members[i + 1] - s.now
   local token, permits, revoked = readRecord(s, owner)
+  if not token and shadowed[owner] then
+    token, permits, revoked = '', string.match(members[i], '%d+$'), true
+  end
   if token and token ~= '0' and left >= 0 then
     table.insert(reply, { owner, 'permit', left, token, revoked and 1 or 0, permits + 0, s.limit })
   end

@@ -83,7 +83,7 @@ local function releasePermits(s, op)
     if freed and permits ~= s.permits then -- for repeated.lua
       s.code, s.permits = nil, permits
     end
-    op.freed = freed
+    op.freed = freed or not token and removeEvicted(s, op.owner, isShadowed and isShadowed(op.lock, op.owner))
     s.stale = op.queued and not pcall(withdrawAndServe, s, op)
   elseif op.queued then
     queueRelease(op, false)

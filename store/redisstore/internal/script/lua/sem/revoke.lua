@@ -10,7 +10,14 @@ if not s or not s.limit or s.data then
   return 'gone'
 end
 local token, permits = readRecord(s, owner)
-if not token or token == '0' or ARGV[3] ~= '' and token ~= ARGV[3] then
+if not token and hasShadow(ARGV[10], s.lock, owner) then -- an evicted hold is as good as revoked
+  if ARGV[4] ~= 'now' then
+    return 'ok'
+  end
+  recordRemoval(ARGV[9], ARGV[10], s.lock, owner)
+  removeEvicted(s, owner, true)
+  publish(ARGV[8], ARGV[5], '0')
+elseif not token or token == '0' or ARGV[3] ~= '' and token ~= ARGV[3] then
   return 'gone'
 elseif ARGV[4] == 'now' then
   recordRemoval(ARGV[9], ARGV[10], KEYS[1], owner)
