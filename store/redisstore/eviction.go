@@ -13,7 +13,7 @@ import (
 )
 
 // A server with a volatile- policy gets shadows, which keep an evicted name closed; see lib/shadow.lua.
-// With an allkeys- policy no key is safe, so the store starts nothing there.
+// With any other policy that evicts, no key is safe, so the store starts nothing there.
 
 // evictionError returns the refusal of a server that can evict any key, or nil.
 func (s *Store) evictionError(e serverinfo.Eviction, policy string) error {

@@ -103,8 +103,8 @@ type Options struct {
 	// start, a promotion or a flush. It is for test suites that start many servers. Without the
 	// pause, a lock that the server has lost can get a second holder.
 	NoRestartPause bool
-	// AcceptEviction allows locks on a server whose maxmemory-policy starts with "allkeys-". Such a
-	// server can delete any key, so full memory can give a lock a second holder, or repeat a job.
+	// AcceptEviction allows locks on a server whose maxmemory-policy is unknown or starts with "allkeys-".
+	// Such a server can delete any key, so full memory can give a lock a second holder, or repeat a job.
 	AcceptEviction bool
 	// Client configures the lock client. Defaults to the zero holdfast.Options.
 	Client holdfast.Options

@@ -55,6 +55,7 @@ func TestAdviceFitsTheDeployment(t *testing.T) {
 		"sentinels need no minimum": {twoReplicas, func(s *snapshot) { s.viaSentinels = true }, "replicas", driver.Fine, "", ""},
 
 		"a hidden limit":      {"maxmemory_policy:volatile-lru evicted_keys:4711", nil, "eviction", driver.Critical, "leases end", "no effect"},
+		"an unknown policy":   {"maxmemory_policy:optimistic-volatile", nil, "eviction", driver.Critical, "No lock can be acquired", "leases end"},
 		"a cache is refused":  {cacheInfo, nil, "eviction", driver.Critical, "No lock can be acquired", "every server"},
 		"a cache is accepted": {cacheInfo, func(s *snapshot) { s.acceptEviction = true }, "eviction", driver.Critical, "second client", "No lock"},
 		"CONFIG is missing":   {cacheInfo, noConfig, "eviction", driver.Critical, "{service maxmemory-policy noeviction}", "CONFIG SET"},

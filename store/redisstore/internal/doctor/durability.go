@@ -81,7 +81,7 @@ const evictedRisk = "When its memory is full, Redis deletes locks that are held.
 
 func (s *snapshot) evictionRisk(policy string) string {
 	switch {
-	case !strings.HasPrefix(policy, "allkeys-"):
+	case serverinfo.Fields{"maxmemory_policy": policy}.Eviction() != serverinfo.EvictsAny:
 		return evictedRisk + "Their leases end. Clients of other libraries can then become second holders."
 	case s.acceptEviction:
 		return evictedRisk + secondHolderRisk

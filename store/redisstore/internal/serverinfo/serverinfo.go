@@ -55,7 +55,7 @@ type Eviction int
 const (
 	NoEviction     Eviction = iota
 	EvictsExpiring          // only keys with a TTL
-	EvictsAny
+	EvictsAny               // also under an unknown policy: Upstash's optimistic-volatile takes any key in the end
 )
 
 // Eviction classifies the server's policy. Managed services hide settings, so a missing
@@ -64,7 +64,7 @@ func (f Fields) Eviction() Eviction {
 	switch policy := f["maxmemory_policy"]; {
 	case policy == "noeviction", f["maxmemory"] == "0":
 		return NoEviction
-	case strings.HasPrefix(policy, "allkeys-"), f["cache_mode"] == "cache": // the second is Dragonfly's
+	case policy != "" && !strings.HasPrefix(policy, "volatile-"), f["cache_mode"] == "cache": // the second is Dragonfly's
 		return EvictsAny
 	}
 	return EvictsExpiring

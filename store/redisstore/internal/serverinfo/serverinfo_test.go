@@ -18,6 +18,7 @@ func TestHiddenSettingsCountAsEviction(t *testing.T) {
 		"maxmemory_policy:allkeys-lfu\nmaxmemory:100": EvictsAny,
 		"cache_mode:cache\nmaxmemory:100":             EvictsAny,
 		"maxmemory_policy:allkeys-random":             EvictsAny,
+		"maxmemory_policy:optimistic-volatile":        EvictsAny,
 	} {
 		if got := Parse(info).Eviction(); got != want {
 			t.Errorf("%q: got %v, want %v", info, got, want)
