@@ -41,7 +41,9 @@ func postgresChain(t *testing.T) *chain {
 }
 
 func mysqlChain(t *testing.T) *chain {
-	s := mysqltest.Start(t, mysqltest.Options{Defaults: true, Binlog: true, Settings: []string{"loose-log-slave-updates"}})
+	// Each new replica replays the whole history, which takes minutes with a flush for each commit.
+	settings := []string{"loose-log-slave-updates", "innodb-flush-log-at-trx-commit=2", "sync-binlog=0"}
+	s := mysqltest.Start(t, mysqltest.Options{Defaults: true, Binlog: true, Settings: settings})
 	c := &chain{url: s.URL(t), primary: s.Node, killFrozen: func() {}}
 	c.replicate = func() (*servertest.Link, func()) {
 		r := s.StartReplica(t)
