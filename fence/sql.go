@@ -75,8 +75,8 @@ func NewSQL(ctx context.Context, db *sql.DB, d Dialect, o *SQLOptions) (*SQL, er
 }
 
 // Schema returns the statement that creates a guard's table, for use in a migration.
-// An empty name selects the default table. On Supabase, the migration must also revoke the
-// rights of the roles anon and authenticated, as a guard does for a table that it creates.
+// An empty name selects the default table. On PostgreSQL, it is a DO block that also closes
+// the table to the roles anon and authenticated, and a new table to PUBLIC.
 func Schema(d Dialect, name string) (string, error) {
 	t, err := table.New(string(d), name)
 	if err != nil {

@@ -127,6 +127,20 @@ func TestEachLibraryFences(t *testing.T) {
 	}
 }
 
+func TestClientsSchemaClosesTheTableToAnonymousRoles(t *testing.T) {
+	s, _ := newFenceSite(t, fence.SQLite)
+	server := pgtest.Start(t, pgtest.Options{}) // Roles belong to the whole server.
+	server.Exec(t, "CREATE ROLE anon; CREATE ROLE authenticated; ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO PUBLIC, anon, authenticated")
+	s.env = append(s.env, "DATABASE_URL="+server.AdminURL())
+	s.run("python3 create_tables.py; node create_tables.mjs")
+	const query = `SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_tables WHERE schemaname = 'public'
+		AND NOT has_table_privilege('anon', schemaname || '.' || tablename, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE')
+		AND NOT has_table_privilege('authenticated', schemaname || '.' || tablename, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE')`
+	if got, want := pgtest.Exec(t, server.AdminURL(), query), "asyncpg django pg psycopg sqlalchemy"; got != want {
+		t.Errorf("the closed tables are %q, want %q", got, want)
+	}
+}
+
 func TestRepeatedFenceThroughANodeLibrarySendsThreeStatements(t *testing.T) {
 	s, _ := newFenceSite(t, fence.SQLite)
 	server := pgtest.Start(t, pgtest.Options{Settings: []string{"shared_preload_libraries=pg_stat_statements"}})

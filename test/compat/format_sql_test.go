@@ -95,7 +95,7 @@ func (s sqlFormat) raiseCounter(t *testing.T, name string, token int64) {
 }
 
 func (s sqlFormat) dump(t *testing.T, f *fixture) {
-	statements := regexp.MustCompile(`(?ms)^CREATE .*?;$`).FindAllString(f.schema, -1)
+	statements := regexp.MustCompile(`(?ms)^CREATE .*?;$|^DO '.*?^END';$`).FindAllString(f.schema, -1)
 	for _, table := range s.tables(t) {
 		columns := s.columns(t, table)
 		var literals []string

@@ -45,9 +45,8 @@ type Table struct {
 	Session, Counters, Enlist, Isolation Statement
 
 	name, probe string
-	// createClosed is like Create, but closes the table to the roles that anybody can use. It may be
-	// empty. Create stays one plain statement, which every migration tool can run and commit.
-	createClosed string
+	// first is a guard's first statement on the table, and succeeds only if probe would.
+	first string
 	// These queries return the text of a problem. They are empty where they do not apply.
 	namesake, defect string
 }
@@ -88,7 +87,11 @@ func New(dialect, name string) (*Table, error) {
 		probe:     load("probe.sql"),
 		defect:    load(dialect + "/defect.sql"),
 	}
-	t.createClosed = load(dialect + "_closed.sql")
+	t.first = t.probe
+	if dialect == "postgres" {
+		// Create also closes an existing table to anonymous roles. With the probe inside, that costs no round trip.
+		t.first = strings.Replace(t.Create, "END';", "PERFORM"+strings.TrimPrefix(t.probe, "SELECT")+";END';", 1)
+	}
 	if !qualified {
 		t.namesake = load(dialect + "/namesake.sql")
 	}
@@ -106,7 +109,7 @@ func (t *Table) Form(writer bool) Form {
 	return t.Reader
 }
 
-// Ensure creates the table unless it exists, in which case it sends no DDL. It refuses
+// Ensure creates the table unless it exists, in which case it needs no DDL rights. It refuses
 // a table that would let stale tokens pass. The function query scans a single value.
 func (t *Table) Ensure(exec func(statement string) error, query func(statement string, result *string) error) error {
 	check := func(statement, format string) error {
@@ -137,11 +140,11 @@ func (t *Table) Ensure(exec func(statement string) error, query func(statement s
 }
 
 func (t *Table) create(exec func(statement string) error) error {
-	if exec(t.probe) == nil {
+	if exec(t.first) == nil {
 		return nil
 	}
 	// In PostgreSQL all but one of several concurrent creations fail, so the probe decides.
-	createErr := exec(cmp.Or(t.createClosed, t.Create))
+	createErr := exec(t.Create)
 	switch err := exec(t.probe); {
 	case err == nil:
 		return nil

@@ -106,5 +106,6 @@ class OldSQLAlchemy(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    engine.execute(holdfast.fence_schema(DIALECT))
+    with engine.begin() as migration:
+        migration.execute(holdfast.fence_schema(DIALECT))
     unittest.main()
