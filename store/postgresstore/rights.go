@@ -31,6 +31,15 @@ func (b *backend) Restrict(ctx context.Context) error {
 	return err
 }
 
+// revoke runs the statements of shape.sql, if there are any. The client must go on locking while a
+// migration is changing the same rights, so a failure leaves them to the next client that starts.
+func (b *backend) revoke(ctx context.Context, t table, statements string) {
+	if statements != "" {
+		t.qualified = true
+		_, _ = b.query(ctx, statement{text: "SET LOCAL lock_timeout = '200ms';" + t.beforeCreate() + statements})
+	}
+}
+
 // escaper also hides dollar signs, which could end the body of a DO statement.
 var escaper = strings.NewReplacer(`\`, `\\`, `'`, `''`, `$`, `\x24`)
 

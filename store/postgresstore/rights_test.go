@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
@@ -62,6 +64,45 @@ func TestTablesAreClosedToTheRolesThatAnybodyCanUse(t *testing.T) {
 		check(t, backendtest.TryFair(t, s, "b"))
 		p.wantOpen("holdfast_locks")
 	})
+	t.Run("first contact of the owner", func(t *testing.T) {
+		forEachOpener(t, func(t *testing.T, open func(place) store) {
+			p := opened(t)
+			p.exec("REVOKE ALL ON ALL TABLES IN SCHEMA " + p.role + " FROM PUBLIC; REVOKE ALL ON ALL SEQUENCES IN SCHEMA " + p.role + " FROM PUBLIC")
+			p.exec("CREATE TABLE orders (); REVOKE TRUNCATE ON holdfast_locks FROM anon")
+			before := p.exec(openRights)
+			program := as(p, "authenticated").open()
+			program.acquire("a")
+			as(p, "colleague").open().acquire("b")
+			p.wantOpen(before)
+
+			open(p).acquire("c")
+			p.wantOpen("orders")
+			as(p, "colleague").open().busy("c")
+			wantError(t, program.try("d"), driver.ErrRefused, "holdfast init --print")
+
+			// The error's remedy outlasts the owner's next start.
+			script, err := Schema(as(p, "authenticated").url())
+			check(t, err)
+			p.exec(script)
+			open(p).acquire("e")
+			check(t, backendtest.TryFair(t, program, "d"))
+		})
+	})
+	t.Run("first contact leaves PUBLIC", func(t *testing.T) {
+		p := opened(t)
+		before := p.exec(openRights)
+		p.open().acquire("a")
+		p.wantOpen(before)
+	})
+	t.Run("first contact during a migration", func(t *testing.T) {
+		p := opened(t)
+		migration, err := pgx.Connect(t.Context(), p.base)
+		check(t, err)
+		defer migration.Close(t.Context())
+		_, err = migration.Exec(t.Context(), "BEGIN; GRANT SELECT ON holdfast_locks TO colleague")
+		check(t, err)
+		p.open().acquire("a")
+	})
 	t.Run("init", func(t *testing.T) {
 		p := opened(t)
 		s := p.open()
@@ -98,5 +139,6 @@ func TestTablesAreClosedToTheRolesThatAnybodyCanUse(t *testing.T) {
 
 		creator := as(supabase(t), "authenticated")
 		check(t, backendtest.TryFair(t, creator.open(), "a"))
+		check(t, backendtest.TryFair(t, creator.open(), "b"))
 	})
 }
