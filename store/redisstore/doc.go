@@ -41,12 +41,11 @@
 //     readers, the two libraries' readers exclude each other, and neither wakes the other's
 //     waiters.
 //   - You can remove tokens=redisson once Java no longer uses the names. Stop all clients
-//     of those names first, because the first of Holdfast's own tokens makes the shared
-//     counter's tokens stale.
+//     of those names first, or a fence can reject valid holders while both kinds run.
 //   - If a client has already fenced with an epoch, no shared counter can reach its tokens.
 //     Keep that epoch on all Holdfast clients, and add it in Java too: for epoch=1, fence
-//     with token + (1L << 53), and for epoch=2 with token + (2L << 53). Then run the repair
-//     in docs/migrate/java-fence.md, which leaves the epoch out of the counter.
+//     with token + (1L << 53), and for epoch=2 with token + (2L << 53). The class in
+//     docs/migrate/java-fence.md leaves the epoch out of the counter.
 //
 // # Redisson's semaphores
 //

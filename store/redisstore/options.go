@@ -29,8 +29,8 @@ const (
 	// OwnTokens uses Holdfast's counter. Tokens are never below the server's clock, so they
 	// keep increasing if the counter is lost.
 	OwnTokens Tokens = "own"
-	// RedissonTokens shares the counter of Redisson's fenced lock. It increases by one and
-	// restarts if it is lost.
+	// RedissonTokens shares the counter of Redisson's fenced lock. Holdfast's grants raise
+	// it to the server's clock. If it is lost, Redisson's tokens restart at 1 until such a grant.
 	RedissonTokens Tokens = "redisson"
 )
 

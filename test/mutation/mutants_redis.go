@@ -71,7 +71,7 @@ var redisMutants = []mutant{
 		{redisScripts + "lua/inline/survey.lua", "3 * count - 1", "3 * count - 2"},
 	}},
 	{"a script reserves one token of a block", test{redisScripts, "TestBlocksDoNotOverlap"}, []edit{
-		{redisScripts + "lua/lib/grant.lua", "base - 1)) + block", "base - 1)) + 1"},
+		{redisScripts + "lua/lib/grant.lua", "base - 1) + block", "base - 1) + 1"},
 	}},
 	{"a script drops a counter early without a mark", test{redisScripts, "TestCountersLastADayWithoutMark"}, []edit{
 		{redisScripts + "lua/inline/grant.lua", "not mark and '86400000' or ", ""},

@@ -55,28 +55,23 @@ func TestTokensAfterLossAndClockStep(t *testing.T) {
 	})
 }
 
-// TestRedissonCounterLost deletes Redisson's token counter. If Holdfast grants next,
-// tokens continue from the server's clock. If Redisson does, they restart at 1, which
-// the store declares as a weakness.
+// TestRedissonCounterLost deletes Redisson's token counter. Holdfast's tokens continue from
+// the server's clock, and so does the counter. If Redisson grants first, its tokens restart
+// at 1, which the store declares as a weakness.
 func TestRedissonCounterLost(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Shared(t), redisstore.HashLayout)
 	c, counter := e.open("tokens=redisson"), e.redissonCounterKey("k")
-	e.Do("SET", counter, 41)
-	if got := e.nextToken(c, "k"); got != 42 {
-		t.Errorf("token after Redisson's 41 = %d, want 42", got)
-	}
+	first := e.nextToken(c, "k")
 	e.Do("DEL", counter)
-	start := time.Now().Add(-time.Minute).UnixMicro()
-	e.checkIncreasing(42, start, e.nextToken(c, "k"), e.nextToken(c, "k"))
+	e.checkIncreasing(first, e.nextToken(c, "k"), e.nextToken(c, "k"))
 	if left := e.pttl(counter); left != -1 {
 		t.Errorf("PTTL of the counter = %d, want -1", left)
 	}
+	redissonToken := func() int64 { return e.Do("INCR", counter).(int64) }
+	last := redissonToken()
 	e.Do("DEL", counter)
-	e.Do("INCR", counter) // a grant by Redisson
-	if got := e.nextToken(c, "k"); got != 2 {
-		t.Errorf("token after Redisson restarted the counter = %d, want 2", got)
-	}
+	e.checkIncreasing(redissonToken(), last, e.nextToken(e.open("tokens=redisson"), "k"), redissonToken())
 	e.checkWeakness(driver.TokensRestart)
 }
 

@@ -62,7 +62,7 @@ const (
 type Config struct {
 	StringLayout bool
 	OwnLatches   bool  // no other library sets latches
-	PlusOne      bool  // increment another library's counter, which never expires
+	PlusOne      bool  // another library increments the counter too, so it never expires
 	CounterTTL   int64 // in ms; -1 for no expiry, or 0 for as long as lua/lib/grant.lua needs
 }
 

@@ -43,7 +43,7 @@ local function mint(counter, ttl, block, floor, fit)
   if last == false then
     return nil, badValue
   end
-  local token = (plusOne and last or math.max(last or 0, floor, base - 1)) + block
+  local token = math.max(last or 0, floor, base - 1) + block
   if fit and block > 1 then
     if token <= clockToken + maxBlockLead then
       token = token + token % 2
