@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"database/sql"
@@ -47,18 +48,26 @@ func fencePageBlocks(tb testing.TB, language string, want int) (blocks []string)
 	return blocks
 }
 
-const pageClass = `package fence;
-
-import static fence.Driver.readAndWrite;
+// pageClasses holds the page's class and its call.
+const pageClasses = `package fence;
 
 import java.nio.charset.StandardCharsets;
-import java.sql.*;
-import javax.sql.DataSource;
-import org.redisson.api.RedissonClient;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.redisson.api.*;
+import org.redisson.client.RedisException;
+import org.redisson.client.codec.StringCodec;
+import org.springframework.dao.*;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.stereotype.Component;
+import org.springframework.transaction.support.*;
+
+%s
 
 final class Page {
-%s
-%s
+    static void sell(Fence fence, Shop shop, String name) throws InterruptedException {
+        %s
+    }
 }
 `
 
@@ -66,14 +75,16 @@ final class Page {
 func fenceDriver(module string, dialect fence.Dialect) build {
 	return func(tb testing.TB) ([]string, string) {
 		tb.Helper()
-		blocks, dir := fencePageBlocks(tb, "java", 3), tb.TempDir()
-		recordToken := map[fence.Dialect]string{fence.Postgres: blocks[1], fence.MySQL: blocks[2]}[dialect]
-		page := filepath.Join(dir, "Page.java")
-		if err := os.WriteFile(page, fmt.Appendf(nil, pageClass, blocks[0], recordToken), 0o644); err != nil {
+		blocks, dir := fencePageBlocks(tb, "java", 4), tb.TempDir()
+		recordToken := map[fence.Dialect]string{fence.Postgres: blocks[2], fence.MySQL: blocks[3]}[dialect]
+		class := strings.Replace(blocks[1], "// Add recordToken here.", recordToken, 1)
+		page := filepath.Join(dir, "Fence.java")
+		if err := os.WriteFile(page, fmt.Appendf(nil, pageClasses, class, blocks[0]), 0o644); err != nil {
 			tb.Fatal(err)
 		}
 		classPath := strings.Join([]string{dir, javaClassPath(tb, module), javaClassPath(tb, "jdbc")}, string(filepath.ListSeparator))
-		if err := execute("", []string{"javac", "-J-XX:TieredStopAtLevel=1", "-cp", classPath, "-d", dir, page, "drivers/java/src/fence/Driver.java"}); err != nil {
+		const src = "drivers/java/src/fence/"
+		if err := execute("", []string{"javac", "-J-XX:TieredStopAtLevel=1", "-cp", classPath, "-d", dir, page, src + "Driver.java", src + "Shop.java"}); err != nil {
 			tb.Fatal(err)
 		}
 		return javaCommand(classPath, "fence"), ""
@@ -82,17 +93,25 @@ func fenceDriver(module string, dialect fence.Dialect) build {
 
 // eachFence runs a test on both databases, with both versions of Redisson.
 func eachFence(t *testing.T, f func(p fencePair)) {
+	eachFenceOn(t, func(t *testing.T) *redistest.Server { return redistest.Shared(t) }, f)
+}
+
+func eachFenceOn(t *testing.T, redis func(*testing.T) *redistest.Server, f func(p fencePair)) {
 	for _, module := range []string{"redisson4", "redisson3"} {
 		for _, dialect := range []fence.Dialect{fence.Postgres, fence.MySQL} {
 			t.Run(module+"/"+string(dialect), func(t *testing.T) {
-				f(newFencePair(t, module, dialect, redistest.Shared(t).Addr()))
+				server := redis(t)
+				p := newFencePair(t, module, dialect, server.Addr())
+				p.redis = server
+				f(p)
 			})
 		}
 	}
 }
 
 // newFencePair starts Java on the Redis server or cluster at addr, and on a new database.
-func newFencePair(t *testing.T, module string, dialect fence.Dialect, addr string) fencePair {
+// The variants are those of drivers/java/src/fence/Driver.java.
+func newFencePair(t *testing.T, module string, dialect fence.Dialect, addr string, variant ...string) fencePair {
 	t.Helper()
 	name := "Zoë's 锁 " + rand.Text()
 	p := fencePair{pair: pair{T: t, redis: redistest.Shared(t), name: name, key: name}}
@@ -116,8 +135,8 @@ func newFencePair(t *testing.T, module string, dialect fence.Dialect, addr strin
 	var err error
 	p.guard, err = fence.NewSQL(t.Context(), p.db, dialect, nil)
 	p.must(err)
-	p.exec("CREATE TABLE data AS SELECT 0 AS n")
-	p.peer = &Peer{Name: "Redisson", Build: fenceDriver(module, dialect), Args: []string{strconv.Itoa(endless), jdbc}, Hash: true}
+	p.exec("CREATE TABLE data AS SELECT 1 AS id, 0 AS n")
+	p.peer = &Peer{Name: "Redisson", Build: fenceDriver(module, dialect), Args: append([]string{strconv.Itoa(endless), jdbc}, variant...), Hash: true}
 	p.d = p.peer.Start(t, addr)
 	return p
 }
@@ -166,7 +185,7 @@ func (p fencePair) wantStale(who string, err error) {
 	}
 }
 
-// java runs an operation on the connection that Java keeps for the lock's name.
+// java runs an operation on the thread that has Java's transaction.
 func (p fencePair) java(op string, argument any) Reply {
 	p.Helper()
 	return p.d.Call(Request{Op: op, Kind: "sql", Name: p.name, Key: fmt.Sprint(argument)})
@@ -182,8 +201,7 @@ func (p fencePair) javaCommits(token int64) error {
 	p.Helper()
 	p.must(p.java("begin", "").Err())
 	err := p.java("fence", token).Err()
-	p.must(p.java("commit", "").Err())
-	return err
+	return cmp.Or(err, p.java("commit", "").Err())
 }
 
 // goPays is like javaPays.

@@ -2,7 +2,6 @@ package interop
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -16,32 +15,10 @@ import (
 )
 
 // These tests follow the steps of docs/migrate/java-fence.md that keep a shared fence on
-// one counter, and its repair.
+// one counter, also after Redis has lost it.
 
-// skippedTokens is how far the repair raises a counter above the given token.
+// skippedTokens is how far Java raises a counter above the token that the fence has seen.
 const skippedTokens = 1_000_000
-
-// repair runs a command after the page's function of that name, and returns its output.
-func repair(t *testing.T, addr, databaseURL, command string, args ...string) string {
-	t.Helper()
-	testutil.NeedCommand(t, "redis-cli")
-	cmd := exec.Command("sh", append([]string{"-c", fencePageBlocks(t, "sh", 2)[0] + command, "sh"}, args...)...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "REDIS_URL=redis://" + addr, "DATABASE_URL=" + databaseURL}
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", command, err, out)
-	}
-	return strings.TrimSpace(string(out))
-}
-
-// repairAfter runs the repair with the token that an error names.
-func (p fencePair) repairAfter(addr string, stale error) {
-	p.Helper()
-	p.wantStale("a new holder", stale)
-	_, seen, _ := strings.Cut(stale.Error(), "the resource has seen ")
-	seen, _, _ = strings.Cut(seen, ";")
-	repair(p.T, addr, "", `repair "$@"`, p.key, seen)
-}
 
 // bothPay checks that the fence accepts each language after the other.
 func (p fencePair) bothPay(locks *holdfast.Client) {
@@ -95,33 +72,50 @@ func (p fencePair) wantHeldFromFencedLock() {
 	}
 }
 
-func TestRepairLetsBothLanguagesFenceAgain(t *testing.T) {
-	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
-	addr := p.redis.Addr()
-	own, shared := p.open(addr, ""), p.open(addr, sharedCounter)
+func TestBothLanguagesGoOnAfterACrashOfRedis(t *testing.T) {
+	eachFenceOn(t, func(t *testing.T) *redistest.Server { return redistest.Start(t, redistest.Spec{}) }, func(p fencePair) {
+		locks := p.open(p.redis.Addr(), sharedCounter)
+		javaFirst, goFirst, paid := p.named("Java first"), p.named("Go first"), 0
+		bothPay := func(p fencePair) {
+			p.Helper()
+			p.bothPay(locks)
+			paid += 4
+		}
+		bothPay(javaFirst)
+		bothPay(goFirst)
+		p.redis.Do("SAVE")
+		for _, crash := range []struct {
+			result string
+			kill   func()
+		}{{"an old snapshot", p.redis.Kill}, {"no data", p.redis.Wipe}} {
+			bothPay(javaFirst)
+			bothPay(goFirst)
+			crash.kill()
+			p.redis.Restart()
+			testutil.Eventually(p, "Redisson has reconnected", func() bool {
+				return p.d.Call(Request{Op: "islocked", Name: p.name}).OK
+			})
 
-	// Go has fenced with its own counter.
-	p.must(p.goPays(own))
-	p.wantStale("Java", p.javaPays(""))
-	p.repairAfter(addr, p.goPays(shared))
-	p.bothPay(shared)
+			p.wantStale("Java after a restart with "+crash.result, javaFirst.javaPays(""))
+			bothPay(javaFirst)
 
-	// Redis loses the counter, while a holder is paused with a token that the fence has not seen.
-	former := p.pauseGo()
-	p.redis.Do("DEL", "redisson_lock_token:{"+p.key+"}")
-	p.repairAfter(addr, p.javaPays(""))
-	p.must(p.javaPays(""))
-	p.wantStale("the holder from before the loss", p.goAdds(former))
-	p.bothPay(shared)
-	p.wantNumber(10)
-
-	// Repairs under load, which raise the counter or leave it, disturb nobody.
-	p.payTogether(shared, 50, func() {
-		for i := range int64(40) {
-			repair(t, addr, "", `repair "$@"`, p.key, strconv.FormatInt(former.Token()+i%2*i*skippedTokens, 10))
+			// Java's counter is behind on this name too, but Java does not get to the fence.
+			p.d.Must(Request{Op: "lock", Kind: "fenced", Name: goFirst.name, Wait: -1})
+			p.d.Must(Request{Op: "unlock", Kind: "fenced", Name: goFirst.name})
+			p.must(goFirst.goPays(locks))
+			paid++
+			bothPay(goFirst)
+			p.wantNumber(paid)
 		}
 	})
-	p.wantNumber(10 + 4*50)
+}
+
+func TestBothLanguagesGoOnAfterGoHasFencedWithItsOwnCounter(t *testing.T) {
+	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
+	own, shared := p.open(p.redis.Addr(), ""), p.open(p.redis.Addr(), sharedCounter)
+	p.must(p.goPays(own))
+	p.wantStale("Java", p.javaPays(""))
+	p.bothPay(shared)
 }
 
 func TestJavaCanJoinAnEpoch(t *testing.T) {
@@ -133,7 +127,7 @@ func TestJavaCanJoinAnEpoch(t *testing.T) {
 		return p.javaCommits(token + 1<<53)
 	}
 	p.must(p.goPays(p.open(addr, "?epoch=1")))
-	p.repairAfter(addr, javaWithEpoch())
+	p.wantStale("Java's first token", javaWithEpoch())
 	locks := p.open(addr, sharedCounter+"&epoch=1")
 	for range 2 {
 		p.must(javaWithEpoch())
@@ -142,54 +136,41 @@ func TestJavaCanJoinAnEpoch(t *testing.T) {
 	p.wantStale("Java without the epoch", p.javaPays(""))
 }
 
-func TestRepairOfAllNamesInACluster(t *testing.T) {
-	testutil.NeedCommand(t, "psql")
-	nodes := redistest.SharedCluster(t).Addrs()
-	p := newFencePair(t, "redisson4", fence.Postgres, strings.Join(nodes, ","))
-	open := func(parameters string) *holdfast.Client {
-		locks, err := redisstore.Open(t.Context(), "redis+cluster://"+strings.Join(nodes, ",")+"?prefix=app:"+parameters, nil)
-		p.must(err)
-		t.Cleanup(func() { _ = locks.Close(context.Background()) })
-		return locks
-	}
-	own, shared := open(""), open("&tokens=redisson")
-	names := []string{p.name, "{user:42}:" + p.name, `a|b \ "$c" * ` + p.name}
-	for _, name := range names {
-		p.must(p.named(name).goPays(own))
-	}
-	// Java acquires with the prefix, and fences without it.
-	java := func(name string) error {
-		token := p.d.Must(Request{Op: "lock", Kind: "fenced", Name: "app:" + name, Wait: -1}).Token
-		defer p.d.Must(Request{Op: "unlock", Kind: "fenced", Name: "app:" + name})
-		return p.named(name).javaCommits(token)
-	}
-	for _, name := range names {
-		p.wantStale("Java", java(name))
-	}
-	repair(t, nodes[0], p.url, fencePageBlocks(t, "sh", 2)[1])
-	for _, name := range names {
-		p.must(java(name))
-		p.must(p.named(name).goPays(shared))
-		p.must(java(name))
+func TestJavaRaisesTheCountersOfMappedNamesInACluster(t *testing.T) {
+	for _, module := range []string{"redisson4", "redisson3"} {
+		t.Run(module, func(t *testing.T) {
+			nodes := strings.Join(redistest.SharedCluster(t).Addrs(), ",")
+			p := newFencePair(t, module, fence.Postgres, nodes, "mapped")
+			locks, err := redisstore.Open(t.Context(), "redis+cluster://"+nodes+sharedCounter+"&prefix=app:", nil)
+			p.must(err)
+			defer locks.Close(context.Background())
+			for _, name := range []string{p.name, "{user:42}:" + p.name, `a|b \ "$c" * ` + p.name, "1" + p.name, "2" + p.name} {
+				p := p.named(name)
+				p.must(p.goAdds(fence.Token(name, 1000)))
+				p.wantStale("Java", p.javaPays(""))
+				p.bothPay(locks)
+			}
+		})
 	}
 }
 
-func TestRepairIsExactAndNeverLowersACounter(t *testing.T) {
+func TestJavaRaisesOnlyACounterThatIsBehind(t *testing.T) {
+	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
 	const large = 9_007_199_253_000_001 // near the greatest token, and odd
-	// Every node redirects or serves the request.
-	for i, node := range redistest.SharedCluster(t).Addrs() {
-		for _, c := range []struct{ token, want int64 }{
-			{7, 7},
-			{large, large},
-			{large - 1, large},
-			{99, large},
-			{large + 1, large + 1},
-			{255<<53 + large + 2, large + 2},
-		} {
-			got := repair(t, node, "", `repair "$@"`, t.Name()+strconv.Itoa(i), strconv.FormatInt(c.token, 10))
-			if want := strconv.FormatInt(c.want+skippedTokens, 10); got != want {
-				t.Errorf("after the token %d, the counter is %s, want %s", c.token, got, want)
-			}
+	for i, c := range []struct{ counter, seen, want int64 }{
+		{6, 7, 7 + skippedTokens},
+		{7, 7, 7},
+		{large, 7, large},
+		{large - 1, large, large + skippedTokens},
+		{1, 255<<53 + large, large + skippedTokens},
+	} {
+		p := p.named(p.name + strconv.Itoa(i))
+		counter := "redisson_lock_token:{" + p.key + "}"
+		p.redis.Do("SET", counter, c.counter)
+		p.must(p.goAdds(fence.Token(p.name, c.seen)))
+		p.wantStale("Java", p.javaCommits(1))
+		if got := p.redis.Do("GET", counter); got != strconv.FormatInt(c.want, 10) {
+			t.Errorf("%+v: the counter is %v", c, got)
 		}
 	}
 }

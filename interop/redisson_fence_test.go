@@ -34,7 +34,7 @@ func (p fencePair) pauseGo() fence.Lease {
 }
 
 func TestSharedFenceRejectsFormerHolders(t *testing.T) {
-	eachFence(t, func(p fencePair) {
+	test := func(p fencePair) {
 		locks := p.open(p.redis.Addr(), sharedCounter)
 		resume := p.pauseJava()
 		p.must(p.goPays(locks))
@@ -57,29 +57,84 @@ func TestSharedFenceRejectsFormerHolders(t *testing.T) {
 			p.wantStale("Go under load", p.goAdds(lease))
 		})
 		p.wantNumber(3 + 4*50)
+	}
+	eachFence(t, test)
+	t.Run("JPA", func(t *testing.T) {
+		test(newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr(), "jpa"))
 	})
+}
+
+func TestJavaRefusesALockInsideATransaction(t *testing.T) {
+	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
+	p.must(p.java("begin", "").Err())
+	if err := p.javaPays(""); err == nil || !strings.Contains(err.Error(), "outside the transaction") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	p.must(p.java("commit", "").Err())
+	p.wantNumber(0)
+}
+
+func TestJavasSaleStandsIfRedisDiesBeforeTheUnlock(t *testing.T) {
+	server := redistest.Start(t, redistest.Spec{})
+	p := newFencePair(t, "redisson4", fence.Postgres, server.Addr())
+	p.redis = server
+	resume := p.pauseJava()
+	server.Kill()
+	p.must(resume())
+	p.wantNumber(1)
+}
+
+// The test waits for the page's own limits, of 30 s and 50 s.
+func TestJavaStopsWaitingForAPausedHolder(t *testing.T) {
+	t.Parallel()
+	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
+	defer p.lock(p.open(p.redis.Addr(), sharedCounter), time.Hour).Unlock()
+	tx, err := p.db.Begin()
+	p.must(err)
+	defer tx.Rollback()
+	open := p.name + " with an open transaction"
+	p.must(p.guard.Check(t.Context(), tx, fence.Token(open, 1)))
+	replies := map[string]<-chan Reply{
+		"is held":             p.d.Send(Request{Op: "pay", Kind: "sql", Thread: "lock", Name: p.name}),
+		"canceling statement": p.d.Send(Request{Op: "pay", Kind: "sql", Thread: "fence", Name: open}),
+	}
+	for want, reply := range replies {
+		if err := p.d.Await(reply).Err(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+	p.wantNumber(0)
+}
+
+func TestSpringRunsTheSchemaAsAScript(t *testing.T) {
+	p := newFencePair(t, "redisson4", fence.Postgres, redistest.Shared(t).Addr())
+	p.exec("DROP TABLE holdfast_fence")
+	schema, err := fence.Schema(fence.Postgres, "")
+	p.must(err)
+	p.must(p.java("script", schema).Err())
+	p.must(p.javaPays(""))
 }
 
 func TestJavaCommitsNothingAfterAFailedFence(t *testing.T) {
 	eachFence(t, func(p fencePair) {
 		const write = "UPDATE data SET n = n + 100"
 		if err := p.java("fence", 9).Err(); err == nil || !strings.Contains(err.Error(), "needs a transaction") {
-			p.Fatalf("the fence with auto-commit: %v", err)
+			p.Fatalf("the fence without a transaction: %v", err)
 		}
 		p.must(p.goAdds(fence.Token(p.name, 5))) // The 9 was not recorded.
 
 		// The caller writes before and after the error, and commits.
 		failedFence := func(token int64) error {
+			p.must(p.java("begin", "").Err())
 			p.must(p.java("execute", write).Err())
 			err := p.java("fence", token).Err()
-			if p.java("execute", write).OK {
-				p.Error("Java wrote after the fence had failed")
+			p.java("execute", write)
+			if p.java("commit", "").OK {
+				p.Error("Java committed after the fence had failed")
 			}
-			p.java("commit", "")
 			p.wantNumber(1)
 			return err
 		}
-		p.must(p.java("begin", "").Err())
 		p.wantStale("Java", failedFence(4))
 		p.exec("ALTER TABLE holdfast_fence RENAME TO away")
 		if failedFence(5) == nil {
@@ -87,22 +142,22 @@ func TestJavaCommitsNothingAfterAFailedFence(t *testing.T) {
 		}
 		p.exec("ALTER TABLE away RENAME TO holdfast_fence")
 
-		// The connection is usable again, and an equal token is valid.
-		p.must(errors.Join(p.java("fence", 5).Err(), p.java("execute", write).Err(), p.java("commit", "").Err()))
+		// An equal token is valid.
+		p.must(errors.Join(p.java("begin", "").Err(), p.java("fence", 5).Err(), p.java("execute", write).Err(), p.java("commit", "").Err()))
 		p.wantNumber(101)
 	})
 }
 
 func TestJavaFenceTakesNoSnapshotOnMySQL(t *testing.T) {
 	p := newFencePair(t, "redisson4", fence.MySQL, redistest.Shared(t).Addr())
-	p.must(p.java("begin", "").Err())
-	// The first round inserts the row on a new connection. The others fence twice.
+	// The first round inserts the row. The others fence twice.
 	for round, tokens := range [][]int64{{1}, {1, 1}, {2, 3}} {
+		p.must(p.java("begin", "").Err())
 		for _, token := range tokens {
 			p.must(p.java("fence", token).Err())
 		}
 		p.exec("UPDATE data SET n = n + 1")
-		if got, want := string(p.java("execute", "SELECT n FROM data").Value), fmt.Sprintf(`"%d"`, round+1); got != want {
+		if got, want := string(p.java("query", "SELECT n FROM data").Value), fmt.Sprintf(`"%d"`, round+1); got != want {
 			t.Errorf("after the tokens %d, Java read %s, want %s", tokens, got, want)
 		}
 		p.must(p.java("commit", "").Err())

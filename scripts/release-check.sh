@@ -40,7 +40,7 @@ run_area() {
     compat) try_install_stores git python3 node npm && gotest "${flags[@]}" -parallel 12 -skip '^TestSQLFailovers' ./test/compat/... ;;
     interop)
       # The area versions tests Valkey too.
-      try_install etcdctl python3 node npm javac mvn faketime psql && try_use_servers "$KUBERNETES_SERVER" &&
+      try_install etcdctl python3 node npm javac mvn faketime && try_use_servers "$KUBERNETES_SERVER" &&
         (cd interop && gotest "${flags[@]}" -parallel 8 "$(unless_full '^TestValkey$')" ./...) && test_java_on_mysql
       ;;
     versions) test_versions ;;

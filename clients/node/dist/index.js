@@ -2203,7 +2203,7 @@ init_define_REDIS_GUARD();
 var epochShift = 53n;
 function staleError(name, token, newest, record = "the table") {
   const epoch = newest >> epochShift;
-  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : `acquire the lock again. If new leases are stale too, ${record} has another counter's tokens: empty it in a test, raise the epoch after a change of store, or repair a counter that Redisson shares`;
+  const remedy2 = epoch > token >> epochShift ? `other clients have moved to epoch ${epoch}, so use their store's URL` : `acquire the lock again. If new leases are stale too, ${record} has another counter's tokens: empty it in a test, or raise the epoch after a change of store`;
   return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy2}`, "stale");
 }
 

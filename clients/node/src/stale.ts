@@ -10,6 +10,6 @@ export function staleError(name: string, token: bigint, newest: bigint, record =
   const remedy =
     epoch > token >> epochShift
       ? `other clients have moved to epoch ${epoch}, so use their store's URL`
-      : `acquire the lock again. If new leases are stale too, ${record} has another counter's tokens: empty it in a test, raise the epoch after a change of store, or repair a counter that Redisson shares`;
+      : `acquire the lock again. If new leases are stale too, ${record} has another counter's tokens: empty it in a test, or raise the epoch after a change of store`;
   return new StaleError(`stale fencing token ${token} for lock ${JSON.stringify(name)}: the database has seen ${newest}; ${remedy}`, "stale");
 }

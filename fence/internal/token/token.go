@@ -84,7 +84,7 @@ func Parse(source, text string) (int64, error) {
 	return n, nil
 }
 
-const acquireAgain = "acquire the lock again. If new leases are stale too, raise the epoch after a change of store, or repair a counter that Redisson shares"
+const acquireAgain = "acquire the lock again. If new leases are stale too, raise the epoch after a change of store"
 
 // Stale returns the error for l from a guard that has seen newest.
 func Stale(l Lease, newest int64) error {

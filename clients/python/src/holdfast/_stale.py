@@ -9,8 +9,7 @@ def stale_error(name: str, token: int, newest: int, record: str = "the table") -
     """Return the error for a token below newest. record says where the database keeps its tokens."""
     remedy = (
         f"acquire the lock again. If new leases are stale too, {record} has another counter's tokens: "
-        "empty it in a test, raise the epoch after a change of store, "
-        "or repair a counter that Redisson shares"
+        "empty it in a test, or raise the epoch after a change of store"
     )
     if (epoch := newest >> _EPOCH_SHIFT) > token >> _EPOCH_SHIFT:
         remedy = f"other clients have moved to epoch {epoch}, so use their store's URL"

@@ -47,10 +47,10 @@ public class Driver implements Library {
     }
 
     /** Returns a client that adds a prefix to all names. */
-    private synchronized RedissonClient mapped() {
+    protected synchronized RedissonClient mapped() {
         if (mapped == null) {
             var config = config(args);
-            config.useSingleServer().setNameMapper(new NameMapper() {
+            (config.isClusterConfig() ? config.useClusterServers() : config.useSingleServer()).setNameMapper(new NameMapper() {
                 @Override
                 public String map(String name) {
                     return "app:" + name;
