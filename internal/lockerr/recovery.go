@@ -11,13 +11,14 @@ import (
 // A Recovery is a time in which a store grants nothing, because it may have lost holds. A call
 // waits for its first recovery beyond its own limits.
 type Recovery struct {
-	ID  string // not empty; it stays the same if the store moves End
-	End time.Time
+	ID    string // not empty; it stays the same if the store moves End
+	End   time.Time
+	Cause string // a clause, such as "the database has just failed over"
 }
 
-// Refusal returns the store's error during r.
-func (r Recovery) Refusal(cause string) error {
-	err := fmt.Errorf("%w %w: %s", driver.ErrUnavailable, driver.ErrTemporary, cause)
+// Refusal returns the store's error during r. The advice follows the cause.
+func (r Recovery) Refusal(advice string) error {
+	err := fmt.Errorf("%w %w: %s; %s", driver.ErrUnavailable, driver.ErrTemporary, r.Cause, advice)
 	return &recoveryError{WithRetryAfter(err, time.Until(r.End)), r}
 }
 

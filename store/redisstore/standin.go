@@ -63,8 +63,8 @@ func (s *Store) pauseError(r driver.Request, l *transport.Life) error {
 	if s.source == rediserr.FromClient {
 		off = "Options.NoRestartPause"
 	}
-	return lockerr.Recovery{ID: l.ID, End: l.PauseEnd}.Refusal("Redis has just started, failed over or been flushed, " +
-		"and grants no lock for " + transport.RestartPause.String() + " so that holders can return; wait longer, or in tests set " + off)
+	cause := "Redis has just started, failed over or been flushed, and grants no lock for " + transport.RestartPause.String() + " so that holders can return"
+	return lockerr.Recovery{ID: l.ID, End: l.PauseEnd, Cause: cause}.Refusal("wait longer, or in tests set " + off)
 }
 
 // server implements standin.Server for one node.

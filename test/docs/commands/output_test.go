@@ -17,8 +17,9 @@ const (
 )
 
 // noise matches the lines that depend on where the test runs: bash's notices about jobs,
-// which are different on a terminal, and the warning about the default store in a container.
-var noise = regexp.MustCompile(`(?m)^(bash: line \d+: +\d+ .*|.* outside this container;.*)$`)
+// which are different on a terminal, the warning about the default store in a container, and the pause
+// of a Redis that the test has just started.
+var noise = regexp.MustCompile(`(?m)^(bash: line \d+: +\d+ .*|.* outside this container;.*|holdfast: waiting, because Redis has just started.*)$`)
 
 // tidy removes empty lines and makes each run of spaces one space.
 func tidy(output string) string {

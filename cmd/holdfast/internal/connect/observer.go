@@ -26,10 +26,10 @@ func NewObserver(out *output.Printer) func(context.Context, holdfast.Event) {
 	return func(_ context.Context, e holdfast.Event) {
 		switch e.Kind {
 		case holdfast.AcquireFailed:
-			if lockerr.RecoveryOf(e.Err) != nil {
-				warnOnce(new(sync.Once), "waiting for lock %q: %v", e)
-			} else {
+			if r := lockerr.RecoveryOf(e.Err); r == nil {
 				warnOnce(&acquire, "lock %q cannot be acquired (retrying): %v", e)
+			} else if !out.JSON {
+				out.Warnf("waiting, because %s", r.Cause)
 			}
 		case holdfast.RenewalFailed:
 			warnOnce(&renewal, "lock %q cannot be renewed (retrying): %v", e)

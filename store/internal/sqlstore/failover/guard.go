@@ -87,8 +87,8 @@ func (g *Guard) Grant(ctx context.Context, ops []*sqlstore.Op, undecided func(*s
 	if err != nil || !r.paused() {
 		return send.BeforeRequest(err)
 	}
-	return lockerr.Recovery{ID: r.ID, End: r.Opens}.Refusal(
-		fmt.Sprintf("the database has just failed over or lost data, and grants no lock for %v so that holders can return", sqlstore.Pause))
+	cause := fmt.Sprintf("the database has just failed over or lost data, and grants no lock for %v so that holders can return", sqlstore.Pause)
+	return lockerr.Recovery{ID: r.ID, End: r.Opens, Cause: cause}.Refusal("wait longer")
 }
 
 // measure records the time of a statement, and returns the usual one before it. One that has hung must
