@@ -31,12 +31,12 @@ func (b *backend) Restrict(ctx context.Context) error {
 	return err
 }
 
-// revoke runs the statements of shape.sql, if there are any. The client must go on locking while a
+// revoke runs the statements from revocations.sql, if there are any. The client must go on locking while a
 // migration is changing the same rights, so a failure leaves them to the next client that starts.
-func (b *backend) revoke(ctx context.Context, t table, statements string) {
-	if statements != "" {
-		t.qualified = true
-		_, _ = b.query(ctx, statement{text: "SET LOCAL lock_timeout = '200ms';" + t.beforeCreate() + statements})
+func (b *backend) revoke(ctx context.Context, t table) {
+	rows, err := b.query(ctx, load("revocations"), t.meta(), array(t.all(), appendText))
+	if t.qualified = true; err == nil && rows[0][0] != "" {
+		_, _ = b.query(ctx, statement{text: "SET LOCAL lock_timeout = '200ms';" + t.beforeCreate() + rows[0][0]})
 	}
 }
 
