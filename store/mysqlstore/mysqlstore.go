@@ -42,7 +42,7 @@ type Options struct {
 // for most of a TTL.
 //
 // The client never closes the connections of db. If a firewall drops them in silence, each idle one
-// costs a renewal a timeout. Three can cost a lock with a TTL of 10 s, and seven one with the default TTL.
+// delays the client by about a second. A few make it late for a failover, and a dozen can cost a lock.
 //
 // The DSN must name a database and needs no particular parameters. Any character set, time zone,
 // sql_mode or isolation level works.

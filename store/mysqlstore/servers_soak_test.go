@@ -5,11 +5,13 @@ package mysqlstore
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
@@ -72,6 +74,10 @@ func TestAsynchronousFailover(t *testing.T) {
 	wantError(t, f.renew(kept), driver.ErrTemporary, "read-only")
 	check(t, f.renew(kept))
 	wantError(t, f.renew(lost), driver.ErrGone, "")
+	wantError(t, f.try("other"), driver.ErrTemporary, "failed over")
+	_, err = f.Release(t.Context(), lost)
+	check(t, err)
+	time.Sleep(sqlstore.Pause)
 	wantAbove(t, f.acquire("a").Token, lost.Token)
 	onReplica.wantFinding("role", driver.Fine)
 

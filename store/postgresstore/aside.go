@@ -20,8 +20,18 @@ var errElsewhere = errors.New("a connection with the pool's settings leads to an
 
 // Aside implements sqlstore.Pool with a temporary copy of the pool.
 func (d *poolDatabase) Aside(ctx context.Context, limit time.Duration) (_ context.Context, end func()) {
-	if !d.OwnsPool() && (!d.borrower.copyable || d.borrower.home.latest.Load() == nil) {
-		return ctx, func() {}
+	leave := func() {}
+	if !d.OwnsPool() {
+		h := d.borrower.home
+		if !d.borrower.copyable || h.latest.Load() == nil {
+			return ctx, leave
+		}
+		select {
+		case h.asides <- struct{}{}:
+			leave = func() { <-h.asides }
+		case <-ctx.Done():
+			return ctx, leave
+		}
 	}
 	config := d.pool.Config()
 	config.MaxConns, config.MinConns, config.MinIdleConns = sqlstore.MaxCalls+1, 0, 0
@@ -44,7 +54,10 @@ func (d *poolDatabase) Aside(ctx context.Context, limit time.Duration) (_ contex
 	}
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil { // Only a size below 1 causes that.
-		return ctx, func() {}
+		return ctx, leave
 	}
-	return context.WithValue(ctx, asideKey{}, pool), func() { go pool.Close() } // pgx gives a silent server 15 seconds.
+	return context.WithValue(ctx, asideKey{}, pool), func() {
+		go pool.Close() // pgx gives a silent server 15 seconds.
+		leave()
+	}
 }

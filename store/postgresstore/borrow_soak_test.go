@@ -119,7 +119,7 @@ func TestRequestPassesASpareConnectionThatAPoolerQueues(t *testing.T) {
 			p := newPlace(t, server).via(server.StartBouncer(t, "default_pool_size=1", "pool_mode="+mode).Addr())
 			pool := p.appPool(1)
 			s := p.borrow(pool)
-			s.acquire("first")
+			s.release(s.acquire("first"))
 			tx, err := pool.Begin(t.Context())
 			check(t, err)
 			defer tx.Rollback(t.Context())

@@ -221,7 +221,8 @@ func TestRequestsOutlastARefusedSpareConnection(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	pool := p.appPool(1)
-	p.borrow(pool).acquire("first")
+	first := p.borrow(pool)
+	first.release(first.acquire("first")) // A holder's watch tries to connect in any case.
 	pgtest.Shared(t).Exec(t, "ALTER ROLE "+p.role+" CONNECTION LIMIT 1")
 	release, start := pool.exhaust(), time.Now()
 	var results []<-chan error

@@ -50,7 +50,7 @@
 // switch, not even "holdfast doctor". The client's rows would stop the replication with a duplicate
 // key.
 //
-// If a failover leaves two primaries, "holdfast doctor" sees only one of them.
+// If a failover leaves two primaries, "holdfast doctor" reports that if the URL has both hosts.
 //
 // The table does not grow with old names: a row is deleted about 90 seconds after its last use.
 package postgresstore

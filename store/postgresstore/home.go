@@ -28,6 +28,9 @@ type home struct {
 	// spareUntil is how long the spare pool would have lasted, had its clients stayed. It is guarded by spares.
 	spareUntil time.Time
 
+	// asides has an element for each temporary pool; see Aside. A program may have a client for each call.
+	asides chan struct{}
+
 	mu      sync.Mutex // guards the fields below
 	clients int
 	stop    context.CancelFunc // nil unless learn is at work
@@ -37,7 +40,7 @@ type home struct {
 // joinHome returns the home of pool, which the client must leave.
 func joinHome(pool *pgxpool.Pool) *home {
 	key := weak.Make(pool)
-	value, existed := homes.LoadOrStore(key, new(home))
+	value, existed := homes.LoadOrStore(key, &home{asides: make(chan struct{}, spareSize)})
 	if !existed {
 		runtime.AddCleanup(pool, homes.Delete, any(key))
 	}

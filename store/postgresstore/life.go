@@ -8,10 +8,14 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/standin"
 )
 
+// current returns the condition that the row of the life is current, and meets another.
+func (t table) current(other string) string {
+	return `EXISTS (SELECT FROM ` + t.locks() + ` WHERE name = ` + lifeName + ` AND owner = concat(` + serverStart + `, ' ', tableoid) AND ` + other + `)`
+}
+
 // open returns the condition that the row of the life is current, and that its pause is over.
 func (t table) open() string {
-	return `EXISTS (SELECT FROM ` + t.locks() + ` WHERE name = ` + lifeName + ` AND owner = concat(` + serverStart + `, ' ', tableoid)` +
-		` AND granted_at NOT BETWEEN now() AND now() + interval '` + interval(sqlstore.MaxPauseLeft) + `')`
+	return t.current(`granted_at NOT BETWEEN now() AND now() + interval '` + interval(sqlstore.MaxPauseLeft) + `'`)
 }
 
 // grant returns st, or for stand-ins their variant of its file.

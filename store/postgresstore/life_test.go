@@ -61,7 +61,11 @@ func TestOldPrimaryThatComesBackIsNotUsed(t *testing.T) {
 	defer l.Unlock()
 
 	old.Restart()
+	if holders, err := p.hosts(hosts...).client().HoldersOf(t.Context(), "b"); len(holders) != 1 {
+		t.Errorf("a client that only reads finds %+v, %v", holders, err)
+	}
 	p.hosts(hosts...).open().busy("b")
+	wantFindings(t, p.hosts(successor.Addr(), old.Addr()).open(), driver.Critical, "hosts")
 	unused.hosts(hosts...).open().acquire("a")
 	if n := unused.exec("SELECT count(*) FROM pg_tables WHERE schemaname = current_schema"); n != "0" {
 		t.Errorf("the old primary has got %s tables", n)

@@ -8,11 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
+	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
@@ -76,6 +78,10 @@ func TestAsynchronousFailover(t *testing.T) {
 	s.reconnect()
 	check(t, s.renew(kept))
 	wantError(t, s.renew(lost), driver.ErrGone, "")
+	wantError(t, s.try("other"), driver.ErrTemporary, "failed over")
+	_, err := s.Release(t.Context(), lost)
+	check(t, err)
+	time.Sleep(sqlstore.Pause)
 	if h := s.acquire("lost"); h.Token <= lost.Token {
 		t.Errorf("token %d follows %d", h.Token, lost.Token)
 	}

@@ -1,2 +1,2 @@
 -- Like timeline.sql, for a server that does not tell.
-SELECT {server}, '', false
+SELECT {server}, '', false WHERE {primary}

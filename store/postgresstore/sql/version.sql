@@ -1,1 +1,1 @@
-SELECT version, {clock} FROM {meta} WHERE id = 1
+SELECT version, {clock}, {current} FROM {meta} WHERE id = 1

@@ -45,7 +45,7 @@ func ErrorsNameFullPool(t *testing.T, c *holdfast.Client, db *sql.DB) {
 // LossNamesIdleConnections gives db, which c uses, more idle connections than a lease has time to
 // try. Forget must make them all silent. It takes ten seconds.
 func LossNamesIdleConnections(t *testing.T, c *holdfast.Client, db *sql.DB, forget func()) {
-	const size = 10
+	const size = 30
 	db.SetMaxOpenConns(size)
 	db.SetMaxIdleConns(size)
 	var conns []*sql.Conn

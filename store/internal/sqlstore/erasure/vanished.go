@@ -12,7 +12,7 @@ import (
 )
 
 // ErrVanished tells a holder why it has lost its lock.
-var ErrVanished = errors.New("the database has failed over, or the lock tables were dropped or emptied, as by a migration; keep them in a schema of their own")
+var ErrVanished = errors.New("the database has failed over, or the lock tables were dropped or emptied; if a migration did that, keep them in a schema of their own")
 
 const (
 	// rowLife is how long a lock's row must still exist after it was seen.

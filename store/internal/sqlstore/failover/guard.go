@@ -59,6 +59,15 @@ func NewGuard(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, renew 
 // Life returns the life that the client has seen last, if any.
 func (g *Guard) Life() standin.Life { return g.latest.Load().Life }
 
+// LifeOfGrant returns the life of a grant, given the result of Life before its request. The first
+// request on new tables begins the life itself.
+func (g *Guard) LifeOfGrant(before standin.Life) standin.Life {
+	if r := g.latest.Load(); before.ID == "" && !r.pauses {
+		return r.Life
+	}
+	return before
+}
+
 // Grant calls run, a statement that grants ops. If that has no result for one and grants none, Grant looks
 // for the cause in the life. It returns a lockerr.Recovery during the pause. The caller has a slot.
 func (g *Guard) Grant(ctx context.Context, ops []*sqlstore.Op, undecided func(*sqlstore.Op) bool, run func() error) error {
@@ -87,7 +96,7 @@ func (g *Guard) Grant(ctx context.Context, ops []*sqlstore.Op, undecided func(*s
 	if err != nil || !r.paused() {
 		return send.BeforeRequest(err)
 	}
-	cause := fmt.Sprintf("the database has just failed over or lost data, and grants no lock for %v so that holders can return", sqlstore.Pause)
+	cause := fmt.Sprintf("the database has crashed, failed over or been restored, and grants no lock for %v so that holders can return", sqlstore.Pause)
 	return lockerr.Recovery{ID: r.ID, End: r.Opens, Cause: cause}.Refusal("wait longer")
 }
 

@@ -17,6 +17,9 @@ const (
 	Interval = time.Second
 	// minPatience is how long a watch waits for the client's own connection, and for its reply.
 	minPatience = 250 * time.Millisecond
+	// spareTime is how soon a watch expects a spare connection while the application fills its pool.
+	// Without that, each watch would open a connection of its own.
+	spareTime = 500 * time.Millisecond
 	// patientLimit is long, because the end of a statement costs its connection, and a slow or full server may give no other.
 	patientLimit = 30 * time.Second
 )
@@ -27,7 +30,13 @@ var (
 )
 
 // Patience implements standin.Server.
-func (g *Guard) Patience() time.Duration { return minPatience + 2*time.Duration(g.latency.Load()) }
+func (g *Guard) Patience() time.Duration {
+	patience := minPatience + 2*time.Duration(g.latency.Load())
+	if !g.backend.OwnsPool() && g.backend.Full() {
+		patience += spareTime
+	}
+	return patience
+}
 
 // Beside implements standin.Config.Beside. The attempt neither waits for other requests nor takes an
 // idle connection, because they probably share the fate of the overdue one.
@@ -46,7 +55,7 @@ func (g *Guard) besideLimit() time.Duration { return 8 * g.Patience() }
 func (g *Guard) Watch(ctx context.Context, w standin.Watch) (status standin.Status, err error) {
 	limit := g.besideLimit()
 	if !w.Beside {
-		ctx, limit = lockerr.Patient(ctx), patientLimit
+		ctx, limit = lockerr.WithDue(lockerr.Patient(ctx), time.Now().Add(spareTime)), patientLimit
 		g.patient.Add(1)
 		defer g.patient.Add(-1)
 	}
