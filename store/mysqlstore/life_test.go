@@ -29,7 +29,7 @@ func newSite(t *testing.T) (backendtest.Site, string) {
 	return backendtest.Site{
 		Open:    func() *holdfast.Client { return openClient(t, url) },
 		Exec:    func(statements string) { mysqltest.Exec(t, s.AdminURL()+name, statements) },
-		Foreign: "request = request + 1", Soon: "UNIX_TIMESTAMP(NOW(6)) * 1000000 + 1000000",
+		Foreign: "request = request + 1", Soon: "UNIX_TIMESTAMP(NOW(6)) * 1000000 + 2500000",
 	}, url
 }
 

@@ -21,7 +21,7 @@ func newSite(t *testing.T) (backendtest.Site, place) {
 	pgtest.Shared(t).Exec(t, script+"GRANT ALL ON ALL TABLES IN SCHEMA "+p.role+" TO "+p.role)
 	return backendtest.Site{
 		Open: p.client, Exec: func(statements string) { p.exec(statements) },
-		Foreign: "owner = 'other', client = 'other'", Soon: "now() + interval '1 s'",
+		Foreign: "owner = 'other', client = 'other'", Soon: "now() + interval '2.5 s'",
 	}, p
 }
 

@@ -19,7 +19,7 @@ type Site struct {
 	Exec func(statements string)
 
 	Foreign string // an assignment that makes the row of the life name another server
-	Soon    string // an expression for an expiry one second from now
+	Soon    string // an expression for an expiry after the next watch, but within the pause
 }
 
 // failOver runs statements that undo the latest writes, and ends the life in the same transaction.
@@ -142,6 +142,7 @@ func staleRowsMakeRoom(t *testing.T, s Site) {
 	take(t, writer, holder, "b")
 	s.failOver("UPDATE holdfast_locks SET owner = 'previous', token = token - 5, expires_at = " + s.Soon + " WHERE state = 'held';")
 	rival := s.Open()
+	take(t, mutex, rival, "after the pause")
 	wantHeld(t, mutex, rival, "a")
 	wantHeld(t, reader, rival, "b")
 }
@@ -149,7 +150,9 @@ func staleRowsMakeRoom(t *testing.T, s Site) {
 func lostRenewalIsRepaired(t *testing.T, s Site) {
 	l := take(t, mutex, s.Open(), "a")
 	s.failOver("UPDATE holdfast_locks SET expires_at = " + s.Soon + " WHERE state = 'held';")
-	wantHeld(t, mutex, s.Open(), "a")
+	rival := s.Open()
+	take(t, mutex, rival, "after the pause")
+	wantHeld(t, mutex, rival, "a")
 	_ = l.Unlock() // On a busy machine, the row has expired, and a stand-in has replaced it.
 }
 
