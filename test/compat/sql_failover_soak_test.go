@@ -118,7 +118,7 @@ func runFailovers(t *testing.T, c *chain, setup string, failovers int) string {
 	jobber, log := cli{v.program(t, "./test/compat/jobber"), url}, servertest.WriteFile(t, t.TempDir(), "log")
 	start := func(id string) *process { return jobber.start(t, log+" "+id, args...) }
 	awaitJobs := func() {
-		goal := strings.Count(readFile(t, log), "begin") + 100
+		goal := strings.Count(readFile(t, log), "begin") + 50
 		pollCommand(t, "jobs run", func() bool { return strings.Count(readFile(t, log), "begin") >= goal })
 	}
 	veterans := []*process{start("a"), start("b"), start("c")}

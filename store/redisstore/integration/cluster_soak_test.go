@@ -232,7 +232,7 @@ func TestClusterRenewalCost(t *testing.T) { // not parallel: a moving slot would
 		}
 	}
 	// Another client acquires the hold, because it soon lists and checks it in the background.
-	holder := storeFactory(t, redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs()}), &redisstore.Options{Prefix: prefix})()
+	holder := storeFactory(t, redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs()}), &redisstore.Options{Prefix: prefix, NoRestartPause: true})()
 	g, err := holder.Try(t.Context(), driver.Request{Name: hs[7].Name, Kind: driver.Mutex, Owner: holdfastOwner, TTL: waitTimeout / 2, NotAfter: time.Now().Add(time.Minute)})
 	if err != nil {
 		t.Fatal(err)

@@ -45,7 +45,7 @@ func main() {
 		longest := []time.Duration{40 * time.Millisecond, 12 * time.Second}[worker%2]
 		wg.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
-				time.Sleep(10 * time.Millisecond)
+				time.Sleep(60 * time.Millisecond)
 				if lease, weight, err := lock(ctx, client, rand.N(names)); err == nil {
 					work(ctx, out, lease, fmt.Sprint(os.Args[2], "/", worker, "/", i), weight, rand.N(longest))
 				}
