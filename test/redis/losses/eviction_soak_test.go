@@ -53,7 +53,9 @@ func TestEvictionAdmitsNoSecondHolder(t *testing.T) {
 func TestEvictedLockOfCrashedHolderLastsItsTTL(t *testing.T) {
 	runTrials(t, []trial{{"lone", volatile, func(r *rig) {
 		const ttl = 4 * time.Second
-		crashed, expiry := r.client(), time.Now().Add(ttl)
+		crashed := r.client()
+		r.use(crashed) // The first lock waits for the pause.
+		expiry := time.Now().Add(ttl)
 		for _, p := range r.pairs {
 			r.contests = append(r.contests, &contest{pair: p, stopped: expiry, done: make(chan struct{})})
 			r.take(p.holder, call{Client: crashed, name: p.name, ttl: ttl})

@@ -143,9 +143,9 @@ func TestNoPauseWithoutCause(t *testing.T) {
 		s.base, s.acl = "redis://"+s.master.Addr(), false
 	}
 	runTrials(t, []trial{
-		prompt("new server", lone, nil, nothing),
-		prompt("new group", sentinel(1), nil, nothing),
-		prompt("new cluster", cluster, nil, nothing),
+		prompt("second lock on a new server", lone, (*site).use, nothing),
+		prompt("second lock on a new group", sentinel(1), (*site).use, nothing),
+		prompt("second lock on a new cluster", cluster, (*site).use, nothing),
 		prompt("flush", lone, (*site).use, (*site).flush),
 		prompt("flush of a cluster's master", cluster, (*site).use, (*site).flush),
 		prompt("flush after a long hold", lone, func(s *site, c *holdfast.Client) {

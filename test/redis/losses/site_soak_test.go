@@ -59,8 +59,8 @@ func choose[T any](first bool, a, b T) T {
 	return b
 }
 
-// A site is a deployment of Redis with stock settings. Its servers have run for so long that
-// their age is no evidence of a restart.
+// A site is a deployment of Redis with stock settings. Its servers are older than a pause, and
+// the first lock on each still waits for one.
 type site struct {
 	*testing.T
 	variant
