@@ -42,7 +42,10 @@ func postgresChain(t *testing.T) *chain {
 
 func mysqlChain(t *testing.T) *chain {
 	// Each new replica replays the whole history, which takes minutes with a flush for each commit.
-	settings := []string{"loose-log-slave-updates", "innodb-flush-log-at-trx-commit=2", "sync-binlog=0"}
+	settings := []string{
+		"innodb-flush-log-at-trx-commit=0", "sync-binlog=0", "innodb-doublewrite=0",
+		"loose-innodb-log-writer-threads=OFF", "loose-replica-parallel-workers=1", "loose-performance-schema=OFF",
+	}
 	s := mysqltest.Start(t, mysqltest.Options{Defaults: true, Binlog: true, Settings: settings})
 	c := &chain{url: s.URL(t), primary: s.Node, killFrozen: func() {}}
 	c.replicate = func() (*servertest.Link, func()) {
