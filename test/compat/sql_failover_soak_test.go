@@ -24,6 +24,8 @@ type chain struct {
 	replicate func() (*servertest.Link, func())
 	bounce    func(target string) string // starts a pooler, and returns its address
 
+	// brake slows the clients while a standby starts. Otherwise each one has more history to replay.
+	brake      time.Duration
 	killFrozen func()
 }
 
@@ -47,7 +49,7 @@ func mysqlChain(t *testing.T) *chain {
 		"loose-innodb-log-writer-threads=OFF", "loose-replica-parallel-workers=1", "loose-performance-schema=OFF",
 	}
 	s := mysqltest.Start(t, mysqltest.Options{Defaults: true, Binlog: true, Settings: settings})
-	c := &chain{url: s.URL(t), primary: s.Node, killFrozen: func() {}}
+	c := &chain{url: s.URL(t), primary: s.Node, brake: 300 * time.Millisecond, killFrozen: func() {}}
 	c.replicate = func() (*servertest.Link, func()) {
 		r := s.StartReplica(t)
 		return r.Link, func() { r.Promote(t); s, c.primary = r.Server, r.Node }
@@ -58,7 +60,9 @@ func mysqlChain(t *testing.T) *chain {
 // failOver promotes a standby that lacks the last two seconds. The primary dies with resets
 // or in silence, and the address next then leads to the successor.
 func (c *chain) failOver(next *servertest.Link, silent bool, outage time.Duration) {
+	next.Delay(c.brake)
 	stream, promote := c.replicate()
+	next.Delay(0)
 	stream.DropReplies()
 	time.Sleep(2 * time.Second)
 	if c.killFrozen(); silent {
