@@ -22,7 +22,7 @@ func (e *Env) WaitGoroutines(limit int) {
 	e.Helper()
 	for end := time.Now().Add(e.Sec(5) + e.Slack); e.Goroutines() > limit; time.Sleep(250 * time.Millisecond) {
 		if time.Now().After(end) {
-			e.Fatalf("%d goroutines remain, want at most %d", e.Goroutines(), limit)
+			e.Fatalf("%d goroutines remain, want at most %d:\n%s", e.Goroutines(), limit, strings.Join(e.stacks(), "\n"))
 		}
 	}
 }
@@ -35,6 +35,19 @@ var profileRecord = regexp.MustCompile(`(?m)^(\d+) @.*\n# labels: (.*)\n((?:#.*\
 func (e *Env) Goroutines() (n int) {
 	e.Helper()
 	e.Holding("any") // Each count includes the connection of Direct.
+	for _, stack := range e.stacks() {
+		count, _, _ := strings.Cut(stack, " ")
+		i, _ := strconv.Atoi(count)
+		n += i
+	}
+	if n == 0 {
+		e.Fatal("this goroutine was not found in the profile")
+	}
+	return n
+}
+
+// stacks returns the profile's records of the goroutines that Goroutines counts.
+func (e *Env) stacks() (records []string) {
 	var b bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&b, 1); err != nil {
 		e.Fatal(err)
@@ -42,12 +55,8 @@ func (e *Env) Goroutines() (n int) {
 	label := fmt.Sprintf("{%q:%q}", "case", e.Name())
 	for _, m := range profileRecord.FindAllStringSubmatch(b.String(), -1) {
 		if m[2] == label && !strings.Contains(m[3], "net/http.(*persistConn)") {
-			count, _ := strconv.Atoi(m[1])
-			n += count
+			records = append(records, m[0])
 		}
 	}
-	if n == 0 {
-		e.Fatal("this goroutine was not found in the profile")
-	}
-	return n
+	return records
 }

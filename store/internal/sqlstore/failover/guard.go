@@ -38,6 +38,7 @@ type Guard struct {
 	latency atomic.Int64            // the usual time of a statement; 0 before the first
 
 	missed    atomic.Bool  // the latest watch has found no row
+	slow      atomic.Bool  // the latest watch has taken too long to be of use
 	beginning atomic.Bool  // a life is being begun in the background
 	patient   atomic.Int32 // watches that are running on the client's own connection
 }

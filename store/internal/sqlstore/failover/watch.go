@@ -53,15 +53,24 @@ func (g *Guard) besideLimit() time.Duration { return 8 * g.Patience() }
 
 // Watch implements standin.Server. It creates no table.
 func (g *Guard) Watch(ctx context.Context, w standin.Watch) (status standin.Status, err error) {
+	if !w.Beside && g.slow.Load() && g.backend.OwnsPool() { // Slow renewals need the client's connection all the time.
+		var end func()
+		ctx, end = g.backend.Aside(send.Unlimited(ctx), g.besideLimit())
+		defer end()
+		w.Beside = true
+	}
 	limit := g.besideLimit()
 	if !w.Beside {
 		ctx, limit = lockerr.WithDue(lockerr.Patient(ctx), time.Now().Add(spareTime)), patientLimit
 		g.patient.Add(1)
 		defer g.patient.Add(-1)
 	}
+	sent := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return g.request(ctx, send.Unattended, g.watch)
+	status, err = g.request(ctx, send.Watching, g.watch)
+	g.slow.Store(time.Since(sent) >= min(limit, sqlstore.Pause))
+	return status, err
 }
 
 func (g *Guard) request(ctx context.Context, rank send.Rank, f func(context.Context) (*reading, error)) (standin.Status, error) {
