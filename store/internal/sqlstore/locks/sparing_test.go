@@ -37,7 +37,8 @@ func TestOnlyAHoldersCancellationIsDelayed(t *testing.T) {
 		hold(t, s)
 		wantEnd("a holder's canceled read", cancelGrace, time.Hour, call)
 		wantEnd("a read with a deadline", 2*short, 2*short, func(func()) {})
-		time.Sleep(5 * time.Second) // The watch has opened a second connection, which is closed by then.
+		// The watch has opened a second connection, which the client soon closes.
+		time.Sleep(5 * time.Second)
 		wantEnd("a read at Close", short+sweepGrace, time.Hour, func(func()) { s.Close(t.Context()) }) // whose sweep waits for the read
 	})
 }
