@@ -18,6 +18,7 @@ func init() {
 		s := store.(*Store)
 		s.subscriber.Join(s.keys.Channel(name), s.publishMode())
 	}
+	bridge.PauseKeeper = func(store any) { store.(*Store).keeper.Paused.Store(true) }
 	bridge.Parts = func(store any) (*transport.Transport, *registry.Registry, *queue.Client) {
 		s := store.(*Store)
 		return s.transport, s.registry, s.queue

@@ -3,6 +3,7 @@ package standin
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -37,6 +38,8 @@ type Config struct {
 
 // A Keeper watches the servers on which a client has holds, and places their stand-ins.
 type Keeper struct {
+	Paused atomic.Bool // only in tests: no round starts with time
+
 	config Config
 	timer  *time.Timer
 
@@ -82,7 +85,7 @@ func (k *Keeper) tick() {
 	}
 	if wait > 0 && len(k.holds) > 0 {
 		k.timer.Reset(wait)
-	} else {
+	} else if !k.Paused.Load() {
 		k.startLocked()
 	}
 }

@@ -180,8 +180,8 @@ func TestReadersInBatches(t *testing.T) {
 		e.noError(nil, m.store.Ping(t.Context())) // Otherwise the periodic handshake may be counted.
 		sentCommands(monitor)
 		m.together(ops...)
-		// On a busy machine, the test lasts until the subscription's ping or the holder's watch is due.
-		got := slices.DeleteFunc(sentCommands(monitor), func(c string) bool { return c == "ping" || c == "watch" })
+		// On a busy machine, the test lasts until the subscription's ping is due.
+		got := slices.DeleteFunc(sentCommands(monitor), func(c string) bool { return c == "ping" })
 		if !slices.Equal(got, []string{"evalsha"}) {
 			t.Fatalf("the batch sent %q, want one script call", got)
 		}

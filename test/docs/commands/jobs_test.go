@@ -63,7 +63,7 @@ func (p *page) wantExit(text string, want int) string {
 // wantOutput checks that a command succeeds with exactly this output.
 func (p *page) wantOutput(text, want string) {
 	p.t.Helper()
-	if got := p.sh(text); got != want {
+	if got := firstPause.ReplaceAllString(p.sh(text), ""); got != want {
 		p.t.Fatalf("%s: the output is %q, want %q", text, got, want)
 	}
 }

@@ -21,6 +21,9 @@ const (
 // of a Redis that the test has just started.
 var noise = regexp.MustCompile(`(?m)^(bash: line \d+: +\d+ .*|.* outside this container;.*|holdfast: waiting, because Redis has just started.*)$`)
 
+// firstPause matches the whole line about that pause.
+var firstPause = regexp.MustCompile(`(?m)^holdfast: waiting, because Redis has just started.*\n`)
+
 // tidy removes empty lines and makes each run of spaces one space.
 func tidy(output string) string {
 	var b strings.Builder

@@ -76,7 +76,10 @@ func MakeRecordDue(s *redisstore.Store) { registryHooks(s).MakeRecordDue() }
 
 // PauseRegistry stops the writes of the client's record that depend on time, and leaves
 // only the first. Call it before the first acquire.
-func PauseRegistry(s *redisstore.Store) { registryHooks(s).PauseRegistry() }
+func PauseRegistry(s *redisstore.Store) {
+	registryHooks(s).PauseRegistry()
+	bridge.PauseKeeper(s)
+}
 
 // PauseRefreshes keeps s from refreshing its tickets. Call it before the first wait.
 func PauseRefreshes(s *redisstore.Store) {

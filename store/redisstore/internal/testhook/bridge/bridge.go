@@ -24,3 +24,6 @@ var (
 	// Open returns a connected client and its *redisstore.Store.
 	Open func(ctx context.Context, url string, o holdfast.Options) (*holdfast.Client, any, error)
 )
+
+// PauseKeeper stops the periodic rounds of a store's keeper.
+var PauseKeeper func(store any)
