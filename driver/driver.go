@@ -131,7 +131,8 @@
 // Request.Handoff is set, Try may return the notified grant once without a request.
 // Validity.Sent is then the time at which the client sent the request that last refreshed
 // the ticket before the grant. It is never the time of the notification, which may be late.
-// Validity.TTL is the time for which the release granted the lock; see Profile.FirstTerm.
+// Validity.TTL is the time for which the release granted the lock. If that is less than the
+// request's TTL, the engine confirms the grant with a Try without Handoff.
 //
 // # Token blocks
 //
@@ -318,6 +319,7 @@ type Request struct {
 	Block    int       // number of tokens that the engine could use, up to MaxBlock; 0 means 1
 	Fair     bool      // the request must not pass a ticket, even without Queue
 	Handoff  bool      // a notified grant to the owner's ticket may be returned without a request
+	Advance  bool      // the owner's next request may have Handoff, so a release that follows soon may grant the whole TTL
 	After    *Busy     // the owner's latest Busy, or nil; the store can use it to detect lost data
 
 	// AtLeast is the minimum hold. TTL is never shorter, so only a store whose holds can

@@ -58,11 +58,6 @@ type Profile struct {
 	// has hundreds of background releases in flight instead of a few.
 	Batches bool
 
-	// FirstTerm is the longest validity of a grant that Try takes from a notification, or 0
-	// if the store sets no such limit. The engine does not set Request.Handoff for a longer TTL, so
-	// that Try confirms the grant.
-	FirstTerm time.Duration
-
 	// MaxPoll is the longest time between the polls of a waiter without a ticket, or 0 if such
 	// waiters do not poll. That time must also be at most half of the wait for the current hold.
 	// A client that has had more than its share leaves the lock free for longer than that.

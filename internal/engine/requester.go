@@ -28,6 +28,7 @@ type requester struct {
 	fair     bool         // requests pass no ticket
 	queued   bool         // the store may have a ticket for the owner
 	ticket   bool         // the latest reply confirmed that ticket
+	notified bool         // the store may have answered the latest Try without a request
 	retrying bool         // requests keep the deadline of the previous one
 
 	block      int           // the number of tokens to request
@@ -104,7 +105,7 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	if err := r.checkHoldOff(); err != nil {
 		return nil, err
 	}
-	g, err := r.try(values, caller, handoff && r.ticket && r.engine.acceptsNotified(r.cfg))
+	g, err := r.try(values, caller, handoff && r.ticket && r.cfg.acceptsNotified())
 	if err == nil && r.last.Handoff && r.cfg.needsConfirmation(g.Validity) {
 		g, err = r.try(values, caller, false)
 	}
@@ -116,12 +117,9 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 	return h, nil
 }
 
-// acceptsNotified reports whether a request for c may be answered with a notified grant. A
-// grant that is shorter than the TTL only reserves the lock. NoRenew and MinHold need their TTL to
-// count from the latest request.
-func (e *Engine) acceptsNotified(c HoldConfig) bool {
-	return !c.NoRenew && c.MinHold == 0 && (e.profile.FirstTerm == 0 || c.TTL <= e.profile.FirstTerm)
-}
+// acceptsNotified reports whether a request for c may be answered with a notified grant. NoRenew
+// and MinHold need their TTL to count from the latest request.
+func (c HoldConfig) acceptsNotified() bool { return !c.NoRenew && c.MinHold == 0 }
 
 // try calls Store.Try once.
 func (r *requester) try(values, caller context.Context, handoff bool) (driver.Grant, error) {
@@ -135,7 +133,8 @@ func (r *requester) try(values, caller context.Context, handoff bool) (driver.Gr
 	if r.slot != nil {
 		r.slot.Record(ctx, r.latency, e.explainTimeout(ctx, timeout, err))
 	}
-	if !r.last.Handoff { // otherwise there may have been no request
+	r.notified = r.last.Handoff && (err != nil || g.Validity.Sent.Before(sent))
+	if !r.notified {
 		update(&e.fast, ctx.Err() == nil && (r.latency < fastReply || e.neededNoLeave(ctx)))
 		if _, busy := errors.AsType[*driver.Busy](err); busy || err == nil {
 			e.brief.recordLatency(r.key.Name, sent, r.latency)
@@ -198,7 +197,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
-		Queue: r.queue, Fair: r.fair, Handoff: handoff, AtLeast: r.cfg.MinHold,
+		Queue: r.queue, Fair: r.fair, Handoff: handoff, Advance: r.cfg.acceptsNotified(), AtLeast: r.cfg.MinHold,
 		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity, After: r.after,
 	}
 	return sent
@@ -225,7 +224,7 @@ func (r *requester) newHold(g driver.Grant) *hold {
 		h.turn.next, h.turn.spare = g.First+1, int16(min(g.Last-g.First, driver.MaxBlock))
 		h.lastWaiter.Store(r.lastWaiter)
 		// A notified grant takes one round trip, like a refill, and does not show the latency.
-		if r.engine.refiller != nil && !r.last.Handoff {
+		if r.engine.refiller != nil && !r.notified {
 			h.turn.refills = maxRefills
 		}
 	}

@@ -7,10 +7,6 @@
 // late. On Kubernetes, S3 and MongoDB, a client can keep about a hundred locks if every reply takes
 // 5 s.
 //
-// A TTL of 5 s speeds up a busy lock on Redis, because a new holder needs one more round trip to
-// get a longer TTL. It gains nothing for a read-write lock, and little if the work takes 20 ms or
-// more and Redis is at most 1 ms away.
-//
 // On ZooKeeper, a holder renews every tenth of the session timeout, and its default time to stop is
 // a tenth of the TTL or of that timeout, whichever is shorter. On Redlock, the TTL may not exceed
 // max_ttl. On SQLite, the locks of a killed private agent last for their TTL, because the agent's

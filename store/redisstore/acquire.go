@@ -182,6 +182,7 @@ func (s *Store) sendAcquire(ctx context.Context, n *transport.Node, keys keyspac
 		return script.Reply{}, s.pauseError(r, life)
 	}
 	op := s.acquireOp(n, keys, r, life)
+	r.Advance = r.Advance && !n.Shadows() // see notifiedGrant
 	op.Ticket = s.queue.Prepare(r, keys.Channel)
 	if r.After != nil {
 		s.checkForLoss(&op, r)

@@ -189,7 +189,6 @@ func (s *Store) Profile() driver.Profile {
 		Unit:      time.Millisecond,
 		Clock:     driver.WallClock,
 		Queue:     true,
-		FirstTerm: queue.FirstTerm,
 		Signals:   true,
 		Batches:   true,
 		Blocks:    s.options.Tokens != RedissonTokens,

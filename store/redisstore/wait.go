@@ -46,7 +46,7 @@ func (s *Store) notifiedGrant(ctx context.Context, r driver.Request) (driver.Gra
 	if life == nil || notified.Sent.Before(clock.Later(life.Found, life.PauseEnd)) || n.Shadows() {
 		return driver.Grant{}, false
 	}
-	g := s.grant(n, r, notified.Token, notified.Sent, notified.Life)
+	g := s.grant(n, r, notified.Token, notified.Sent, script.TTL(script.Millis(r.TTL)))
 	s.keep(n, life, r, g)
 	return g, true
 }

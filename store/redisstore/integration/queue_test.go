@@ -164,7 +164,7 @@ func TestHandoffNeedsNoRequest(t *testing.T) {
 	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	testhook.PauseRefreshes(e.store)
 	l := e.lock(e.other, "k", longTTL)
-	w := e.newWaiter(e.store, time.Hour).enqueue()
+	w := e.newWaiter(e.store, firstTerm).enqueue()
 	queued := time.Now()
 	e.link.HoldRequests()
 	e.unlock(l)

@@ -90,7 +90,7 @@ func TestPermitsAreHandedOn(t *testing.T) {
 	holder.acquire()
 	var waiters []*waiter
 	for range 40 {
-		waiters = append(waiters, e.newPermitWaiter(store, 1, 3, time.Hour).enqueue())
+		waiters = append(waiters, e.newPermitWaiter(store, 1, 3, firstTerm).enqueue())
 	}
 	for _, w := range waiters[:3] {
 		w.try() // The reservation counts from the latest request.
@@ -106,7 +106,6 @@ func TestPermitsAreHandedOn(t *testing.T) {
 		w.wait()
 		w.Handoff = true
 		w.acquire()
-		w.TTL = firstTerm // The release granted no more.
 	}
 	if got := sentCommands(m); slices.Contains(got, "evalsha") {
 		t.Errorf("the waiters sent %q", got)

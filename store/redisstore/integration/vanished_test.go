@@ -271,7 +271,7 @@ func TestErasedHandOffAdmitsItsWaiter(t *testing.T) {
 		testutil.Eventually(t, "the message has arrived", func() bool {
 			r := l.waiter
 			out := l.staysOut(&r)
-			if out && time.Since(start) > l.store.Profile().FirstTerm {
+			if out && time.Since(start) > firstTerm {
 				t.Skip("inconclusive: the reservation may have expired before its message came")
 			}
 			return !out

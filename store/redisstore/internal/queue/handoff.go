@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 )
 
 // receive handles a message for a ticket; see queue.lua. Any message wakes the owner.
@@ -23,11 +24,13 @@ func (c *Client) receive(message string) {
 	switch verb {
 	case "grant":
 		requestText, args, _ := strings.Cut(args, " ")
-		tokenText, timeText, _ := strings.Cut(args, " ")
+		tokenText, args, _ := strings.Cut(args, " ")
+		timeText, ttlText, _ := strings.Cut(args, " ")
 		request, _ := strconv.ParseUint(requestText, 10, 64)
 		token, err := strconv.ParseInt(tokenText, 10, 64)
 		if request == t.request && err == nil && t.flags.grantable == grantable {
-			t.token = token
+			confirmed, _ := strconv.ParseInt(ttlText, 10, 64)
+			t.token, t.term = token, max(t.life, script.TTL(confirmed))
 			t.grantedAt, _ = strconv.ParseInt(timeText, 10, 64)
 		}
 		if request >= t.answeredRequest {
@@ -53,13 +56,13 @@ func (t *ticket) call() {
 
 // A Notification describes a grant that a release has made to a ticket.
 type Notification struct {
-	Token      int64 // the last of its block
-	Sent       time.Time
-	Life       time.Duration // the hold lasts at least until Sent plus Life
-	ServerTime int64         // of the grant, in microseconds
+	Token      int64     // the last of its block
+	Sent       time.Time // the hold lasts for its TTL from then
+	ServerTime int64     // of the grant, in microseconds
 }
 
-// Notified returns the grant to r.Owner, or false if the caller must ask the server.
+// Notified returns the grant to r.Owner, or false if the caller must ask the server, as it must to
+// turn a reservation into a hold of the whole TTL.
 func (c *Client) Notified(r driver.Request) (Notification, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +70,7 @@ func (c *Client) Notified(r driver.Request) (Notification, bool) {
 	if t == nil || t.token == 0 || time.Since(t.sent) > t.life {
 		return Notification{}, false
 	}
-	return Notification{t.token, t.sent, t.life, t.grantedAt * 1000}, true
+	return Notification{t.token, t.sent, t.grantedAt * 1000}, t.term >= r.TTL
 }
 
 // A HeadStart says which waiters without tickets a release lets go first. Its value is passed

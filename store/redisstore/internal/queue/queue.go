@@ -50,7 +50,7 @@ type Client struct {
 // New returns a Client without tickets.
 func New(config Config) *Client {
 	c := &Client{config: config, inbox: rand.Text()[:16], tickets: make(map[string]*ticket)}
-	c.firstText = c.text("", flags{polling, unset, unset}, 0, 0)
+	c.firstText = c.text("", flags{polling, unset, unset}, 0, "", 0)
 	c.waits = announce.NewSet(config.Tasks, notes{&c.config})
 	return c
 }

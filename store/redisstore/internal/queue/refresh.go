@@ -75,7 +75,12 @@ func (c *Client) collect() (due []refresh) {
 func (c *Client) beginRefresh(t *ticket, now time.Time) refresh {
 	c.number(t, now)
 	t.pending = true
-	return refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, c.text(t.kindFlag, t.flags, t.request, t.since))}
+	advance := ""
+	if t.advances { // A refresh confirms nothing, because the ticket may not be the first.
+		advance = "+"
+	}
+	text := c.text(t.kindFlag, t.flags, t.request, advance, t.since)
+	return refresh{t, t.request, t.life, fmt.Sprintf("%d %d %s %s", t.block, t.floor, t.owner, text)}
 }
 
 // refreshDue refreshes tickets. It contacts cluster nodes concurrently, so an unresponsive

@@ -6,13 +6,15 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
 // These times are repeated in ticket.lua.
 const (
 	// FirstTerm is the longest time for which a ticket lasts without a request, and for which
-	// a release grants it the lock. A waiter that has failed delays the others that long.
+	// a release grants it the lock unless it has just confirmed its TTL. A waiter that has failed
+	// delays the others that long.
 	FirstTerm = 5 * time.Second
 
 	// minLife lets a ticket with a short TTL outlast several refreshes.
@@ -57,6 +59,8 @@ type ticket struct {
 	topic       *pubsub.Topic
 	watch       *watch // nil unless the owner is waiting
 
+	advances bool // the latest acquire confirmed its TTL in advance
+
 	request  uint64    // the number of the latest request
 	sent     time.Time // when that request was sent
 	tried    time.Time // when the latest acquire was sent
@@ -80,12 +84,13 @@ type ticket struct {
 	redisson *pubsub.Topic // the channel of Redisson's read-write lock, once that was the obstacle
 	heard    uint64        // its cursor before the latest request
 
-	called    bool      // a message has arrived since the latest Try
-	token     int64     // of the grant that followed the latest request, or 0
-	granted   bool      // since the latest Busy, a grant was notified
-	grantedAt int64     // the time of that grant, in server milliseconds
-	keptUntil time.Time // see Keep
-	notBefore time.Time // the end of a head start for waiters without tickets
+	called    bool          // a message has arrived since the latest Try
+	token     int64         // of the grant that followed the latest request, or 0
+	term      time.Duration // for which that grant lasts
+	granted   bool          // since the latest Busy, a grant was notified
+	grantedAt int64         // the time of that grant, in server milliseconds
+	keptUntil time.Time     // see Keep
+	notBefore time.Time     // the end of a head start for waiters without tickets
 }
 
 // An Obstacle has the details of a Busy that decide when to try again.
@@ -119,7 +124,7 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 		if r.Kind == driver.Mutex {
 			return c.firstText
 		}
-		return c.text(kindFlag(r), flags{polling, unset, unset}, 0, 0)
+		return c.text(kindFlag(r), flags{polling, unset, unset}, 0, "", 0)
 	}
 	if t.redisson != nil {
 		t.heard = c.config.Subscriber.Status(t.redisson).Cursor
@@ -144,7 +149,17 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	if mayBeSkipped {
 		t.flags.returning = returning
 	}
-	return c.text(t.kindFlag, t.flags, t.request, t.since)
+	advance := ""
+	if t.advances = t.canAdvance(r); t.advances {
+		advance = "+" + strconv.FormatInt(script.Millis(r.TTL), 10)
+	}
+	return c.text(t.kindFlag, t.flags, t.request, advance, t.since)
+}
+
+// canAdvance reports whether r should confirm its TTL in advance. A waiter that cannot use such a
+// grant without a request would only keep the lock for longer if it failed.
+func (t *ticket) canAdvance(r driver.Request) bool {
+	return r.Advance && r.TTL > FirstTerm && t.flags.grantable == grantable && t.flags.state != polling
 }
 
 // Busy records that an acquire of r, sent after the given time, returned b. clock is that
@@ -244,11 +259,11 @@ func (c *Client) number(t *ticket, sent time.Time) {
 }
 
 // text returns the client's part of a ticket.
-func (c *Client) text(kindFlag string, f flags, request uint64, since int64) string {
+func (c *Client) text(kindFlag string, f flags, request uint64, advance string, since int64) string {
 	b := append(make([]byte, 0, 64), f.state, f.grantable, f.returning)
 	b = append(append(b, kindFlag...), ' ')
 	b = append(append(b, c.inbox...), ' ')
-	b = strconv.AppendUint(b, request, 10)
+	b = append(strconv.AppendUint(b, request, 10), advance...)
 	if since > 0 {
 		b = strconv.AppendInt(append(b, ' '), since, 10)
 	}

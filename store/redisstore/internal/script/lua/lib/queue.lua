@@ -2,9 +2,9 @@
 --
 -- The messages to a ticket's client are:
 --
---   "OWNER grant REQUEST TOKEN TIME"  it holds the lock, for LIFE from after that request;
---                                     TIME is that of the grant, in server ms
---   "OWNER try DELAY"                 it should send an acquire after DELAY ms
+--   "OWNER grant REQUEST TOKEN TIME [TTL]"  it holds the lock, for TTL or else for LIFE from after that
+--                                           request; TIME is that of the grant, in server ms
+--   "OWNER try DELAY"                       it should send an acquire after DELAY ms
 --
 -- A client with tickets also subscribes to the lock's channel, and to a channel with the
 -- queue's name. The difference between their subscribers is the waiters without tickets.
@@ -38,6 +38,26 @@ local function ticketAt(queue, index)
   }
 end
 
+-- confirmedTTL returns the TTL that a release may grant to a ticket in place of its life, if any.
+-- Where the server does not count subscribers, the waiter may have been killed unnoticed.
+local function confirmedTTL(t)
+  local ticket, left = t.text, t.left
+  --include inline/advance
+  return t.subscribers and tonumber(confirmed or '')
+end
+
+-- grantMessage returns the message about a grant to a ticket. ttl is the result of confirmedTTL.
+local function grantMessage(t, token, ttl)
+  local message = ' grant ' .. t.request .. ' ' .. token .. ' ' .. math.floor(clock() / 1000)
+  return ttl and message .. string.format(' %.0f', ttl) or message
+end
+
+-- askToConfirm calls a ticket that has just become the first. t may be nil.
+local function askToConfirm(queue, t)
+  local following = t and t.text
+  --include inline/ask
+end
+
 -- removeTicket deletes the whole queue if it cannot remove the ticket, which must not be
 -- served twice.
 local function removeTicket(queue, score)
@@ -69,7 +89,8 @@ local function firstTicket(queue, caller)
     end
     -- More time than any ticket has means that the clock was set back.
     if t.left > 0 and t.left < 2 * maxLife then
-      t.reachable = subscribers(t.inbox) ~= 0
+      t.subscribers = subscribers(t.inbox)
+      t.reachable = t.subscribers ~= 0
       if t.reachable or t.state == 'p' then
         return t
       elseif t.state == 'f' then
@@ -118,13 +139,17 @@ end
 local function putTicket(op)
   local queue, life = op.queue, math.min(op.ttl, firstTerm)
   local left = string.sub(op.ticket, 1, 1) == 'p' and minLife or math.max(life, minLife)
-  local text = (math.floor(clock() / 1000) + left) .. string.format(' %d %d %.0f ', life, op.block, op.floor) .. op.owner .. ' ' .. op.ticket
   local score = op.queued and findTicket(queue, op.owner)
   local last = op.queued and not score and scoreAt(queue, '-1') -- nil if op has just emptied the queue
-  if score then
+  if last then
+    score = string.sub(op.ticket, 3, 3) == 'r' and scoreAt(queue, '0') - 2 or last + 1
+  end
+  local place = score and math.max(position(queue, score), 1) or 1
+  local ticket = place == 1 and op.ticket or string.gsub(op.ticket, '%+%d+', '+')
+  local text = (math.floor(clock() / 1000) + left) .. string.format(' %d %d %.0f ', life, op.block, op.floor) .. op.owner .. ' ' .. ticket
+  if score and not last then
     rewriteTicket(queue, score, text)
   elseif last then
-    score = string.sub(op.ticket, 3, 3) == 'r' and scoreAt(queue, '0') - 2 or last + 1
     redis.call('ZADD', queue, score, text, score + 1, op.owner)
   elseif #KEYS == 1 then
     -- The slot's old node may still have the queue, and could not move it onto another.
@@ -133,7 +158,7 @@ local function putTicket(op)
     redis.call('ZADD', queue, '0', text, '1', op.owner)
   end
   keepQueue(queue)
-  return score and position(queue, score) or 1
+  return place
 end
 
 -- joinQueue completes a "busy" or "other" result with the position of op's ticket.
@@ -234,12 +259,14 @@ local function passOn(op)
   -- so a smaller one would give two holders the same token.
   -- Another program's field may have kept the key. A grant is never undone, because a
   -- message can reach a client that the server does not count.
+  local ttl = confirmedTTL(first)
   local token = first.grantable and first.kind == 'mutex' and not counterTTL and redis.call('PTTL', op.lock) == -2
-    and grant(op.lock, op.counter, first.owner, first.life, first.block, first.floor, 'whole')
+    and grant(op.lock, op.counter, first.owner, ttl or first.life, first.block, first.floor, 'whole')
   if token then
     raiseTrace(traceKey(op.queue), token - 1)
     removeTicket(op.queue, first.score)
-    notify(first, ' grant ' .. first.request .. ' ' .. formatToken(token) .. ' ' .. math.floor(clock() / 1000))
+    notify(first, grantMessage(first, formatToken(token), ttl))
+    askToConfirm(op.queue, ticketAt(op.queue, '0'))
   else
     callFirst(op.queue, first, ' try 0')
   end

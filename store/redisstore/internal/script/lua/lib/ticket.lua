@@ -1,6 +1,6 @@
 -- A lock's queue is a sorted set with two members for each ticket:
 --
---   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST [SINCE]"
+--   score N      "EXPIRY LIFE BLOCK FLOOR OWNER FLAGS INBOX REQUEST[+[TTL]] [SINCE]"
 --   score N + 1  the owner ID, by which the ticket is found
 --
 -- N is even and grows in order of arrival. EXPIRY is in server ms. LIFE is the time in ms for
@@ -14,6 +14,12 @@
 --   3  "r" if the ticket returns to the front after it was skipped, otherwise "-"
 --   4  "w" for a writer, "r" for a reader, "c" for a reader that was called, "pN/LIMIT" for N
 --      permits of a semaphore; none for a mutex
+--
+-- A "+" says that the waiter confirms in advance: a release tells it when it has become the first,
+-- and its acquire then adds its TTL in ms. A release that follows soon grants that TTL in place of
+-- LIFE, so the waiter needs no further request; see inline/advance.lua. Only the first ticket keeps
+-- the TTL, or any waiter of a short queue that is cut off would stall the lock for that long. Clients
+-- of v0.10.0 read only the digits before the "+".
 --
 -- The queue uses only commands that the client registry needs too, so that it works under
 -- the same ACL. That excludes ZSCORE, ZRANK and ZCARD.

@@ -33,10 +33,11 @@ local function promote(s, op, t, permits, limit)
   -- A grantable ticket expects the default token options.
   local token = op.freed and t.grantable and t.reachable and not counterTTL and nextToken(s, op, t.floor)
   token = token and formatToken(token)
-  addHold(s, t.owner, token or '0', permits, token and t.life or t.owner == op.owner and op.ttl or t.left, limit)
+  local ttl = confirmedTTL(t)
+  addHold(s, t.owner, token or '0', permits, token and (ttl or t.life) or t.owner == op.owner and op.ttl or t.left, limit)
   removeTicket(op.queue, t.score)
   if t.reachable then
-    pcall(notify, t, token and ' grant ' .. t.request .. ' ' .. token .. ' ' .. math.floor(clock() / 1000) or ' try 0')
+    pcall(notify, t, token and grantMessage(t, token, ttl) or ' try 0')
   end
 end
 
@@ -70,6 +71,7 @@ local function serve(s, op, changed)
     first, changed = firstTicket(op.queue, op.owner), true
   end
   if first and changed then
+    askToConfirm(op.queue, op.freed and first)
     local _, _, left = firstHold(s)
     remind(op, 0, left)
     if s.used < s.limit then -- later tickets may be waiting only for the first
