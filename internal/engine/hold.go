@@ -28,7 +28,7 @@ type hold struct {
 	queue      *queue        // nil if no waiter took the hold
 	granted    time.Time     // when the reply arrived, on the engine's clock
 	latency    time.Duration // how long the granted request took
-	strayUntil time.Time     // until then, a late copy of the request can acquire the lock again
+	strayUntil *time.Time    // until then, a late copy of the request can acquire the lock again; usually nil
 	session    time.Duration // the timeout of the store's session, or 0 if it has none
 
 	lastWaiter atomic.Uint64 // the number of the last waiter that the hold may be passed to, or 0

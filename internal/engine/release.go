@@ -99,7 +99,7 @@ func (h *hold) removeHandleLocked(hd *Handle) callbacks {
 // releaseNow releases the hold and returns Unlock's result. The reaper takes over if
 // the release fails, or if a stray request can still acquire the lock again.
 func (h *hold) releaseNow(now time.Time) error {
-	mayStray := !h.strayUntil.IsZero() && h.strayUntil.After(time.Now())
+	mayStray := h.strayUntil != nil && h.strayUntil.After(time.Now())
 	limit := unlockLimit
 	if left := h.remaining(now); left < limit.Duration {
 		limit = lockerr.Limit{Duration: left, Setting: lockerr.DeadlineSetting}
@@ -231,7 +231,7 @@ func (h *hold) newPendingRelease(onReply func(driver.Released)) *pendingRelease 
 	return &pendingRelease{
 		record:     h.record,
 		values:     h.values,
-		strayUntil: h.strayUntil,
+		strayUntil: *cmp.Or(h.strayUntil, new(time.Time)),
 		expiry:     clock.Later(h.expiry(), time.Now().Add(h.cfg.TTL)),
 		minHoldEnd: h.engine.clock.ToSystem(h.granted.Add(h.cfg.MinHold)),
 		onReply:    onReply,

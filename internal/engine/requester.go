@@ -208,16 +208,18 @@ func (r *requester) newHold(g driver.Grant) *hold {
 	record.Name, record.Kind, record.Owner = r.key.Name, r.key.Kind, cmp.Or(record.Owner, r.owner)
 	record.Token, record.TTL, record.NotAfter = g.First, r.cfg.TTL, r.last.NotAfter
 	h := &hold{
-		engine:     r.engine,
-		cfg:        r.engine.sharedConfig(r.cfg),
-		record:     record,
-		session:    g.Validity.Session,
-		values:     r.values,
-		granted:    r.engine.clock.Now(),
-		latency:    r.latency,
-		strayUntil: r.strayUntil,
-		validity:   r.cfg.validity(g.Validity, r.suspended),
-		turn:       turn{token: g.First},
+		engine:   r.engine,
+		cfg:      r.engine.sharedConfig(r.cfg),
+		record:   record,
+		session:  g.Validity.Session,
+		values:   r.values,
+		granted:  r.engine.clock.Now(),
+		latency:  r.latency,
+		validity: r.cfg.validity(g.Validity, r.suspended),
+		turn:     turn{token: g.First},
+	}
+	if !r.strayUntil.IsZero() {
+		h.strayUntil = new(r.strayUntil)
 	}
 	if r.block > 1 && g.Last > g.First {
 		h.record.Token = cmp.Or(g.Hold.Token, g.Last)

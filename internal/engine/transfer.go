@@ -52,7 +52,7 @@ func (hd *Handle) Detach(ctx context.Context, patience time.Duration) (driver.Ho
 	}
 	if err != nil {
 		e.reaper.add(time.Now(), h.newPendingRelease(func(driver.Released) {}))
-	} else if !h.strayUntil.IsZero() {
+	} else if h.strayUntil != nil {
 		e.reaper.add(time.Now(), h.newStrayRelease(func(driver.Released) {}))
 	}
 	h.emit(Released, err)

@@ -106,8 +106,8 @@ func TestMemoryPerLock(t *testing.T) {
 		leases[i] = lock("order:" + strconv.Itoa(i))
 	}
 	size, added := (liveHeap()-before)/len(leases), runtime.NumGoroutine()-goroutines
-	if size > 1800 || added > 5 {
-		t.Errorf("%d bytes per held lock and %d goroutines in all, want at most 1800 and 5", size, added)
+	if size > 1700 || added > 5 {
+		t.Errorf("%d bytes per held lock and %d goroutines in all, want at most 1700 and 5", size, added)
 	}
 	t.Logf("%d bytes", size)
 	for _, lease := range leases {
