@@ -38,8 +38,8 @@ func (s *site) nextInLine(ctx context.Context, join func()) *holdfast.Lease {
 	return held.lease
 }
 
-// inOrder runs f on the stores that serve the waiters of a plain mutex in order.
-func inOrder(t *testing.T, name string, f func(*site)) {
+// onQueues runs f on the stores that serve the waiters of a plain mutex in order.
+func onQueues(t *testing.T, name string, f func(*site)) {
 	inRealTime(t, alone, name, func(s *site) {
 		if !s.Direct().Profile().Queue {
 			s.Skip("not applicable: the waiters race for the lock")
@@ -52,7 +52,7 @@ func inOrder(t *testing.T, name string, f func(*site)) {
 // frozen before the last moments of its wait.
 func TestWaiterThatFailsJustBeforeItsTurnIsPassed(t *testing.T) {
 	for name, lead := range map[string]time.Duration{"killed": 0, "frozen": advanceWindow} {
-		inOrder(t, name, func(s *site) {
+		onQueues(t, name, func(s *site) {
 			ctx, p := s.within(2*time.Minute), s.Process()
 			holder := s.nextInLine(ctx, func() { p.Send("lock k 1h") })
 			failures[name](s, p)
@@ -64,7 +64,7 @@ func TestWaiterThatFailsJustBeforeItsTurnIsPassed(t *testing.T) {
 }
 
 func TestHolderStoppedRightAfterAHandoffKeepsItsLock(t *testing.T) {
-	inOrder(t, "", func(s *site) {
+	onQueues(t, "", func(s *site) {
 		ctx, p := s.within(2*time.Minute), s.Process()
 		s.Unlock(s.nextInLine(ctx, func() { p.Send("lock k %v", defaultTTL) }))
 		p.Reply()
@@ -80,7 +80,7 @@ func TestHolderStoppedRightAfterAHandoffKeepsItsLock(t *testing.T) {
 }
 
 func TestHolderCutOffRightAfterAHandoffHasItsTimeToStop(t *testing.T) {
-	inOrder(t, "", func(s *site) {
+	onQueues(t, "", func(s *site) {
 		ctx, k := s.within(2*time.Minute), kind{name: "k", mode: mutex, ttl: 10 * time.Second}
 		remote, link := s.remote()
 		var handed <-chan entry
