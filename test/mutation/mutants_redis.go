@@ -10,20 +10,30 @@ var redisMutants = []mutant{
 	{"the Redis queue grants a long TTL", test{redisTests, "TestTicketLastsSecondsWhateverTheTTL"}, []edit{
 		{redisScripts + "lua/lib/queue.lua", "math.min(op.ttl, firstTerm)", "math.min(op.ttl, maxLife)"},
 	}},
-	{"the Redis waiter counts on more than its reservation", test{redisTests, "TestHandoffNeedsNoRequest"}, []edit{
-		{"store/redisstore/wait.go", "notified.Sent, notified.Life)", "notified.Sent, r.TTL)"},
+	{"the Redis waiter counts on more than its reservation", test{redisTests, "TestOnlyARecentConfirmationOfTheFirstWaiterCounts"}, []edit{
+		{redisQueue + "handoff.go", "t.term >= r.TTL", "true"},
+	}},
+	{"the Redis waiter counts from the notification", test{redisTests, "TestReleaseAsksTheNextWaiterToConfirm"}, []edit{
+		{redisQueue + "handoff.go", "t.token, t.sent, t.grantedAt", "t.token, time.Now(), t.grantedAt"},
+	}},
+	{"the Redis queue trusts an old confirmation", test{redisTests, "TestOnlyARecentConfirmationOfTheFirstWaiterCounts"}, []edit{
+		{redisScripts + "lua/inline/advance.lua", "left) < 100", "left) < 5000"},
+	}},
+	{"the Redis queue grants less than the confirmed TTL", test{redisTests, "TestFirstWaiterGetsItsWholeTTLWithoutARequest"}, []edit{
+		{redisScripts + "lua/inline/handoff.lua", "confirmed or life", "life"},
+		{redisScripts + "lua/lib/queue.lua", "ttl or first.life", "first.life"},
 	}},
 	{"the Redis reader does not look past a failed waiter", test{redisTests, "TestRefreshFindsFailedWaiter"}, []edit{
 		{redisQueue + "poll.go", "left = max(p.ticketLeft, 0)", ""},
 	}},
 	{"the Redis queue grants permits for a reservation after an expiry", test{redisTests, "TestExpiryOnlyReservesPermits"}, []edit{
-		{redisScripts + "lua/sem/queue.lua", "op.freed and ", ""},
+		{redisScripts + "lua/sem/queue.lua", "op.freed and t.grantable", "t.grantable"},
 	}},
 	{"the Redis queue grants without replicas", test{redisTests, "TestWhichTicketsAreGranted"}, []edit{
 		{"store/redisstore/store.go", "o.Replicas == 0 && o.Tokens", "o.Tokens"},
 	}},
 	{"the Redis queue grants less than the stated life", test{redisTests, "TestReleaseGrantsTheStatedLife"}, []edit{
-		{redisScripts + "lua/inline/handoff.lua", "successor, life", "successor, life - 2000"},
+		{redisScripts + "lua/inline/handoff.lua", "confirmed or life", "confirmed or life - 2000"},
 	}},
 	{"the Redis queue grants to a dead client", test{redisTests, "TestDisconnectedTicketIsSkipped"}, []edit{
 		{redisScripts + "lua/inline/handoff.lua", " and counts[2] == 1", ""},
