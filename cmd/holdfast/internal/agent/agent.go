@@ -9,16 +9,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
 )
 
 const (
-	maxLive       = 10_000
-	maxRemembered = 100_000
-	rememberFor   = 2 * time.Minute
+	maxLive  = 10_000
+	busyFrom = 10_000 // remembered IDs
 )
 
 // Config configures an Agent.
@@ -29,6 +27,9 @@ type Config struct {
 
 	// Warn tells the operator of a fault. It must not block.
 	Warn func(text string)
+
+	// OnBusy is called once, when 10,000 calls have ended within two minutes. It may be nil, and must not block.
+	OnBusy func()
 
 	Version string
 
@@ -53,23 +54,18 @@ type Agent struct {
 
 	mu     sync.Mutex // guards the fields below; never held together with call.mu
 	live   map[string]*call
-	ended  map[string]*problem // why each lease ended or was refused
-	oldest []endedID           // the keys of ended, in order
+	ended  *endedIDs
+	onBusy func() // nil once it was called
 
 	pollers     map[string]*poller // by the IDs of their callers
 	descendants map[process]bool
 }
 
-type endedID struct {
-	id string
-	at time.Time
-}
-
 // New returns an agent without leases.
 func New(c Config) *Agent {
 	a := &Agent{
-		config: c, underRun: enclosing.Locks() != nil, live: make(map[string]*call), ended: make(map[string]*problem),
-		pollers: make(map[string]*poller), descendants: make(map[process]bool),
+		config: c, underRun: enclosing.Locks() != nil, live: make(map[string]*call), ended: newEndedIDs(),
+		pollers: make(map[string]*poller), descendants: make(map[process]bool), onBusy: c.OnBusy,
 	}
 	a.accepting, a.stop = context.WithCancel(context.Background())
 	return a
@@ -79,6 +75,7 @@ func New(c Config) *Agent {
 func (a *Agent) Stop() {
 	a.stop()
 	for _, c := range a.liveCalls() {
+		c.cancel() // It ends only a wait.
 		if c.spec.isAdoption() {
 			c.expire() // Its timer may wait for a whole TTL.
 		}
@@ -174,13 +171,13 @@ func (a *Agent) Calls() (calls []holdfast.AgentCall) {
 func (a *Agent) join(id string, s spec, o origin) (*call, *problem) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch c := a.live[id]; {
+	switch c, ended := a.live[id], a.ended.reason(id); {
 	case c != nil && c.spec != s:
 		return nil, invalid("the ID is in use with another body; draw a new ID for each acquisition")
 	case c != nil:
 		return c, nil
-	case a.ended[id] != nil:
-		return nil, a.ended[id]
+	case ended != nil:
+		return nil, ended
 	case a.accepting.Err() != nil:
 		return nil, errStopping
 	case len(a.live) >= maxLive:
@@ -218,11 +215,11 @@ func (a *Agent) find(id string, block bool) (*call, *problem) {
 	if c := a.live[id]; c != nil {
 		return c, nil
 	}
-	if p := a.ended[id]; p != nil {
+	if p := a.ended.reason(id); p != nil {
 		return nil, p
 	}
 	if block {
-		a.rememberLocked(strings.Clone(id), errUnknown)
+		a.ended.add(id, errUnknown)
 	}
 	return nil, errUnknown
 }
@@ -233,16 +230,10 @@ func (a *Agent) retire(id string, reason *problem) {
 	defer a.mu.Unlock()
 	delete(a.live, id)
 	if reason.Code != codeInvalid { // A bad request changes nothing.
-		a.rememberLocked(id, reason)
+		a.ended.add(id, reason)
 	}
-}
-
-// rememberLocked forgets IDs early rather than limit the rate. A very late copy of a PUT can then
-// take a lock that nobody uses, until its promise ends.
-func (a *Agent) rememberLocked(id string, reason *problem) {
-	for len(a.oldest) >= maxRemembered || len(a.oldest) > 0 && time.Since(a.oldest[0].at) > rememberFor {
-		delete(a.ended, a.oldest[0].id)
-		a.oldest = a.oldest[1:]
+	if a.onBusy != nil && len(a.ended.all) >= busyFrom {
+		a.onBusy()
+		a.onBusy = nil
 	}
-	a.ended[id], a.oldest = reason, append(a.oldest, endedID{id, time.Now()})
 }

@@ -300,10 +300,10 @@ func TestNumberOfIDsIsLimited(t *testing.T) {
 		for id := range maxRemembered + 10 {
 			r.agent.retire(fmt.Sprint(id), errReleased)
 		}
-		most := len(r.agent.ended)
+		most := len(r.agent.ended.all)
 		time.Sleep(rememberFor + 1)
-		if r.delete(1, ""); most != maxRemembered || len(r.agent.ended) != 1 {
-			t.Errorf("the agent remembers %d IDs, and later %d", most, len(r.agent.ended))
+		if r.delete(1, ""); most != maxRemembered || len(r.agent.ended.all) != 1 {
+			t.Errorf("the agent remembers %d IDs, and later %d", most, len(r.agent.ended.all))
 		}
 	})
 }

@@ -136,13 +136,13 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if p := o.read(&s); p != nil {
 			return 0, nil, p
 		}
-		return a.grantOrPostpone(ctx, b, o, s, patience)
+		return a.joinAndAnswer(ctx, b, o, s, patience)
 	case "adopt":
 		var body adoption
 		if p := o.read(&body); p != nil {
 			return 0, nil, p
 		}
-		return a.grantOrPostpone(ctx, b, o, body.spec(), patience)
+		return a.joinAndAnswer(ctx, b, o, body.spec(), patience)
 	case "renew":
 		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
@@ -162,10 +162,8 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if c == nil {
 			return released(asGone(p))
 		}
-		if p := c.release(ctx, outcome, patience); p != nil {
-			return released(p)
-		}
-		return a.postpone(b.Caller, c, c.retired)
+		c.end(errReleased, outcome)
+		return a.confirmOrPostpone(ctx, b.Caller, c, patience)
 	case "detach":
 		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
@@ -182,17 +180,28 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 	return 0, nil, invalid("unknown op %.40q; use acquire, renew, stall, release, detach or adopt", o.Op)
 }
 
-func (a *Agent) grantOrPostpone(ctx context.Context, b *batch, o operation, s spec, patience time.Duration) (int, any, *problem) {
+func (a *Agent) joinAndAnswer(ctx context.Context, b *batch, o operation, s spec, patience time.Duration) (int, any, *problem) {
 	from := b.origin
 	from.within = o.Within
 	c, p := a.join(o.ID, s, from)
 	if p != nil {
 		return 0, nil, p
 	}
-	if g, p := c.poll(ctx, patience); g != nil || p != nil {
+	return a.grantOrPostpone(ctx, b.Caller, c, c.beginPoll(), patience)
+}
+
+func (a *Agent) grantOrPostpone(ctx context.Context, caller string, c *call, asked time.Time, patience time.Duration) (int, any, *problem) {
+	if g, p := c.finishPoll(ctx, asked, patience); g != nil || p != nil {
 		return http.StatusOK, g, p
 	}
-	return a.postpone(b.Caller, c, c.decided)
+	return a.postpone(caller, c, c.decided)
+}
+
+func (a *Agent) confirmOrPostpone(ctx context.Context, caller string, c *call, patience time.Duration) (int, any, *problem) {
+	if p := c.awaitResult(ctx, patience); p != nil {
+		return released(p)
+	}
+	return a.postpone(caller, c, c.retired)
 }
 
 // postpone answers an operation whose call will be reported to the caller once done is closed.

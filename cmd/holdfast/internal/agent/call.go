@@ -51,9 +51,10 @@ type call struct {
 	silent    atomic.Bool // the caller has stopped renewing
 	recording atomic.Bool // it has an outcome that matters, and the store has not got that yet
 
-	mu        sync.Mutex // guards the fields below, so that no promise follows the decision to unlock
-	polls     int        // the open requests
-	poller    *poller    // set while a batch has postponed its reply
+	mu        sync.Mutex   // guards the fields below, so that no promise follows the decision to unlock
+	polls     int          // the open requests
+	poller    *poller      // set while a batch has postponed its reply
+	line      *waitingLine // the line of a stream that answerLine serves
 	promised  bool
 	holdsFrom time.Time // about when max_hold began to count
 	endsAt    time.Time // if promised, or without an open request
@@ -84,13 +85,12 @@ func (a *Agent) startCall(ctx context.Context, id string, s spec, o origin) *cal
 	c := &call{agent: a, id: id, spec: s, origin: o, started: time.Now(), decided: make(chan struct{}), retired: make(chan struct{})}
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, callKey{}, c))
 	c.cancel = cancel
-	detach := context.AfterFunc(a.accepting, cancel)
 	c.timer = time.AfterFunc(abandonAfter, c.expire)
 	go func() {
-		defer cancel()
-		defer detach()
 		stack.Grow()
 		c.decide(ctx)
+		cancel()
+		c.answerLine()
 	}()
 	return c
 }
@@ -193,10 +193,15 @@ func (c *call) waitReply() any {
 	return warningsReply{[]string{c.waitWarning}}
 }
 
-// poll serves a PUT. It returns neither a grant nor a problem if the request must be repeated.
-func (c *call) poll(ctx context.Context, patience time.Duration) (*grant, *problem) {
-	start := time.Now()
+// beginPoll keeps the call alive for a PUT until finishPoll, and returns the time of that request.
+func (c *call) beginPoll() time.Time {
+	asked := time.Now()
 	c.addPolls(1)
+	return asked
+}
+
+// finishPoll returns neither a grant nor a problem if the request must be repeated.
+func (c *call) finishPoll(ctx context.Context, asked time.Time, patience time.Duration) (*grant, *problem) {
 	defer c.addPolls(-1)
 	switch {
 	case !await(ctx, c.decided, patience):
@@ -204,7 +209,7 @@ func (c *call) poll(ctx context.Context, patience time.Duration) (*grant, *probl
 	case c.refusal != nil:
 		<-c.retired
 		return nil, c.result
-	case time.Since(start) > freshLimit: // The caller counts its deadline from the request.
+	case time.Since(asked) > freshLimit: // The caller counts its deadline from the request.
 		return nil, nil
 	}
 	return c.promise(true)

@@ -11,13 +11,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
-// release serves a DELETE. Its result has the code "released" if the lease was valid to the end, and nil
-// if the store has not replied within patience.
-func (c *call) release(ctx context.Context, r report, patience time.Duration) *problem {
-	c.end(errReleased, r)
-	return c.awaitResult(ctx, patience)
-}
-
+// awaitResult returns nil if the store has not replied within patience. After a release, the result
+// has the code "released" if the lease was valid to the end.
 func (c *call) awaitResult(ctx context.Context, patience time.Duration) *problem {
 	if !await(ctx, c.retired, patience) {
 		return nil
@@ -49,6 +44,7 @@ func (c *call) endLocked(reason *problem, r report) {
 		c.agent.retire(c.id, c.result)
 		close(c.retired)
 		c.notify()
+		c.answerLine()
 	}()
 }
 

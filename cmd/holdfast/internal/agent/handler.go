@@ -83,7 +83,7 @@ func (a *Agent) awaitGrant(ctx context.Context, id string, s spec) (int, any, *p
 	if p != nil {
 		return 0, nil, p
 	}
-	g, p := c.poll(ctx, pollLimit)
+	g, p := c.finishPoll(ctx, c.beginPoll(), pollLimit)
 	if g == nil {
 		return http.StatusAccepted, c.waitReply(), p
 	}
@@ -117,7 +117,8 @@ func (a *Agent) release(r *http.Request) (int, any, *problem) {
 	if c == nil {
 		return released(asGone(p))
 	}
-	return released(cmp.Or(c.release(r.Context(), outcome, releaseLimit), errUnconfirmed))
+	c.end(errReleased, outcome)
+	return released(cmp.Or(c.awaitResult(r.Context(), releaseLimit), errUnconfirmed))
 }
 
 // released returns the reply to a release, given how the lease has ended.

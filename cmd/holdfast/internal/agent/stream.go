@@ -15,7 +15,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast/internal/record"
-	"github.com/holdfast-go/holdfast/internal/stack"
 )
 
 const (
@@ -78,7 +77,7 @@ func (a *Agent) upgrade(w http.ResponseWriter, r *http.Request) {
 	}
 	s := &stream{
 		agent: a, origin: a.originOf(r, record.Cut(body.Program, record.MaxProgram), process{pid: body.PID}),
-		open: make(chan struct{}, maxOpenLines), replies: make(chan lineReply),
+		open: make(chan struct{}, maxOpenLines), replies: make(chan lineReply, maxOpenLines),
 	}
 	conn, buffers, err := http.NewResponseController(w).Hijack()
 	if err != nil {
@@ -128,15 +127,24 @@ func (s *stream) read(ctx context.Context, r *bufio.Reader) {
 // answer performs a line, unless it has a problem already.
 func (s *stream) answer(ctx context.Context, l *line, p *problem) {
 	s.open <- struct{}{}
-	s.lines.Go(func() {
-		stack.Grow()
-		r := resultOf(0, nil, p)
-		if p == nil {
-			r = resultOf(s.agent.perform(ctx, &batch{Caller: l.Caller, origin: s.origin}, l.operation, freshLimit))
-		}
-		r.ID = l.ID
-		s.replies <- lineReply{l.N, r}
-	})
+	s.lines.Add(1)
+	switch {
+	case p != nil:
+		s.reply(l, resultOf(0, nil, p))
+	case s.startAcquire(ctx, l):
+	case s.startRelease(ctx, l):
+	default:
+		go func() {
+			s.reply(l, resultOf(s.agent.perform(ctx, &batch{Caller: l.Caller, origin: s.origin}, l.operation, freshLimit)))
+		}()
+	}
+}
+
+// reply never blocks, because replies has room for each open line.
+func (s *stream) reply(l *line, r result) {
+	r.ID = l.ID
+	s.replies <- lineReply{l.N, r}
+	s.lines.Done()
 }
 
 // write puts the replies that are ready together into one write. It ignores errors, because read

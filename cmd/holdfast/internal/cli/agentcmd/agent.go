@@ -31,6 +31,9 @@ const (
 
 	minTokenLength = 16
 	drainPoll      = 50 * time.Millisecond
+
+	quietGCPercent = 50  // An agent beside each program should be small, and has little garbage to collect.
+	busyGCPercent  = 150 // With 50, a busy agent would spend up to a quarter of its time on that.
 )
 
 // agentServer implements "holdfast agent".
@@ -66,9 +69,7 @@ func NewAgent(out *output.Printer) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		RunE: func(c *cobra.Command, args []string) error {
 			s.version = c.Root().Version
-			if os.Getenv("GOGC") == "" { // An agent beside each program should be small, and has little garbage to collect.
-				debug.SetGCPercent(50)
-			}
+			setGCPercent(quietGCPercent)
 			if s.reaper {
 				return runReaper()
 			}
@@ -206,5 +207,12 @@ func closeWithoutReleases(locks *holdfast.Client) {
 	// If the database is busy, the store keeps the file whose closing shows this process's death.
 	for _, f := range files {
 		_ = os.Remove(f.Name())
+	}
+}
+
+// setGCPercent yields to the operator's GOGC.
+func setGCPercent(percent int) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(percent)
 	}
 }

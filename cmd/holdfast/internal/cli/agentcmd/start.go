@@ -56,6 +56,7 @@ func (s *agentServer) newAgent() {
 	c := agent.Config{
 		Locks:   func() (*holdfast.Client, error) { return s.store.Client() },
 		Warn:    func(text string) { s.Out.Printf("warning", "%s", text) },
+		OnBusy:  func() { go setGCPercent(busyGCPercent) },
 		Version: s.version, Private: s.private,
 	}
 	if s.program.Args == nil { // A command shares the agent's standard error, which has them already.
