@@ -45,7 +45,7 @@ func TestNodeClientFollowsTheProtocol(t *testing.T) {
 }
 
 func TestNodeClientWithoutAWrapper(t *testing.T) {
-	for _, name := range []string{"private", "api", "arguments", "stuck", "escape", "nested", "progress", "settings"} {
+	for _, name := range []string{"private", "api", "arguments", "stuck", "escape", "nested", "progress", "settings", "renewal", "clock"} {
 		t.Run(name, func(t *testing.T) { newSite(t, "sqlite").run("node " + nodeTests + "/" + name + ".test.mjs") })
 	}
 }

@@ -416,7 +416,7 @@ function plain(value) {
 function nameFrom(given) {
   const name = plain(given);
   if (typeof name !== "string") throw invalid(`a name must be a string, and this one is ${typeOf(given)}`);
-  if (!new RegExp("\\p{Surrogate}", "u").test(name)) return name;
+  if (name.isWellFormed()) return name;
   warnOnce("a name has half of a surrogate pair, which counts as U+FFFD; do not cut a name inside a character");
   return Buffer.from(name).toString();
 }
@@ -474,12 +474,17 @@ var onLinux = process.platform === "linux";
 var coarseStep = onBun && !onLinux ? 1 : 0.01;
 var threadStart = 0;
 var wallClock = Date.now;
+var wallTolerance = 2e-3;
+var readingLasts = 0.1;
 var reading = { wall: NaN, fine: 0, coarse: 0 };
 function now() {
   const fine = fineTime();
   if (!onLinux && !onBun) return { fine, coarse: fine };
-  const wall = wallClock();
-  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };
+  const wall = wallClock() / 1e3;
+  const passed = fine - reading.fine;
+  const clocksAgree = Math.abs(wall - reading.wall - passed) < wallTolerance;
+  if (clocksAgree && passed < readingLasts) return { fine, coarse: reading.coarse + passed };
+  reading = { wall, fine, coarse: systemUptime() };
   return { fine, coarse: reading.coarse };
 }
 function fineTime() {
@@ -1405,26 +1410,25 @@ init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
 var import_node_worker_threads3 = __toESM(require_node_worker_threads());
 
-// src/renewer.ts
-init_define_FENCE_STATEMENTS();
-init_define_REDIS_GUARD();
-
 // src/deadline.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
-var [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];
+var [granted, progress, final, ended] = [0, 2, 4, 5];
+var cellCount = 6;
 var [running, over, stalled] = [0n, 1n, 2n];
 var Deadline = class {
-  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {
-    this.memory = memory;
-    this.#cells = new BigInt64Array(memory);
+  /** Its cells begin at the index first. Without arguments, it serves only this thread. */
+  constructor(cells = new BigInt64Array(cellCount), first = 0) {
+    this.cells = cells;
+    this.first = first;
   }
-  memory;
-  #cells;
+  cells;
+  first;
   /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
   extend(grant, sent) {
-    if (grant.final) Atomics.store(this.#cells, final, 1n);
+    if (grant.final) Atomics.store(this.cells, this.first + final, 1n);
     this.#raiseLimit(granted, sent, grant.valid);
+    return this;
   }
   /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program's thread calls it. */
   expectProgress(timeout2) {
@@ -1446,16 +1450,20 @@ var Deadline = class {
   end() {
     this.#endAs(over);
   }
+  /** Reports whether the lease is known to have ended, other than for lack of progress. It reads no clock. */
+  isOver() {
+    return Atomics.load(this.cells, this.first + ended) === over;
+  }
   /** Reports whether this is the deadline of maxHoldMs. */
   isFinal() {
     return this.#read(final) !== 0;
   }
   /** Reports whether the lease has ended for lack of progress. */
   isStalled() {
-    return Atomics.load(this.#cells, ended) === stalled;
+    return Atomics.load(this.cells, this.first + ended) === stalled;
   }
   #endAs(cause) {
-    Atomics.compareExchange(this.#cells, ended, running, cause);
+    Atomics.compareExchange(this.cells, this.first + ended, running, cause);
   }
   #until(limit, at) {
     return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);
@@ -1465,15 +1473,17 @@ var Deadline = class {
     this.#raise(limit, from.fine + seconds);
   }
   #read(cell) {
-    return Number(Atomics.load(this.#cells, cell));
+    return Number(Atomics.load(this.cells, this.first + cell));
   }
   #raise(cell, seconds) {
     const microseconds = Math.floor(seconds * 1e6);
-    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
+    if (microseconds > this.#read(cell)) Atomics.store(this.cells, this.first + cell, BigInt(microseconds));
   }
 };
 
 // src/renewer.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
 var longestInterval = 1;
 var maxOpen3 = 4;
 var maxBatch = 1e4;
@@ -1492,7 +1502,7 @@ var Renewer = class {
       group = new Group(address, this.#report, () => this.#groups.delete(key));
       this.#groups.set(key, group);
     }
-    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
+    group.add({ id, token, deadline }, sent, valid);
   }
 };
 function needsRequest({ deadline, told }, at) {
@@ -1581,12 +1591,62 @@ var Group = class {
   }
 };
 
+// src/slab.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var [tokenCell, validCell, sentCell, idCell] = [cellCount, cellCount + 1, cellCount + 2, cellCount + 3];
+var slotCells = idCell + 5;
+var idLength = 36;
+var cellBytes = BigInt64Array.BYTES_PER_ELEMENT;
+var slots = 64;
+var countOffset = slots * slotCells * cellBytes;
+var collected = -1;
+var Slab = class {
+  // the number of complete slots, or collected
+  constructor(memory = new SharedArrayBuffer(countOffset + cellBytes)) {
+    this.memory = memory;
+    this.#cells = new BigInt64Array(memory);
+    this.#numbers = new Float64Array(memory);
+    this.#bytes = Buffer.from(memory);
+    this.#count = new Int32Array(memory, countOffset, 1);
+  }
+  memory;
+  #cells;
+  #numbers;
+  #bytes;
+  #count;
+  /** Returns the deadline of a new lease, or undefined if the slab is full or was collected. Only the program's thread calls it. */
+  add(id, grant, sent) {
+    const count = Atomics.load(this.#count, 0);
+    if (count === collected || count === slots) return void 0;
+    const slot = count * slotCells;
+    const deadline = new Deadline(this.#cells, slot).extend(grant, sent);
+    this.#cells[slot + tokenCell] = BigInt(grant.token);
+    this.#numbers[slot + validCell] = grant.valid;
+    this.#numbers[slot + sentCell] = sent.fine;
+    this.#bytes.write(id, (slot + idCell) * cellBytes, idLength, "latin1");
+    return Atomics.compareExchange(this.#count, 0, count, count + 1) === count ? deadline : void 0;
+  }
+  /** Closes the slab, and yields the leases that have not ended. */
+  *collect(address) {
+    const count = Atomics.exchange(this.#count, 0, collected);
+    for (let slot = 0; slot < count * slotCells; slot += slotCells) {
+      const deadline = new Deadline(this.#cells, slot);
+      if (deadline.isOver()) continue;
+      const idOffset = (slot + idCell) * cellBytes;
+      const id = this.#bytes.toString("latin1", idOffset, idOffset + idLength);
+      const token = String(this.#cells[slot + tokenCell]);
+      yield { id, token, address, deadline, valid: this.#numbers[slot + validCell], sent: this.#numbers[slot + sentCell] };
+    }
+  }
+};
+
 // src/renewal.ts
 var leases = /* @__PURE__ */ new Map();
 var onEventLoop = new Renewer(deliver);
 var thread;
+var slabs = /* @__PURE__ */ new WeakMap();
 var nextStart = 0;
-var unposted = [];
 function deliver(loss) {
   leases.get(loss.id)?.onLoss(loss);
 }
@@ -1596,7 +1656,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads3.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock();\n  if (wall !== reading.wall || fine - reading.fine > 1e-3) reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/deadline.ts\nvar [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  constructor(memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n  }\n  memory;\n  #cells;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.#cells, final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.#cells, ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.#cells, ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.#cells, cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));\n  }\n};\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", (orders) => {\n  for (const order of orders) {\n    catchUp(order.sent);\n    renewer.add(order);\n  }\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads3.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar wallTolerance = 2e-3;\nvar readingLasts = 0.1;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock() / 1e3;\n  const passed = fine - reading.fine;\n  const clocksAgree = Math.abs(wall - reading.wall - passed) < wallTolerance;\n  if (clocksAgree && passed < readingLasts) return { fine, coarse: reading.coarse + passed };\n  reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/deadline.ts\nvar [granted, progress, final, ended] = [0, 2, 4, 5];\nvar cellCount = 6;\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  /** Its cells begin at the index first. Without arguments, it serves only this thread. */\n  constructor(cells = new BigInt64Array(cellCount), first = 0) {\n    this.cells = cells;\n    this.first = first;\n  }\n  cells;\n  first;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.cells, this.first + final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n    return this;\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether the lease is known to have ended, other than for lack of progress. It reads no clock. */\n  isOver() {\n    return Atomics.load(this.cells, this.first + ended) === over;\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.cells, this.first + ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.cells, this.first + ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.cells, this.first + cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.cells, this.first + cell, BigInt(microseconds));\n  }\n};\n\n// src/slab.ts\nvar [tokenCell, validCell, sentCell, idCell] = [cellCount, cellCount + 1, cellCount + 2, cellCount + 3];\nvar slotCells = idCell + 5;\nvar idLength = 36;\nvar cellBytes = BigInt64Array.BYTES_PER_ELEMENT;\nvar slots = 64;\nvar countOffset = slots * slotCells * cellBytes;\nvar collected = -1;\nvar Slab = class {\n  // the number of complete slots, or collected\n  constructor(memory = new SharedArrayBuffer(countOffset + cellBytes)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n    this.#numbers = new Float64Array(memory);\n    this.#bytes = Buffer.from(memory);\n    this.#count = new Int32Array(memory, countOffset, 1);\n  }\n  memory;\n  #cells;\n  #numbers;\n  #bytes;\n  #count;\n  /** Returns the deadline of a new lease, or undefined if the slab is full or was collected. Only the program\'s thread calls it. */\n  add(id, grant, sent) {\n    const count = Atomics.load(this.#count, 0);\n    if (count === collected || count === slots) return void 0;\n    const slot = count * slotCells;\n    const deadline = new Deadline(this.#cells, slot).extend(grant, sent);\n    this.#cells[slot + tokenCell] = BigInt(grant.token);\n    this.#numbers[slot + validCell] = grant.valid;\n    this.#numbers[slot + sentCell] = sent.fine;\n    this.#bytes.write(id, (slot + idCell) * cellBytes, idLength, "latin1");\n    return Atomics.compareExchange(this.#count, 0, count, count + 1) === count ? deadline : void 0;\n  }\n  /** Closes the slab, and yields the leases that have not ended. */\n  *collect(address) {\n    const count = Atomics.exchange(this.#count, 0, collected);\n    for (let slot = 0; slot < count * slotCells; slot += slotCells) {\n      const deadline = new Deadline(this.#cells, slot);\n      if (deadline.isOver()) continue;\n      const idOffset = (slot + idCell) * cellBytes;\n      const id = this.#bytes.toString("latin1", idOffset, idOffset + idLength);\n      const token = String(this.#cells[slot + tokenCell]);\n      yield { id, token, address, deadline, valid: this.#numbers[slot + validCell], sent: this.#numbers[slot + sentCell] };\n    }\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", ({ address, memory, delay }) => {\n  after(delay, () => {\n    for (const order of new Slab(memory).collect(address)) {\n      catchUp(order.sent);\n      renewer.add(order);\n    }\n  });\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1605,6 +1665,7 @@ function startWorker() {
     });
     worker.unref();
     thread = { worker, port };
+    slabs = /* @__PURE__ */ new WeakMap();
   } catch (error) {
     replaceWorker(error);
     port.close();
@@ -1629,16 +1690,27 @@ function replaceWorker(cause) {
 function renewsOnEventLoop(spec) {
   return spec.kind === "election" && spec.progress_timeout === void 0;
 }
-function startRenewal(order, needsEventLoop, onLoss) {
+function startRenewal(granted2, needsEventLoop, onLoss) {
+  const { id, address, grant, sent } = granted2;
   if (!needsEventLoop) startWorker();
   const port = needsEventLoop ? void 0 : thread?.port;
-  leases.set(order.id, { order, inWorker: port !== void 0, onLoss });
+  const deadline = port ? passToWorker(port, granted2) : new Deadline().extend(grant, sent);
+  const order = { id, token: grant.token, address, valid: grant.valid, sent: sent.fine, deadline };
+  leases.set(id, { order, inWorker: port !== void 0, onLoss });
   if (!port) onEventLoop.add(order);
-  else if (unposted.push(order) === 1) void Promise.resolve().then(postOrders);
+  return deadline;
 }
-function postOrders() {
-  thread?.port.postMessage(unposted);
-  unposted = [];
+function passToWorker(port, { id, address, grant, sent }) {
+  const delay = Math.min(grant.valid / 30, 0.1);
+  const collectAt = fineTime() + delay;
+  const latest2 = slabs.get(address);
+  const joined = latest2 && latest2.collectAt <= collectAt && latest2.slab.add(id, grant, sent);
+  if (joined) return joined;
+  const slab = new Slab();
+  const deadline = slab.add(id, grant, sent);
+  slabs.set(address, { slab, collectAt });
+  port.postMessage({ address, memory: slab.memory, delay });
+  return deadline;
 }
 function forgetRenewal(id) {
   leases.delete(id);
@@ -2522,6 +2594,8 @@ async function detach(agent, id) {
 }
 
 // src/lease.ts
+var signalOf = /* @__PURE__ */ Symbol("signal");
+var lazySignal = { enumerable: true, configurable: true, get: getSignal, set: replaceSignal };
 var RenewedLease = class {
   name;
   token;
@@ -2529,7 +2603,7 @@ var RenewedLease = class {
   attempt;
   #origin;
   // private, so that a logged lease shows no secret
-  #deadline = new Deadline();
+  #deadline;
   #context = new import_node_async_hooks.AsyncResource("holdfast.Lease");
   #start = process.uptime();
   #detachable;
@@ -2545,15 +2619,14 @@ var RenewedLease = class {
   constructor(origin, grant, sent) {
     const { id, spec, source, agent } = this.#origin = origin;
     this.name = grant.name ?? spec.name;
-    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal(), set: replaceSignal });
+    Object.defineProperty(this, "signal", lazySignal);
     this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : void 0;
     this.attempt = grant.attempt;
-    this.#deadline.extend(grant, sent);
+    const onLoss = (loss) => this.#finish(loss.error, loss.code);
+    this.#deadline = startRenewal({ id, address: agent.address, grant, sent }, renewsOnEventLoop(spec), onLoss);
     if (spec.progress_timeout) this.#deadline.expectProgress(spec.progress_timeout);
-    const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
-    startRenewal(order, renewsOnEventLoop(spec), (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
@@ -2586,6 +2659,7 @@ var RenewedLease = class {
     this.#interrupted = true;
   };
   fence = (connection, options2) => fence(connection, this.#origin.spec.kind, this, options2);
+  [signalOf] = () => this.#signal();
   [fencerOf] = () => ({ kind: this.#origin.spec.kind, lease: this });
   detach = async () => {
     if (this.#handle) return this.#handle;
@@ -2696,6 +2770,9 @@ var RenewedLease = class {
     });
   }
 };
+function getSignal() {
+  return this[signalOf]();
+}
 function replaceSignal(value) {
   Object.defineProperty(this, "signal", { value, writable: true });
 }
@@ -2799,7 +2876,7 @@ async function waitForGrant(spec, call, start) {
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
     const id = (0, import_node_crypto2.randomUUID)();
-    const operation = operationFor(agent, id, { ...spec, wait }, call);
+    const operation = operationFor(agent, id, wait === spec.wait ? spec : { ...spec, wait }, call);
     try {
       if (!renewsOnEventLoop(spec)) startWorker();
       const { body, sent } = await freshGrant(agent, operation, limits);

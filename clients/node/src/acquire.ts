@@ -65,7 +65,7 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
     signal?.throwIfAborted();
     const agent = await source.agent(limits);
     const id = randomUUID();
-    const operation = operationFor(agent, id, { ...spec, wait }, call);
+    const operation = operationFor(agent, id, wait === spec.wait ? spec : { ...spec, wait }, call);
     try {
       if (!renewsOnEventLoop(spec)) startWorker();
       const { body, sent } = await freshGrant(agent, operation, limits);

@@ -20,7 +20,7 @@ export function plain(value: unknown): unknown {
 export function nameFrom(given: unknown): string {
   const name = plain(given);
   if (typeof name !== "string") throw invalid(`a name must be a string, and this one is ${typeOf(given)}`);
-  if (!/\p{Surrogate}/u.test(name)) return name;
+  if (name.isWellFormed()) return name;
   warnOnce("a name has half of a surrogate pair, which counts as U+FFFD; do not cut a name inside a character");
   return Buffer.from(name).toString();
 }

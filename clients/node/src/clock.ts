@@ -22,14 +22,19 @@ export const coarseStep = onBun && !onLinux ? 1 : 0.01;
 let threadStart = 0; // how far this thread's uptime is known to be behind that of the thread that it serves
 
 const wallClock = Date.now;
+const wallTolerance = 0.002; // It counts whole milliseconds.
+const readingLasts = 0.1;
 let reading = { wall: NaN, fine: 0, coarse: 0 };
 
 export function now(): Instant {
   const fine = fineTime();
   if (!onLinux && !onBun) return { fine, coarse: fine };
-  // The system's uptime comes from a file, so a reading serves for a millisecond. A suspend moves the wall clock.
-  const wall = wallClock();
-  if (wall !== reading.wall || fine - reading.fine > 0.001) reading = { wall, fine, coarse: systemUptime() };
+  // The system's uptime comes from a file, so the fine clock carries a reading on. A suspend moves only the wall clock.
+  const wall = wallClock() / 1000;
+  const passed = fine - reading.fine;
+  const clocksAgree = Math.abs(wall - reading.wall - passed) < wallTolerance;
+  if (clocksAgree && passed < readingLasts) return { fine, coarse: reading.coarse + passed };
+  reading = { wall, fine, coarse: systemUptime() };
   return { fine, coarse: reading.coarse };
 }
 

@@ -2,23 +2,25 @@ import { coarseStep, type Instant, now } from "./clock";
 import type { Grant } from "./protocol";
 
 // The indexes of the cells. A limit has two, with the microseconds of the fine and the coarse clock.
-const [granted, progress, final, ended, cellCount] = [0, 2, 4, 5, 6];
+const [granted, progress, final, ended] = [0, 2, 4, 5];
+export const cellCount = 6;
 
 // The values of the cell ended.
 const [running, over, stalled] = [0n, 1n, 2n];
 
 /** The local deadline of a lease. It is in shared memory, so a blocked thread sees each renewal, and the others its progress. */
 export class Deadline {
-  readonly #cells: BigInt64Array;
-
-  constructor(readonly memory = new SharedArrayBuffer(cellCount * BigInt64Array.BYTES_PER_ELEMENT)) {
-    this.#cells = new BigInt64Array(memory);
-  }
+  /** Its cells begin at the index first. Without arguments, it serves only this thread. */
+  constructor(
+    private readonly cells: BigInt64Array = new BigInt64Array(cellCount),
+    private readonly first = 0,
+  ) {}
 
   /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */
-  extend(grant: Grant, sent: Instant): void {
-    if (grant.final) Atomics.store(this.#cells, final, 1n);
+  extend(grant: Grant, sent: Instant): this {
+    if (grant.final) Atomics.store(this.cells, this.first + final, 1n);
     this.#raiseLimit(granted, sent, grant.valid);
+    return this;
   }
 
   /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program's thread calls it. */
@@ -45,6 +47,11 @@ export class Deadline {
     this.#endAs(over);
   }
 
+  /** Reports whether the lease is known to have ended, other than for lack of progress. It reads no clock. */
+  isOver(): boolean {
+    return Atomics.load(this.cells, this.first + ended) === over;
+  }
+
   /** Reports whether this is the deadline of maxHoldMs. */
   isFinal(): boolean {
     return this.#read(final) !== 0;
@@ -52,11 +59,11 @@ export class Deadline {
 
   /** Reports whether the lease has ended for lack of progress. */
   isStalled(): boolean {
-    return Atomics.load(this.#cells, ended) === stalled;
+    return Atomics.load(this.cells, this.first + ended) === stalled;
   }
 
   #endAs(cause: bigint): void {
-    Atomics.compareExchange(this.#cells, ended, running, cause);
+    Atomics.compareExchange(this.cells, this.first + ended, running, cause);
   }
 
   #until(limit: number, at: Instant): number {
@@ -69,11 +76,11 @@ export class Deadline {
   }
 
   #read(cell: number): number {
-    return Number(Atomics.load(this.#cells, cell));
+    return Number(Atomics.load(this.cells, this.first + cell));
   }
 
   #raise(cell: number, seconds: number): void {
     const microseconds = Math.floor(seconds * 1e6);
-    if (microseconds > this.#read(cell)) Atomics.store(this.#cells, cell, BigInt(microseconds));
+    if (microseconds > this.#read(cell)) Atomics.store(this.cells, this.first + cell, BigInt(microseconds));
   }
 }

@@ -4,7 +4,7 @@ import { AsyncResource } from "node:async_hooks";
 
 import type { Agent } from "./agent";
 import { after, clearTimeout, type Instant } from "./clock";
-import { Deadline } from "./deadline";
+import type { Deadline } from "./deadline";
 import { HoldfastError, LostError } from "./errors";
 import { emit } from "./events";
 import { fence } from "./fence";
@@ -12,6 +12,7 @@ import { type Grant, hasCode, type Report, type Spec } from "./protocol";
 import { type Fencer, fencerOf } from "./redis";
 import { detach, recordOutcome, release } from "./release";
 import { collectLosses, forgetRenewal, renewsOnEventLoop, startRenewal } from "./renewal";
+import type { Loss } from "./renewer";
 import type { Source } from "./source";
 import type { FenceOptions, Lease } from "./types";
 
@@ -29,6 +30,10 @@ export interface Origin {
   signal?: AbortSignal;
 }
 
+// All leases share this getter, or V8 would give each a hidden class of its own. It also works on a copy of a lease.
+const signalOf = Symbol("signal");
+const lazySignal = { enumerable: true, configurable: true, get: getSignal, set: replaceSignal };
+
 /** What a program may call is a property and not a method, so that it also works on a copy. */
 export class RenewedLease implements Lease {
   readonly name: string;
@@ -37,7 +42,7 @@ export class RenewedLease implements Lease {
   readonly attempt?: number;
   declare readonly signal: AbortSignal;
   readonly #origin: Origin; // private, so that a logged lease shows no secret
-  readonly #deadline = new Deadline();
+  readonly #deadline: Deadline;
   readonly #context = new AsyncResource("holdfast.Lease");
   readonly #start = process.uptime();
   readonly #detachable: boolean;
@@ -52,15 +57,14 @@ export class RenewedLease implements Lease {
   constructor(origin: Origin, grant: Grant, sent: Instant) {
     const { id, spec, source, agent } = (this.#origin = origin);
     this.name = grant.name ?? spec.name;
-    Object.defineProperty(this, "signal", { enumerable: true, configurable: true, get: () => this.#signal(), set: replaceSignal });
+    Object.defineProperty(this, "signal", lazySignal);
     this.#detachable = grant.detachable ?? false;
     this.token = BigInt(grant.token);
     this.tick = grant.tick ? new Date(grant.tick) : undefined;
     this.attempt = grant.attempt;
-    this.#deadline.extend(grant, sent);
+    const onLoss = (loss: Loss): void => this.#finish(loss.error, loss.code);
+    this.#deadline = startRenewal({ id, address: agent.address, grant, sent }, renewsOnEventLoop(spec), onLoss);
     if (spec.progress_timeout) this.#deadline.expectProgress(spec.progress_timeout);
-    const order = { id, token: grant.token, address: agent.address, valid: grant.valid, sent: sent.fine, deadline: this.#deadline.memory };
-    startRenewal(order, renewsOnEventLoop(spec), (loss) => this.#finish(loss.error, loss.code));
     source.enter().leases.add(this);
     emit({ type: "acquired", name: this.name, token: this.token }, origin.start);
     this.#watch();
@@ -101,6 +105,8 @@ export class RenewedLease implements Lease {
 
   readonly fence = (connection: object, options?: FenceOptions): Promise<void> =>
     fence(connection, this.#origin.spec.kind, this, options);
+
+  readonly [signalOf] = (): AbortSignal => this.#signal();
 
   readonly [fencerOf] = (): Fencer => ({ kind: this.#origin.spec.kind, lease: this });
 
@@ -228,6 +234,10 @@ export class RenewedLease implements Lease {
       this.#conclude("lost", code);
     });
   }
+}
+
+function getSignal(this: RenewedLease): AbortSignal {
+  return this[signalOf]();
 }
 
 // A program's test may do this.

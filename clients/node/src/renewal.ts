@@ -3,8 +3,12 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from "node:worker_threads";
 
 import { awaitShared } from "./abort";
-import type { Spec } from "./protocol";
+import { fineTime, type Instant } from "./clock";
+import type { Address } from "./connections";
+import { Deadline } from "./deadline";
+import type { Grant, Spec } from "./protocol";
 import { type Loss, type Order, Renewer } from "./renewer";
+import { type Notice, Slab } from "./slab";
 import { warnOnce } from "./warnings";
 
 declare const WORKER_SOURCE: string; // build.mjs makes it from worker.ts.
@@ -12,8 +16,8 @@ declare const WORKER_SOURCE: string; // build.mjs makes it from worker.ts.
 const leases = new Map<string, { order: Order; inWorker: boolean; onLoss: (loss: Loss) => void }>();
 const onEventLoop = new Renewer(deliver);
 let thread: { worker: Worker; port: MessagePort } | undefined; // set while the worker runs
+let slabs = new WeakMap<Address, { slab: Slab; collectAt: number }>(); // the latest for each agent
 let nextStart = 0; // the uptime before which a failed worker is not started again
-let unposted: Order[] = [];
 
 function deliver(loss: Loss): void {
   leases.get(loss.id)?.onLoss(loss);
@@ -36,6 +40,7 @@ export function startWorker(): void {
     });
     worker.unref();
     thread = { worker, port };
+    slabs = new WeakMap(); // The last worker may have left some uncollected.
   } catch (error) {
     replaceWorker(error);
     port.close();
@@ -66,19 +71,32 @@ export function renewsOnEventLoop(spec: Spec): boolean {
   return spec.kind === "election" && spec.progress_timeout === undefined;
 }
 
-/** Renews a lease until its deadline ends. With needsEventLoop, a blocked program loses it. */
-export function startRenewal(order: Order, needsEventLoop: boolean, onLoss: (loss: Loss) => void): void {
+type Granted = { id: string; address: Address; grant: Grant; sent: Instant };
+
+/** Returns the deadline of a lease, and renews it until that ends. With needsEventLoop, a blocked program loses it. */
+export function startRenewal(granted: Granted, needsEventLoop: boolean, onLoss: (loss: Loss) => void): Deadline {
+  const { id, address, grant, sent } = granted;
   if (!needsEventLoop) startWorker();
   const port = needsEventLoop ? undefined : thread?.port;
-  leases.set(order.id, { order, inWorker: port !== undefined, onLoss });
+  const deadline = port ? passToWorker(port, granted) : new Deadline().extend(grant, sent);
+  const order = { id, token: grant.token, address, valid: grant.valid, sent: sent.fine, deadline };
+  leases.set(id, { order, inWorker: port !== undefined, onLoss });
   if (!port) onEventLoop.add(order);
-  else if (unposted.push(order) === 1) void Promise.resolve().then(postOrders);
+  return deadline;
 }
 
-// Grants that arrive together share a message. It leaves before any code gets one of their leases.
-function postOrders(): void {
-  thread?.port.postMessage(unposted);
-  unposted = [];
+// The notice leaves before any code gets the lease, because that code may block the event loop.
+function passToWorker(port: MessagePort, { id, address, grant, sent }: Granted): Deadline {
+  const delay = Math.min(grant.valid / 30, 0.1); // The first renewal is due at least ten times as late.
+  const collectAt = fineTime() + delay;
+  const latest = slabs.get(address);
+  const joined = latest && latest.collectAt <= collectAt && latest.slab.add(id, grant, sent);
+  if (joined) return joined;
+  const slab = new Slab();
+  const deadline = slab.add(id, grant, sent) as Deadline; // The worker does not know this slab yet.
+  slabs.set(address, { slab, collectAt });
+  port.postMessage({ address, memory: slab.memory, delay } satisfies Notice);
+  return deadline;
 }
 
 /** Forgets a lease whose deadline has ended. */

@@ -2,7 +2,7 @@
 
 import { after, clearTimeout, fineTime, type Instant, now } from "./clock";
 import { type Address, Connections } from "./connections";
-import { Deadline } from "./deadline";
+import type { Deadline } from "./deadline";
 import { type Grant, type Problem, type Reply, retryDelay } from "./protocol";
 
 // Renewals do not reach the store, and they bring the news of a loss, so a batch is sent often.
@@ -19,7 +19,7 @@ export interface Order {
   /** For how long its grant was valid, and when that was requested, by the fine clock. */
   valid: number;
   sent: number;
-  deadline: SharedArrayBuffer;
+  deadline: Deadline;
 }
 
 /** The agent's reason for the end of a lease. */
@@ -49,7 +49,7 @@ export class Renewer {
       group = new Group(address, this.#report, () => this.#groups.delete(key));
       this.#groups.set(key, group);
     }
-    group.add({ id, token, deadline: new Deadline(deadline) }, sent, valid);
+    group.add({ id, token, deadline }, sent, valid);
   }
 }
 

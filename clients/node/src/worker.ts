@@ -2,14 +2,17 @@
 
 import { type MessagePort, workerData } from "node:worker_threads";
 
-import { catchUp } from "./clock";
-import { type Order, Renewer } from "./renewer";
+import { after, catchUp } from "./clock";
+import { Renewer } from "./renewer";
+import { type Notice, Slab } from "./slab";
 
 const port = workerData as MessagePort;
 const renewer = new Renewer((loss) => port.postMessage(loss));
-port.on("message", (orders: Order[]) => {
-  for (const order of orders) {
-    catchUp(order.sent);
-    renewer.add(order);
-  }
+port.on("message", ({ address, memory, delay }: Notice) => {
+  after(delay, () => {
+    for (const order of new Slab(memory).collect(address)) {
+      catchUp(order.sent);
+      renewer.add(order);
+    }
+  });
 });
