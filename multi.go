@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
@@ -18,10 +19,13 @@ const MaxNames = 1000
 // ordinary [Mutex] in the store, so a Multi excludes every other holder of any of its names,
 // and works on every store. It has no state of its own and is safe for concurrent use.
 //
-// Every Multi acquires its names in byte order, so callers cannot deadlock each other,
-// whatever order they give. While a call waits for one name, it holds those before it.
+// A call first asks for all names at once. If one is held, it releases those after it, and goes
+// on with one name at a time, in byte order. While it waits for a name, it holds only those before
+// it, so callers cannot deadlock each other, whatever order they give. Another caller's TryLock can
+// find the later names held for a moment, and the observer sees them as [GivenBack].
 //
-// Each name takes one round trip. On Redis Cluster, the names need no common hash tag.
+// Free names share their round trips on Redis, PostgreSQL and MySQL. A store that cannot batch
+// requests gets eight at a time. On Redis Cluster, the names need no common hash tag.
 type Multi struct {
 	client *Client
 	names  []string // sorted and distinct
@@ -67,7 +71,7 @@ func (c *Client) Multi(names []string, o *MultiOptions) *Multi {
 	}}
 }
 
-// Names returns the names in the order in which they are acquired.
+// Names returns the names in the order in which a call waits for them.
 func (m *Multi) Names() []string {
 	if m == nil {
 		return nil
@@ -80,16 +84,20 @@ func (m *Multi) Names() []string {
 // name that could not be acquired, and [ErrRevoked] if an operator revokes an earlier name.
 //
 // After an error the caller holds nothing. If ctx is done or the store has failed, the
-// earlier names are released in the background.
+// other names are released in the background.
 func (m *Multi) Lock(ctx context.Context) (*MultiLease, error) {
 	if err := m.check(ctx); err != nil {
 		return nil, err
 	}
 	limits := m.opts.waitLimits(m.client.TTL())
+	batch := m.newBatch(ctx, &limits) // It ends with the first round.
 	for {
 		limits.Holding = make([]*engine.Handle, 0, len(m.names))
-		l, lost, err := m.acquireAll(ctx, func(ctx context.Context, key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
-			h, err := m.client.wait(ctx, key, cfg, &limits)
+		l, lost, err := m.acquireAll(ctx, batch, func(ctx context.Context, key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
+			h, err := batch.Take(ctx, key, cfg)
+			if h == nil && err == nil {
+				h, err = m.client.wait(ctx, key, cfg, &limits)
+			}
 			limits.Holding = append(limits.Holding, h) // not used after an error
 			return h, err
 		})
@@ -100,12 +108,18 @@ func (m *Multi) Lock(ctx context.Context) (*MultiLease, error) {
 }
 
 // TryLock acquires all names if they are free. Otherwise it returns the [*HeldError] of
-// the first that is not. Other callers may briefly find the names before that one held.
+// the first that is not. Other callers may briefly find the other names held.
 func (m *Multi) TryLock(ctx context.Context) (*MultiLease, error) {
 	if err := m.check(ctx); err != nil {
 		return nil, err
 	}
-	l, _, err := m.acquireAll(ctx, m.client.engine.TryLock)
+	batch := m.newBatch(ctx, nil)
+	l, _, err := m.acquireAll(ctx, batch, func(ctx context.Context, key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
+		if h, err := batch.Take(ctx, key, cfg); h != nil || err != nil {
+			return h, err
+		}
+		return m.client.engine.TryLock(ctx, key, cfg)
+	})
 	return l, err
 }
 
@@ -150,10 +164,21 @@ func (m *Multi) check(ctx context.Context) error {
 	return nil
 }
 
-// acquireAll acquires the names in order, and releases them again if that fails. It reports
-// whether it failed because it lost one of them.
+// newBatch returns a batch of the names that ctx does not hold already.
+func (m *Multi) newBatch(ctx context.Context, limits *engine.WaitLimits) *engine.Batch {
+	b := &engine.Batch{Engine: m.client.engine, Limits: limits}
+	for _, name := range m.names {
+		if m.mutex(name).outerLease(ctx) == nil {
+			b.Keys = append(b.Keys, engine.Key{Name: name, Kind: driver.Mutex})
+		}
+	}
+	return b
+}
+
+// acquireAll acquires the names in order, and releases them again if that fails. It ends the batch
+// that acquire draws on, and reports whether it failed because it lost one of the names.
 func (m *Multi) acquireAll(
-	ctx context.Context, acquire func(context.Context, engine.Key, engine.HoldConfig) (*engine.Handle, error),
+	ctx context.Context, batch *engine.Batch, acquire func(context.Context, engine.Key, engine.HoldConfig) (*engine.Handle, error),
 ) (_ *MultiLease, lost bool, err error) {
 	l := &MultiLease{values: ctx}
 	wait, stop := context.WithCancelCause(ctx)
@@ -171,6 +196,7 @@ func (m *Multi) acquireAll(
 		l.leases = append(l.leases, lease)
 		lease.handle.CancelAtEnd(wait, stop)
 	}
+	batch.Discard()
 	name, cause := l.firstEnded()
 	if err == nil && cause == nil {
 		for _, lease := range l.leases {

@@ -28,6 +28,8 @@ type WaitLimits struct {
 	// Blocked, unless nil, is called once if the first attempt ends without a grant for the caller.
 	// It must not block or use the engine.
 	Blocked func()
+
+	oneAttempt bool // the call takes no ticket, and ends as if its deadline had passed
 }
 
 // Expired reports whether the deadline has passed.
@@ -73,6 +75,9 @@ func (e *Engine) acquire(ctx context.Context, key Key, cfg HoldConfig, limits *W
 	}
 	if cfg.Fair {
 		defer e.queues.endFairCall(w.queue)
+	}
+	if limits.oneAttempt {
+		e.queues.expire(w)
 	}
 	if mustRun {
 		granted := e.runInline(ctx, w)
@@ -160,14 +165,19 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits *WaitLimits) (*hol
 
 // TryLock makes one attempt at the lock, bypassing the local queue.
 func (e *Engine) TryLock(ctx context.Context, key Key, cfg HoldConfig) (*Handle, error) {
-	h, err := e.tryOnce(ctx, e.newRequester(key, cfg))
-	if busy, ok := errors.AsType[*driver.Busy](err); ok {
-		return nil, busyError(key.Kind, busy, time.Now(), nil)
-	}
+	h, err := e.tryHold(ctx, key, cfg)
 	if err != nil {
 		return nil, err
 	}
 	return h.firstHandle()
+}
+
+func (e *Engine) tryHold(ctx context.Context, key Key, cfg HoldConfig) (*hold, error) {
+	h, err := e.tryOnce(ctx, e.newRequester(key, cfg))
+	if busy, ok := errors.AsType[*driver.Busy](err); ok {
+		return nil, busyError(key.Kind, busy, time.Now(), nil)
+	}
+	return h, err
 }
 
 // tryOnce makes one attempt. A grant that arrives after ctx is done is released.

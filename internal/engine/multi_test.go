@@ -81,11 +81,11 @@ func TestMultiAcquiresInOrderWithATokenPerName(t *testing.T) {
 		a := e.open(nil)
 		l := e.lockAll(a.multi("cabc", nil))
 		var order string
-		for _, c := range a.net.Calls(drivertest.Try) {
-			order += c.Name
+		for _, ev := range a.events.of(holdfast.Acquired) {
+			order += ev.Name
 		}
 		if order != "abc" || l.Lease("x") != nil {
-			e.Errorf("requested %q, want abc and no other lease", order)
+			e.Errorf("acquired %q, want abc and no other lease", order)
 		}
 		for i, name := range []string{"a", "b", "c"} {
 			carried, _ := holdfast.FromContext(l.Context(), name)

@@ -213,13 +213,17 @@ func (h *hold) releaseLost(loss error, now time.Time) {
 }
 
 // discard passes a hold that never reached a caller to the reaper.
-func (h *hold) discard() {
+func (h *hold) discard() { h.discardThen(func() {}) }
+
+// discardThen is like discard, and calls confirmed if the store confirms the release.
+func (h *hold) discardThen(confirmed func()) {
 	h.mu.Lock()
 	h.cause, h.release.phase = lockerr.ErrNotHeld, releaseDone
 	h.mu.Unlock()
 	p := h.newPendingRelease(func(r driver.Released) {
 		h.emit(ReleasedInBackground, nil)
 		h.untrack(r)
+		confirmed()
 	})
 	p.minHoldEnd = time.Time{} // no work was done under the lock
 	h.engine.reaper.add(time.Now(), p)

@@ -23,7 +23,7 @@ type waiter struct {
 	prev, next *waiter
 	queued     bool
 
-	brief        bool   // see isBrief
+	brief        bool   // it takes no ticket; see isBrief
 	failIfFull   bool   // see WaitLimits
 	firstOutcome uint64 // the value of queue.outcomes once its first attempt is complete
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
@@ -46,7 +46,7 @@ func (e *Engine) newWaiter(ctx context.Context, name string, cfg HoldConfig, lim
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
 	w.due, _ = ctx.Deadline()
 	w.until = lockerr.FirstDue(w.due, limits.Deadline)
-	w.brief = e.brief.isBrief(ctx, name, limits, w.since)
+	w.brief = limits.oneAttempt || e.brief.isBrief(ctx, name, limits, w.since)
 	return w
 }
 

@@ -5,13 +5,18 @@ package promises
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
 func TestB039NamesInAnyOrder(t *testing.T) {
@@ -65,4 +70,73 @@ func lockInAnyOrder(t testing.TB, rounds int, open func() *holdfast.Client) {
 	if err := open().Multi([]string{"a", "b", "c"}, options).Do(context.Background(), work); err != nil {
 		t.Errorf("a partial hold remains: %v", err)
 	}
+}
+
+// Each client wants three of five names, and all begin each round together. Their first requests
+// therefore cross: each gets some names that another needs.
+func TestCrossedCallsOfMultiAreAllServed(t *testing.T) {
+	const clients, rounds = 8, 6
+	cross := func(s *site) {
+		holders := map[string]*atomic.Int32{"a": {}, "b": {}, "c": {}, "d": {}, "e": {}}
+		work := func(_ context.Context, held *holdfast.MultiLease) error {
+			for _, l := range held.Leases() {
+				if holders[l.Name()].Add(1) > 1 {
+					s.Errorf("%s has two holders", l.Name())
+				}
+				defer holders[l.Name()].Add(-1)
+			}
+			time.Sleep(time.Millisecond)
+			return nil
+		}
+		var multis []*holdfast.Multi
+		for i, names := range [clients]string{"abc", "edc", "cae", "dba", "bed", "eab", "dca", "ceb"} {
+			// A lock that is left behind must not expire before the test notices it.
+			options := &holdfast.MultiOptions{TTL: time.Hour, Wait: testutil.Timeout, Fair: i%4 == 3 && !s.noQueue}
+			client := s.Deployment.Client(s, &holdfast.Options{Timeout: testutil.Timeout})
+			multis = append(multis, client.Multi(strings.Split(names, ""), options))
+		}
+		for round := 0; round < rounds && !s.Failed(); round++ {
+			var calls sync.WaitGroup
+			for _, m := range multis {
+				calls.Go(func() {
+					if err := m.Do(s.Context(), work); err != nil {
+						s.Errorf("round %d for %q: %v", round, m.Names(), err)
+					}
+				})
+			}
+			calls.Wait()
+		}
+	}
+	inMemory(t, cross)
+	onServers(t, stores.Variants(), busy|longTTL, "", cross)
+}
+
+func TestThousandFreeNamesTakeFewRoundTrips(t *testing.T) {
+	batching := slices.DeleteFunc(stores.All(), func(s stores.Store) bool { return s.Name != "redis" && s.Name != "postgres" })
+	onServers(t, batching, waiting, "", func(s *site) {
+		linked := s.Deployment
+		url, links := linked.Link(s)
+		linked.URL = url
+		client := linked.Client(s, &holdfast.Options{Timeout: testutil.Timeout})
+		var names []string
+		for i := range holdfast.MaxNames {
+			names = append(names, fmt.Sprint("account ", i))
+		}
+		s.NoErr(client.Multi(names[:2], nil).Do(s.Context(), func(context.Context, *holdfast.MultiLease) error { return nil }))
+		// On loopback, a reply could come before a busy machine has started the next attempts.
+		links[0].Delay(20 * time.Millisecond)
+		multi := client.Multi(names, &holdfast.MultiOptions{TTL: time.Hour})
+		for _, lock := range []func(context.Context) (*holdfast.MultiLease, error){multi.Lock, multi.TryLock} {
+			links[0].ClearHistory()
+			held, err := lock(s.Context())
+			s.NoErr(err)
+			// The link counts each of its reads, so a long request can count several times.
+			trips := len(links[0].Requests(""))
+			s.Logf("%d round trips", trips)
+			if trips > 25 {
+				s.Error("want at most 25")
+			}
+			s.NoErr(held.Unlock())
+		}
+	})
 }
