@@ -152,6 +152,8 @@ type fixture struct {
 	onReply func(any)                             // sees the replies of streams
 	onKeys  func(int)                             // sees the number of keys in each other reply
 	onUnary func(any)                             // sees each other reply
+
+	onKeepAlive func() // is called for each reply to a keep-alive
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -245,6 +247,9 @@ func (s observedStream) RecvMsg(reply any) error {
 	err := s.ClientStream.RecvMsg(reply)
 	if err == nil && s.f.onReply != nil {
 		s.f.onReply(reply)
+	}
+	if _, ok := reply.(*pb.LeaseKeepAliveResponse); ok && err == nil && s.f.onKeepAlive != nil {
+		s.f.onKeepAlive()
 	}
 	return err
 }

@@ -26,6 +26,7 @@ type keyState struct {
 	key, value []byte // nil until the server has confirmed the key
 	created    int64  // the key's create revision
 	modified   int64  // the key's revision when it was last read
+	raftTerm   uint64 // the cluster's when Try last found that the key has to wait
 	lease      lease
 	woken      bool // the preceding key has changed since the latest Try
 	cleared    bool // that change was its deletion

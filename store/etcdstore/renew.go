@@ -154,9 +154,7 @@ func (s *Store) keepAlive(ctx context.Context, start time.Time, term uint64, due
 					k.lease.expiry = clock.Later(k.lease.expiry, start.Add(n.left))
 				}
 			})
-			if s.keyStates.queueAudit(n.id, start) {
-				s.etcd.Go(s.runAudits)
-			}
+			s.auditIfDue(n.id, start)
 		}
 	}
 }

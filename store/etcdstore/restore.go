@@ -32,6 +32,13 @@ type auditRequest struct {
 	key   []byte
 }
 
+// auditIfDue is called when the lease of id has been restarted.
+func (s *Store) auditIfDue(id keyID, now time.Time) {
+	if s.keyStates.queueAudit(id, now) {
+		s.etcd.Go(s.runAudits)
+	}
+}
+
 // queueAudit adds the lease of id to the queue of audits if one is due. It reports whether the
 // caller must start runAudits.
 func (t *keyTable) queueAudit(id keyID, now time.Time) (start bool) {

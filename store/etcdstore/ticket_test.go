@@ -1,6 +1,7 @@
 package etcdstore
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -94,6 +95,58 @@ func TestTurnTakesOneWrite(t *testing.T) {
 		release(t, f.s, g.Hold)
 	}
 	wantEqual(t, "leases, one for the tickets and one for the holds", f.count("LeaseGrant"), 2)
+}
+
+// awaitTurnWithOldLease is like awaitTurn, but the lease for the move has only half of its TTL left.
+func awaitTurnWithOldLease(t *testing.T, f *fixture, r driver.Request) {
+	awaitTurn(t, f, r, acquire(t, f.other, request(r.Name)))
+	f.s.keyStates.mu.Lock()
+	defer f.s.keyStates.mu.Unlock()
+	f.s.keyStates.idle[seconds(longTTL)][0].expiry = f.s.clock.Now().Add(longTTL / 2)
+}
+
+// keepAlives returns a channel that gets a value for each reply to a keep-alive.
+func keepAlives(f *fixture) chan struct{} {
+	replies := make(chan struct{}, 10)
+	f.onKeepAlive = func() { replies <- struct{}{} }
+	return replies
+}
+
+func TestTurnRestartsItsLeaseBesideTheMove(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurnWithOldLease(t, f, r)
+	restarts := keepAlives(f)
+	f.inject("Txn", func(send func() error) error {
+		select {
+		case <-restarts:
+		case <-time.After(testutil.Timeout):
+			t.Error("the lease was not restarted while the move was on its way")
+		}
+		return send()
+	})
+	g := must(f.s.Try(t.Context(), r))(t)
+	wantEqual(t, "further restarts", len(restarts), 0)
+	wantEqual(t, "validity", g.Validity.TTL, longTTL)
+}
+
+func TestRestartBesideTheMoveIsRepeatedInANewTerm(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurnWithOldLease(t, f, r)
+	f.s.keyStates.update(keyID{r.Name, r.Owner}, func(k *keyState) { k.raftTerm-- }) // as after an election
+	restarts := keepAlives(f)
+	g := must(f.s.Try(t.Context(), r))(t)
+	wantEqual(t, "restarts", len(restarts), 2)
+	wantEqual(t, "validity", g.Validity.TTL, longTTL)
+}
+
+func TestFailedRestartBesideTheMoveIsRepeated(t *testing.T) {
+	f, r := newFixture(t), queued("a")
+	awaitTurnWithOldLease(t, f, r)
+	f.inject("LeaseKeepAlive", func(func() error) error { return errors.New("no stream") })
+	restarts := keepAlives(f)
+	g := must(f.s.Try(t.Context(), r))(t)
+	wantEqual(t, "restarts", len(restarts), 1)
+	wantEqual(t, "validity", g.Validity.TTL, longTTL)
 }
 
 func TestTurnIsNotTakenBehindAnOlderKey(t *testing.T) {

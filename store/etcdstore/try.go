@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -12,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
@@ -42,11 +44,10 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	term := r
 	if waits {
 		s.keepTicket(r)
+		s.keyStates.update(id, func(k *keyState) { k.raftTerm = q.header.GetRaftTerm() })
 		term = s.forTicket(r)
 	}
-	// A lease that was prolonged a moment ago needs no keep-alive.
-	slack := min(term.TTL/20, 400*time.Millisecond)
-	n := renewal{id: id, entry: own, ttl: term.TTL, need: max(term.TTL-slack, term.AtLeast), ticket: waited}
+	n := renewal{id: id, entry: own, ttl: term.TTL, need: neededTime(term), ticket: waited}
 	s.prolong(ctx, start, q.header.GetRaftTerm(), []*renewal{&n})
 	if n.err != nil {
 		return driver.Grant{}, keyRemains(n.err)
@@ -63,6 +64,13 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		First: own.token(), Last: own.token(),
 		Validity: valid,
 	}, nil
+}
+
+// neededTime returns the time that a lease must have left to serve r without a keep-alive. One
+// that was prolonged a moment ago has enough.
+func neededTime(r driver.Request) time.Duration {
+	slack := min(r.TTL/20, 400*time.Millisecond)
+	return max(r.TTL-slack, r.AtLeast)
 }
 
 // keyRemains converts an error that came after the owner's key was written, so that the
@@ -122,10 +130,22 @@ func (s *Store) takeTurn(ctx context.Context, r driver.Request, k keyState) (q q
 		return q, false, nil
 	}
 	s.keyStates.update(id, func(k *keyState) { k.moving = true })
+	// The lease is restarted beside the move, which saves a round trip while nobody works.
+	var restart sync.WaitGroup
+	var ttls []time.Duration
+	if l.expiry.Sub(now) < neededTime(r) {
+		restart.Go(func() { ttls, _ = s.etcd.KeepAlive(ctx, []int64{l.id}, k.raftTerm) }) // Try repeats one that fails.
+	}
 	reply, err := s.change(ctx, r.Name, k.key, rpc.If(rpc.Put(k.key, k.value, l.id), conditions...))
+	restart.Wait()
 	switch {
 	case reply.GetSucceeded():
 		s.keyStates.update(id, func(k *keyState) { k.moveTo(l) })
+		// After an election, the keep-alive may have reached only the replaced leader; see prolong.
+		if len(ttls) == 1 && reply.Header.GetRaftTerm() == k.raftTerm {
+			s.keyStates.update(id, func(k *keyState) { k.lease.expiry = clock.Later(l.expiry, now.Add(ttls[0])) })
+			s.auditIfDue(id, now)
+		}
 		e.Lease, e.ModRevision = l.id, reply.Header.GetRevision()
 		return queue{header: reply.Header, entries: []entry{e}}, true, nil
 	case errors.Is(err, driver.ErrUnknown), errors.Is(err, driver.ErrFull): // see writeKey
