@@ -237,6 +237,7 @@ components:
         attempts: { type: integer, minimum: 1, maximum: 100, default: 1, description: "Without it, a period whose run has failed gives not_due instead of exhausted." }
         label: { type: string, maxLength: 256, description: Describes the caller to operators. It needs the feature label. The limit is in bytes. }
         release_at_exit: { type: boolean, description: A private agent releases the lease once its program or worker thread has exited. Other agents ignore it. }
+        ahead: { type: boolean, description: "Makes one attempt, which passes no waiter and takes no place in a queue. It needs the feature ahead, and the kind mutex, read or write." }
     Adoption:
       type: object
       required: [handle]
@@ -322,7 +323,7 @@ components:
       required: [version, features, warnings]
       properties:
         version: { type: string }
-        features: { type: array, items: { type: string, enum: [every, handles, label, release_at_exit, stall, stream] } }
+        features: { type: array, items: { type: string, enum: [ahead, every, handles, label, release_at_exit, stall, stream] } }
         warnings: { type: array, items: { type: string } }
     Batch:
       type: object

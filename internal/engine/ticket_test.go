@@ -76,3 +76,14 @@ func TestTicketEndsWithTheWait(t *testing.T) {
 		})
 	}
 }
+
+func TestCallThatEndsWithItsFirstReplyTakesNoTicket(t *testing.T) {
+	inBubble(t, func(e *env) {
+		a := e.openOn(&ticketStore{Store: e.srv.Store()}, nil)
+		defer e.unlock(e.lock(e.open(nil), "k", nil))
+		e.wantErr(a.Mutex("k", &holdfast.MutexOptions{Wait: time.Nanosecond}).Do(e.Context(), noop), holdfast.ErrHeld)
+		if got := a.queuedNames(); got != "" {
+			e.Errorf("queued for %q", got)
+		}
+	})
+}

@@ -46,7 +46,9 @@ func (e *Engine) newWaiter(ctx context.Context, name string, cfg HoldConfig, lim
 	w.cfg, w.values, w.since, w.failIfFull = cfg, valuesOf(ctx), time.Now(), limits.FailIfFull
 	w.due, _ = ctx.Deadline()
 	w.until = lockerr.FirstDue(w.due, limits.Deadline)
-	w.brief = limits.oneAttempt || e.brief.isBrief(ctx, name, limits, w.since)
+	// A call that ends with its first reply would only have to remove its ticket again.
+	endsAtOnce := !limits.Deadline.IsZero() && limits.Deadline.Sub(w.since) < time.Microsecond
+	w.brief = limits.oneAttempt || endsAtOnce || e.brief.isBrief(ctx, name, limits, w.since)
 	return w
 }
 

@@ -38,9 +38,19 @@ func (m monitor) Observe(ctx context.Context, e holdfast.Event) {
 			m.agent.config.Warn(fmt.Sprintf("the lease%s on %s has ended: %v", c.origin.describe(), quoteName(e.Name), e.Err))
 		}
 	}
-	if m.next != nil {
-		m.next.Observe(ctx, e)
+	if m.next == nil {
+		return
 	}
+	// A caller whose attempt ahead has failed asks again, so that attempt must not count as a failed call.
+	if ok && c.spec.Ahead {
+		switch e.Kind {
+		case holdfast.Requested, holdfast.Waited:
+			return
+		case holdfast.Acquired:
+			m.next.Observe(ctx, holdfast.Event{Kind: holdfast.Requested, Name: e.Name, LockKind: e.LockKind})
+		}
+	}
+	m.next.Observe(ctx, e)
 }
 
 // quoteName shortens a name that seems to contain a secret.

@@ -20,7 +20,7 @@ type helloReply struct {
 
 // features returns what clients may ask for.
 func (a *Agent) features() []string {
-	list := []string{"every", "handles", "label", "stall", "stream"}
+	list := []string{"ahead", "every", "handles", "label", "stall", "stream"}
 	if a.config.Private {
 		list = append(list, "release_at_exit")
 	}

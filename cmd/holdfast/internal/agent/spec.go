@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -57,6 +58,9 @@ type spec struct {
 
 	ReleaseAtExit bool `json:"release_at_exit"`
 
+	// Ahead marks one of the attempts that a caller makes at all names of a list before it waits for any.
+	Ahead bool `json:"ahead"`
+
 	// With a tick, the caller's own scheduler has read the schedule, which is then only a description.
 	Tick      string `json:"tick"`
 	Next      string `json:"next"`
@@ -88,6 +92,8 @@ func (s spec) check() *problem {
 		return invalid("max_hold %v is out of range; give at least 0.1 seconds, or leave it out for no limit", s.MaxHold)
 	case s.Fair && s.Kind != kindMutex:
 		return invalid("fair needs the kind mutex")
+	case s.Ahead && !slices.Contains([]string{kindMutex, kindRead, kindWrite}, s.Kind):
+		return invalid("ahead needs the kind mutex, read or write")
 	case (s.Limit != 0 || s.Permits != 1) && s.Kind != kindPermit:
 		return invalid("limit and permits need the kind permit")
 	case s.Value != "" && s.Kind != kindElection:
@@ -115,6 +121,9 @@ func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Ti
 	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
 	if s.Wait == unlimited {
 		wait = 0
+	}
+	if s.Ahead { // Unlike TryLock, this passes no caller that waits in the agent or is being left a turn.
+		wait = time.Nanosecond
 	}
 	rw := locks.RWMutex(s.Name, &holdfast.RWMutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
 	switch s.Kind {
