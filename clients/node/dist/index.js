@@ -2964,14 +2964,70 @@ function isByteStream(stream) {
 // src/multi.ts
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
+
+// src/ahead.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+var import_node_crypto3 = __toESM(require_node_crypto());
+var maxTogether = 64;
+async function acquireAhead(specs, call, keep) {
+  const { source, signal, keepAlive } = call;
+  const limits = { timeout: patience + 2, signal };
+  let [kept, start] = [0, now()];
+  try {
+    const agent = await source.agent(limits);
+    if (!agent.features.includes("ahead")) return;
+    startWorker();
+    for (; kept < specs.length; start = now()) {
+      const attempts = specs.slice(kept, kept + maxTogether).map((spec) => ({ id: (0, import_node_crypto3.randomUUID)(), spec }));
+      await Promise.all(
+        attempts.map(async (attempt2) => {
+          const operation = operationFor(agent, attempt2.id, { ...limitWait(attempt2.spec, source.maxWait), ahead: true }, call);
+          await agent.perform(operation, limits).then(
+            (reply) => attempt2.reply = reply,
+            (error) => attempt2.error = error
+          );
+        })
+      );
+      for (const [i, { id, spec, reply }] of attempts.entries()) {
+        const usable = reply && since(reply.sent) < (reply.body?.valid ?? 0) / 2;
+        if (!usable || signal?.aborted) return await giveBack(agent, attempts.slice(i), signal);
+        keep(new RenewedLease({ id, spec, source, agent, start: start.fine, keepAlive, signal }, reply.body, reply.sent));
+        kept++;
+      }
+    }
+  } catch (error) {
+    emit({ type: "failed", name: specs[kept].name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
+    throw error;
+  }
+}
+async function giveBack(agent, attempts, signal) {
+  const results = await Promise.allSettled(
+    attempts.map(async ({ id, reply, error }) => {
+      if (signal?.aborted) return withdraw(agent, id);
+      if (reply) return release(agent, id, { outcome: "not_started" });
+      if (!hasCode(error, "no_agent")) return;
+      await withdraw(agent, id);
+      throw error;
+    })
+  );
+  signal?.throwIfAborted();
+  if (agent.gone) return;
+  for (const result of results) {
+    if (result.status === "rejected" && !(result.reason instanceof LostError)) throw result.reason;
+  }
+}
+
+// src/multi.ts
 async function acquireAll(names, spec, call) {
   const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   const start = now();
   const waitLeft = () => spec.wait && Math.max(0, spec.wait - since(start));
+  const nested = call.held.some(({ name }) => ordered.includes(name));
   call.source.enter();
   try {
-    for (; ; ) {
-      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
+    for (let ahead = ordered.length > 1 && !nested; ; ahead = false) {
+      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call, ahead);
       if (result instanceof LeaseSet) return result;
       const message = `one name was lost before the others were acquired: ${result.loss.message}`;
       if (!mayStartAgain(result, spec)) throw new UnavailableError(message, result.loss.code);
@@ -2985,20 +3041,25 @@ function mayStartAgain({ loss, longestWait: longestWait2 }, spec) {
   if (loss.code === "max_hold") return longestWait2 >= Number(spec.max_hold) / 2;
   return loss.code !== "revoked";
 }
-async function acquireInOrder(names, specOf, call) {
+async function acquireInOrder(names, specOf, call, ahead) {
   let [granted2, longestWait2] = [now(), 0];
   const leases2 = [];
   const waiting = new AbortController();
   call.signal?.throwIfAborted();
   const stopWatching = onAbort(call.signal, () => waiting.abort(call.signal?.reason));
+  const step = { ...call, signal: waiting.signal, earlier: leases2 };
+  const keep = (lease) => {
+    if (leases2.length > 0) longestWait2 = Math.max(longestWait2, since(granted2));
+    granted2 = now();
+    leases2.push(lease);
+    if (lease.signal.aborted) waiting.abort(lease.signal.reason);
+    lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
+  };
   try {
-    for (const name of names) {
-      const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases2 });
-      if (leases2.length > 0) longestWait2 = Math.max(longestWait2, since(granted2));
-      granted2 = now();
-      leases2.push(lease);
-      lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
-      lease.check();
+    if (ahead) await acquireAhead(names.map(specOf), step, keep);
+    for (const name of names.slice(leases2.length)) {
+      waiting.signal.throwIfAborted();
+      keep(await acquire(specOf(name), step));
     }
     const all = new LeaseSet(leases2);
     all.check();

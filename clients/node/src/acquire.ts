@@ -50,7 +50,7 @@ export async function acquire(spec: Spec, call: Call): Promise<RenewedLease> {
 /** A run with a wait of 0 waits this long for an earlier run. */
 const runWait = 3;
 
-function limitWait(spec: Spec, limit: number | undefined): Spec {
+export function limitWait(spec: Spec, limit: number | undefined): Spec {
   if (limit === undefined) return spec;
   if (spec.kind === "once" && limit < runWait) return { ...spec, wait: Math.min(spec.wait || Infinity, Math.max(limit, 0.001)) };
   return { ...spec, wait: Math.min(spec.wait ?? limit, limit) };
@@ -89,7 +89,7 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
   }
 }
 
-function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
+export function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
   const { held, earlier = [], handle } = call;
   const common = { label: call.source.label() || undefined, release_at_exit: call.releaseAtExit || undefined };
   if (handle !== undefined) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };

@@ -2,6 +2,7 @@
 
 import { onAbort } from "./abort";
 import { acquire, type Call } from "./acquire";
+import { acquireAhead } from "./ahead";
 import { now, since } from "./clock";
 import { HoldfastError, type LostError, UnavailableError } from "./errors";
 import { fence } from "./fence";
@@ -15,10 +16,12 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
   const ordered = [...new Set(names)].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   const start = now();
   const waitLeft = (): number | undefined => spec.wait && Math.max(0, spec.wait - since(start));
+  // An enclosing function's name is refused when its turn comes, but the agent would grant it to a reader.
+  const nested = call.held.some(({ name }) => ordered.includes(name));
   call.source.enter();
   try {
-    for (;;) {
-      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call);
+    for (let ahead = ordered.length > 1 && !nested; ; ahead = false) {
+      const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call, ahead);
       if (result instanceof LeaseSet) return result;
       // These are no LostErrors, because no work has run.
       const message = `one name was lost before the others were acquired: ${result.loss.message}`;
@@ -43,21 +46,26 @@ function mayStartAgain({ loss, longestWait }: Setback, spec: Spec): boolean {
   return loss.code !== "revoked"; // An operator wants that name to stay free.
 }
 
-/** After a setback, this has released the other names. */
-async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call): Promise<LeaseSet | Setback> {
+/** With ahead, this first asks for the names together. After a setback, it has released the other names. */
+async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call, ahead: boolean): Promise<LeaseSet | Setback> {
   let [granted, longestWait] = [now(), 0];
   const leases: RenewedLease[] = [];
   const waiting = new AbortController();
   call.signal?.throwIfAborted();
   const stopWatching = onAbort(call.signal, () => waiting.abort(call.signal?.reason));
+  const step = { ...call, signal: waiting.signal, earlier: leases };
+  const keep = (lease: RenewedLease): void => {
+    if (leases.length > 0) longestWait = Math.max(longestWait, since(granted));
+    granted = now();
+    leases.push(lease);
+    if (lease.signal.aborted) waiting.abort(lease.signal.reason);
+    lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
+  };
   try {
-    for (const name of names) {
-      const lease = await acquire(specOf(name), { ...call, signal: waiting.signal, earlier: leases });
-      if (leases.length > 0) longestWait = Math.max(longestWait, since(granted));
-      granted = now();
-      leases.push(lease);
-      lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
-      lease.check();
+    if (ahead) await acquireAhead(names.map(specOf), step, keep);
+    for (const name of names.slice(leases.length)) {
+      waiting.signal.throwIfAborted();
+      keep(await acquire(specOf(name), step));
     }
     const all = new LeaseSet(leases);
     all.check();

@@ -95,10 +95,86 @@ test("a call that has to wait for a connection keeps its program alive", async (
 test("a call names the leases around it, and several names share one wait", async (t) => {
   const calls = [];
   await relay(t, ({ body, forward }) => (calls.push(...(body.requests ?? []).filter(({ op }) => op === "acquire")), forward()));
-  await holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], () => {}, { waitMs: 60_000 }));
+  const blocker = await holdfast.acquire("second");
+  const call = holdfast.withLock("outer", () => holdfast.withLock(["second", "first"], () => {}, { waitMs: 60_000 }));
+  while (!calls.some(({ body }) => body.name === "second" && body.wait && !body.ahead)) await sleep(5);
+  await blocker.release();
+  await call;
   const [outer, first, second] = ["outer", "first", "second"].map((name) => calls.findLast(({ body }) => body.name === name));
   assert.deepEqual([outer.within, first.within, second.within], [[], [outer.id], [outer.id, first.id]]);
   assert.ok(second.body.wait < 60);
+});
+
+test("a list asks for its names together", async (t) => {
+  const open = new Set();
+  let most = 0;
+  await relay(t, async ({ body: { requests = [] }, forward }) => {
+    for (const { op, id } of requests) if (op === "acquire") most = Math.max(most, open.add(id).size);
+    const reply = await forward();
+    requests.forEach(({ id }, i) => reply.body.replies[i].status === 200 && open.delete(id));
+    return reply;
+  });
+  const lease = await holdfast.acquire(range(200).map((i) => `together ${i}`));
+  assert.equal(lease.tokens.size, 200);
+  assert.ok(most > 1 && most <= 64, `${most} at a time`);
+  await lease.release();
+});
+
+test("a list waits for a name only after the later ones are released, and reports each name once", async (t) => {
+  const [names, log, events] = [new Map(), [], []];
+  const waits = Promise.withResolvers();
+  const blocker = await holdfast.acquire("list b");
+  await relay(t, async ({ body: { requests = [] }, forward }) => {
+    for (const { id, body } of requests.filter(({ op, id }) => op === "acquire" && !names.has(id))) {
+      names.set(id, body.name);
+      if (!body.ahead) waits.resolve([...log, `wait for ${body.name}`]);
+    }
+    const reply = await forward();
+    requests.forEach(({ id }, i) => reply.body.replies[i].status === 204 && log.push(`released ${names.get(id)}`));
+    return reply;
+  });
+  t.after(holdfast.onEvent(({ type, name }) => events.push(`${type} ${name}`)));
+  const call = holdfast.acquire(["list a", "list b", "list c"], { waitMs: 60_000 });
+  assert.deepEqual(await waits.promise, ["released list c", "wait for list b"]);
+  await blocker.release();
+  const lease = await call;
+  await sleep(0);
+  assert.deepEqual(events.toSorted(), ["acquired list a", "acquired list b", "acquired list c", "released list b"]);
+  await lease.release();
+});
+
+test("a list fails instead of waiting if the release of a later name is not confirmed", async (t) => {
+  const blocker = await holdfast.acquire("unconfirmed a");
+  const refusal = { status: 503, body: { code: "unavailable", error: "no reply from the store" } };
+  await relay(t, async ({ body: { requests = [] }, forward }) => {
+    const reply = await forward();
+    requests.forEach(({ op }, i) => op === "release" && (reply.body.replies[i] = refusal));
+    return reply;
+  });
+  await assert.rejects(holdfast.acquire(["unconfirmed a", "unconfirmed b"], { waitMs: 5_000 }), holdfast.UnavailableError);
+  await blocker.release();
+});
+
+test("a list that is canceled during its first attempts holds nothing", async (t) => {
+  const controller = new AbortController();
+  await relay(t, async ({ body, forward }) => {
+    const reply = await forward();
+    if (has({ body }, "acquire")) controller.abort(new Error("stop"));
+    return reply;
+  });
+  const names = ["canceled a", "canceled b"];
+  await assert.rejects(holdfast.acquire(names, { signal: controller.signal }), /stop/);
+  await holdfast.withLock(names, () => {}, { waitMs: 5_000 });
+});
+
+test("a list takes one name at a time from an agent without the feature ahead", async (t) => {
+  const bodies = [];
+  await relay(t, async ({ path, body, forward }) => {
+    bodies.push(...(body.requests ?? []).map((request) => request.body));
+    return path === "/v1/hello" ? { status: 200, body: { version: "v", features: [] } } : forward();
+  });
+  assert.equal(await holdfast.withLock(["old a", "old b"], (lease) => lease.tokens.size), 2);
+  assert.ok(!bodies.some((body) => body?.ahead));
 });
 
 test("the greeting says nothing about HOLDFAST_STORE", async (t) => {

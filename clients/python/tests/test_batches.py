@@ -11,7 +11,9 @@ from unittest import mock
 import holdfast
 import holdfast.testing
 from holdfast._agent import Agent, NoReply, Reply
+from holdfast._caller import Caller
 from holdfast._http import Connection
+from holdfast._session import Session
 
 
 class Batches(unittest.TestCase):
@@ -65,6 +67,57 @@ class Batches(unittest.TestCase):
                 self.assertIn(
                     b'"within": ["%s"]' % outer._holds[0].id.encode(), b"".join(r[1] for r in requests)
                 )
+
+    def spy_on_calls(self):
+        """Return a list of each call that begins, with the calls that have no result by then."""
+        begun, prepare = [], Caller._prepare
+
+        def record(caller, call, loop):
+            begun.append((call, [other for other, _ in begun if other.result is None]))
+            return prepare(caller, call, loop)
+
+        self.enterContext(mock.patch.object(Caller, "_prepare", record))
+        return begun
+
+    def test_list_asks_for_its_names_together(self):
+        lock, sizes, ask_all = holdfast.lock([f"name {i}" for i in range(150)]), [], Session.ask_all
+
+        def record(session, calls, loop):
+            sizes.append(len(calls))
+            return ask_all(session, calls, loop)
+
+        self.enterContext(mock.patch.object(Session, "ask_all", record))
+        for acquire in (lock.acquire, lambda: asyncio.run(lock.acquire_async())):
+            sizes.clear()
+            with acquire() as lease:
+                self.assertEqual((len(lease.tokens), sizes), (150, [64, 64, 22]))
+
+    def test_list_waits_for_a_name_only_after_the_later_ones_are_released(self):
+        lock = holdfast.lock(["a", "b", "c"], wait=0.05)
+        with self.locks.busy("b"):
+            begun, events = self.spy_on_calls(), []
+            self.addCleanup(holdfast.on_event(lambda event: events.append(f"{event.type} {event.name}")))
+            for acquire in (lock.acquire, lambda: asyncio.run(lock.acquire_async())):
+                begun.clear()
+                self.assertRaises(holdfast.HeldError, acquire)
+                (a, _), _, (c, _), (release, _), (wait, unanswered), (last, _) = begun
+                self.assertEqual((release.id, release.result.status, unanswered), (c.id, 204, []))
+                self.assertEqual((wait.request["body"]["name"], wait.request["within"]), ("b", [a.id]))
+                self.assertEqual((last.releases, last.id), (True, a.id))
+        self.assertEqual([event for event in events if event.endswith(" c")], [])
+        self.assertEqual(events.count("failed b"), 2)
+
+    def test_list_that_is_interrupted_during_its_first_attempts_holds_nothing(self):
+        wait = Caller.wait
+
+        def interrupt(caller, call):
+            wait(caller, call)
+            if call.acquires:
+                raise KeyboardInterrupt
+
+        with mock.patch.object(Caller, "wait", interrupt):
+            self.assertRaises(KeyboardInterrupt, holdfast.lock(["a", "b", "c"]).acquire)
+        holdfast.lock(["a", "b", "c"], wait=10).acquire().release()
 
     def test_lost_replies_are_made_up_for(self):
         seen, lease = set(), holdfast.lock("k").acquire()

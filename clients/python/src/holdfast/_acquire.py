@@ -2,9 +2,11 @@
 
 import itertools
 import os
+import sys
 from typing import Any
 
 from ._agent import LONG_TIMEOUT, PATIENCE, NoReply
+from ._ahead import acquire_ahead
 from ._call import Blocked, Call
 from ._clock import now
 from ._errors import Error, HeldError, LostError, UnavailableError
@@ -29,8 +31,12 @@ async def acquire(
     """
     start = now()
     spec = _limit_wait(spec, lease._store.max_wait)
+    ahead = len(names) > 1 and not sys.is_finalizing()  # At exit, no thread could send for the caller.
     while True:
         try:
+            if ahead:
+                ahead = False
+                await _ask_ahead(lease, names, spec, within, loop)
             return await _acquire_each(lease, names, spec, start, within, loop)
         except Error:
             loss = lease._loss()
@@ -65,10 +71,23 @@ def _time_left(spec: dict[str, Any], start: float) -> float | None:
     return round(max(0, wait - (now() - start)), 3) if wait and wait > 0 else wait
 
 
+async def _ask_ahead(
+    lease: Lease, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
+) -> None:
+    began = now()
+    try:
+        await acquire_ahead(lease, names, spec, within, loop)
+    except Error as error:
+        emit(Event("failed", names[len(lease._holds)], now() - began, code=error.code))
+        raise
+
+
 async def _acquire_each(
     lease: Lease, names: list[str], spec: dict[str, Any], start: float, within: list[str], loop: Loop
 ) -> None:
-    for name in names:
+    if lease._holds:
+        within = [*(hold.id for hold in reversed(lease._holds)), *within][:MAX_WITHIN]
+    for name in names[len(lease._holds) :]:
         began = now()
         try:
             session, hold = await _acquire(lease, {**spec, "name": name}, start, within, loop)

@@ -90,16 +90,20 @@ class Caller:
         try:
             if job := self._prepare(call, None):
                 job()
-            while not call.done.wait_a_while():
-                notice_fork()  # A signal handler may have forked.
-                if self._agent.gone():
-                    self._finish(call, NoReply("this program's agent has ended", "no_agent"))
+            self.wait(call)
         except BaseException:
             self._give_up(call)
             raise
 
-    def start(self, call: Call, loop: asyncio.AbstractEventLoop) -> None:
-        """Begin the call on its loop, and do not wait."""
+    def wait(self, call: Call) -> None:
+        """Block until a call that has begun has its result."""
+        while not call.done.wait_a_while():
+            notice_fork()  # A signal handler may have forked.
+            if self._agent.gone():
+                self._finish(call, NoReply("this program's agent has ended", "no_agent"))
+
+    def start(self, call: Call, loop: asyncio.AbstractEventLoop | None) -> None:
+        """Begin the call on its loop or in another thread, and do not wait."""
         try:
             if job := self._prepare(call, loop):
                 self._spawn(call, job)

@@ -109,6 +109,25 @@ class Session:
             raise NoReply("this call belongs to the parent process", "no_agent")
         return call.fields()
 
+    async def ask_all(self, calls: list[Call], loop: Loop) -> None:
+        """Send the calls together, and wait until each has a result. An interrupt ends them all."""
+        caller = self._caller(loop)
+        try:
+            for call in calls:
+                caller.start(call, loop)
+            for call in calls:
+                if loop:
+                    await opened(call.done, loop)
+                else:
+                    caller.wait(call)
+        finally:
+            for call in calls:
+                caller.forget(call)
+                caller.leave(call)
+        if self._pid != os.getpid():
+            notice_fork()
+            raise NoReply("this call belongs to the parent process", "no_agent")
+
     def release_again(self, key: str, report: dict[str, str], timeout: float) -> None:
         """Release a lease whose release may be under way. A Caller cannot have two calls with one ID."""
         with contextlib.suppress(NoReply):  # The lease then expires.
