@@ -254,3 +254,13 @@ func TestFairCallOnAFreeLockReadsNoPlace(t *testing.T) {
 		l.wantTickets(0)
 	})
 }
+
+// A request that may queue stands behind that ticket, so the first attempts of a Multi must too.
+func TestRequestWithoutQueuePassesNoTicketOfItsOwnClient(t *testing.T) {
+	withHeldLock(t, func(t *testing.T, l *oneLock, holder *Store) {
+		s := l.open()
+		refused(t, s, fair("waiter"))
+		l.unlock(holder, "holder")
+		refused(t, s, driver.Request{Name: "a", Kind: driver.Mutex, Owner: "later", TTL: time.Hour})
+	})
+}
