@@ -79,7 +79,7 @@ class Batches(unittest.TestCase):
         self.enterContext(mock.patch.object(Caller, "_prepare", record))
         return begun
 
-    def test_list_asks_for_its_names_together(self):
+    def test_list_asks_for_its_names_together_and_releases_them_together(self):
         lock, sizes, ask_all = holdfast.lock([f"name {i}" for i in range(150)]), [], Session.ask_all
 
         def record(session, calls, loop):
@@ -90,7 +90,8 @@ class Batches(unittest.TestCase):
         for acquire in (lock.acquire, lambda: asyncio.run(lock.acquire_async())):
             sizes.clear()
             with acquire() as lease:
-                self.assertEqual((len(lease.tokens), sizes), (150, [64, 64, 22]))
+                self.assertEqual(len(lease.tokens), 150)
+            self.assertEqual(sizes, [64, 64, 22, 150])
 
     def test_list_waits_for_a_name_only_after_the_later_ones_are_released(self):
         lock = holdfast.lock(["a", "b", "c"], wait=0.05)
@@ -117,6 +118,12 @@ class Batches(unittest.TestCase):
 
         with mock.patch.object(Caller, "wait", interrupt):
             self.assertRaises(KeyboardInterrupt, holdfast.lock(["a", "b", "c"]).acquire)
+        holdfast.lock(["a", "b", "c"], wait=10).acquire().release()
+
+    def test_list_that_is_interrupted_during_its_release_holds_nothing(self):
+        lease = holdfast.lock(["a", "b", "c"]).acquire()
+        with mock.patch.object(Caller, "start", side_effect=KeyboardInterrupt):
+            self.assertRaises(KeyboardInterrupt, lease.release)
         holdfast.lock(["a", "b", "c"], wait=10).acquire().release()
 
     def test_lost_replies_are_made_up_for(self):

@@ -464,11 +464,14 @@ class Lease:
         codes: dict[Hold, str] = {}
         left = list(zip(self._sessions, self._holds, strict=False))
         try:
+            answered = await _release_together(left, loop)
             while left:
                 session, hold = left.pop()
                 try:
                     if self._kind == "once":
                         await self._record(session, hold, loss or error, _is_interrupt(error), loop)
+                    elif hold in answered:
+                        answered[hold].fields()
                     else:
                         await session.ask(Call(_release_of(hold, session), _RELEASE_TIMEOUT), loop)
                 except Error as failure:
@@ -520,6 +523,16 @@ def current_lease() -> Lease:
     for block in enclosing():
         return block.lease
     raise Error("this code does not run under a lock", "not_held")
+
+
+async def _release_together(holds: list[tuple[Session, Hold]], loop: Loop) -> dict[Hold, Call]:
+    """Return the finished releases of a list, which would otherwise take a round trip for each name."""
+    if len(holds) < 2 or sys.is_finalizing():  # At exit, no thread could send for the caller.
+        return {}
+    latest = holds[-1][0]  # Any other is that of an agent that has ended.
+    calls = {hold: Call(_release_of(hold, s), _RELEASE_TIMEOUT) for s, hold in holds if s is latest}
+    await latest.ask_all(list(calls.values()), loop)
+    return calls
 
 
 def _release_of(hold: Hold, session: Session) -> dict[str, Any]:
