@@ -120,7 +120,7 @@ func (a *acquisition) request(w *waiter) pause {
 	handoff := w.number <= a.arrivals
 	a.arrivals = queues.recordSend(q)
 	a.requester.slot, a.slot = a.slot, nil
-	a.requester.due = w.due
+	a.requester.due, a.requester.advance = w.due, w.cfg.mayAdvance(w.until)
 	h, err := a.requester.send(w.values, a.caller, handoff)
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {

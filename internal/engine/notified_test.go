@@ -83,3 +83,18 @@ func TestNotifiedGrantIsConfirmedForLaterCall(t *testing.T) {
 		}
 	})
 }
+
+// A program that exits after its timeout must not leave a ticket that a release grants the whole TTL.
+func TestWaitThatEndsSoonDoesNotConfirmInAdvance(t *testing.T) {
+	for wait, want := range map[time.Duration]bool{0: true, time.Second: true, 200 * time.Millisecond: false} {
+		inBubble(t, func(e *env) {
+			first, b := e.lock(e.open(nil), "k", nil), e.open(nil)
+			next := e.startCall(b, &holdfast.MutexOptions{Wait: wait})
+			if got := b.calls(drivertest.Try)[0].Request.Advance; got != want {
+				e.Errorf("with Wait %v, Advance = %v", wait, got)
+			}
+			e.unlock(first)
+			e.unlock(next.lease())
+		})
+	}
+}

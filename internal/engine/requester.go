@@ -28,6 +28,7 @@ type requester struct {
 	fair     bool         // requests pass no ticket
 	queued   bool         // the store may have a ticket for the owner
 	ticket   bool         // the latest reply confirmed that ticket
+	advance  bool         // see mayAdvance
 	notified bool         // the store may have answered the latest Try without a request
 	retrying bool         // requests keep the deadline of the previous one
 
@@ -121,6 +122,14 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 // and MinHold need their TTL to count from the latest request.
 func (c HoldConfig) acceptsNotified() bool { return !c.NoRenew && c.MinHold == 0 }
 
+// mayAdvance reports whether a call that waits until the given time, which may be zero, may confirm
+// its TTL in advance. A program that exits when its wait has timed out could otherwise be granted the
+// whole TTL before its ticket is withdrawn.
+func (c HoldConfig) mayAdvance(until time.Time) bool {
+	endsSoon := !until.IsZero() && time.Until(until) < 250*time.Millisecond
+	return c.acceptsNotified() && !endsSoon
+}
+
 // try calls Store.Try once.
 func (r *requester) try(values, caller context.Context, handoff bool) (driver.Grant, error) {
 	e := r.engine
@@ -197,7 +206,7 @@ func (r *requester) prepare(values context.Context, timeout time.Duration, hando
 	r.last = driver.Request{
 		Name: r.key.Name, Kind: r.key.Kind, Owner: r.owner, TTL: r.cfg.TTL,
 		NotAfter: sent.Add(timeout), Floor: e.floors.of(r.key.Name).Load(), Block: r.block,
-		Queue: r.queue, Fair: r.fair, Handoff: handoff, Advance: r.cfg.acceptsNotified(), AtLeast: r.cfg.MinHold,
+		Queue: r.queue, Fair: r.fair, Handoff: handoff, Advance: r.advance, AtLeast: r.cfg.MinHold,
 		Permits: r.cfg.Permits, Capacity: r.cfg.Capacity, After: r.after,
 	}
 	return sent
