@@ -22,7 +22,8 @@ const MaxNames = 1000
 // A call first asks for all names at once. If one is held, it releases those after it, and goes
 // on with one name at a time, in byte order. While it waits for a name, it holds only those before
 // it, so callers cannot deadlock each other, whatever order they give. Another caller's TryLock can
-// find the later names held for a moment, and the observer sees them as [GivenBack].
+// find the later names held for a moment, and the observer sees them as [GivenBack]. A call that waits
+// for at most a second acquires its first name alone, so one of two such calls for a free list succeeds.
 //
 // Free names share their round trips on Redis, PostgreSQL and MySQL. A store that cannot batch
 // requests gets eight at a time. On Redis Cluster, the names need no common hash tag.
@@ -171,6 +172,12 @@ func (m *Multi) newBatch(ctx context.Context, limits *engine.WaitLimits) *engine
 		if m.mutex(name).outerLease(ctx) == nil {
 			b.Keys = append(b.Keys, engine.Key{Name: name, Kind: driver.Mutex})
 		}
+	}
+	// Two calls that try the same free list could each get a part, and both fail. So the first name
+	// goes alone, unless the call has time to wait for the other's part.
+	hurried := limits == nil || !limits.Deadline.IsZero() && time.Until(limits.Deadline) <= time.Second
+	if hurried && len(b.Keys) > 0 {
+		b.Keys = b.Keys[1:]
 	}
 	return b
 }

@@ -32,10 +32,10 @@ type Batch struct {
 	unconfirmed counter  // the releases of grants that were not taken
 }
 
-// Take returns the next lock, or the error that ends the call. Its first call makes the attempts.
-// If it returns neither, the batch holds nothing, and the caller must acquire the lock itself.
+// Take returns the next lock, or the error that ends the call. The call for the first of Keys makes the
+// attempts. If it returns neither, the batch holds nothing, and the caller must acquire the lock itself.
 func (b *Batch) Take(ctx context.Context, key Key, cfg HoldConfig) (*Handle, error) {
-	if b.results == nil && len(b.Keys) > 1 {
+	if b.results == nil && len(b.Keys) > 1 && b.Keys[0] == key {
 		b.attemptAll(ctx, cfg)
 	}
 	if len(b.results) == 0 {

@@ -78,8 +78,8 @@ func TestMultiAsksForFreeNamesTogether(t *testing.T) {
 			a := e.openOn(s, nil)
 			a.delayReplies(drivertest.Try, nil)
 			m := a.Multi(numberedNames(80), nil)
-			for _, lock := range []func(context.Context) (*holdfast.MultiLease, error){m.Lock, m.TryLock} {
-				start := time.Now()
+			for i, lock := range []func(context.Context) (*holdfast.MultiLease, error){m.Lock, m.TryLock} {
+				start, want := time.Now(), want+time.Duration(i)*trip // TryLock's first name goes alone.
 				l, err := lock(e.Context())
 				if took := time.Since(start); took != want {
 					e.Errorf("with Batches %v, 80 names took %v, want %v", batches, took, want)
@@ -93,14 +93,42 @@ func TestMultiAsksForFreeNamesTogether(t *testing.T) {
 func TestMultiStopsAskingOnceANameIsHeld(t *testing.T) {
 	inBubble(t, func(e *env) {
 		a, names := e.open(nil), numberedNames(80)
-		defer e.unlock(e.lock(e.open(nil), names[0], nil))
-		a.delayReplies(drivertest.Try, map[string]drivertest.Fault{names[0]: {After: trip / 2}})
+		defer e.unlock(e.lock(e.open(nil), names[1], nil))
+		a.delayReplies(drivertest.Try, map[string]drivertest.Fault{names[1]: {After: trip / 2}})
 		e.wantErr(a.Multi(names, nil).TryDo(e.Context(), noopMulti), holdfast.ErrHeld)
-		if n := len(a.calls(drivertest.Try)); n != 8 {
-			e.Errorf("sent %d requests, want only the first 8", n)
+		if n := len(a.calls(drivertest.Try)); n != 1+8 {
+			e.Errorf("sent %d requests, want only the first and the next 8", n)
 		}
-		e.wantHeldNames(a, names[0])
+		e.wantHeldNames(a, names[1])
 	})
+}
+
+// Each call's requests are fast for the name that is slow for the other.
+func TestOneOfTwoHurriedCallsGetsAFreeList(t *testing.T) {
+	for _, wait := range []time.Duration{0, time.Millisecond} {
+		inBubble(t, func(e *env) {
+			results := make(chan error)
+			for _, slow := range []string{"a", "b"} {
+				c := e.open(nil)
+				c.delayReplies(drivertest.Try, map[string]drivertest.Fault{slow: {Before: trip / 2}})
+				m := c.multi("ab", &holdfast.MultiOptions{Wait: wait})
+				lock := m.Lock
+				if wait == 0 {
+					lock = m.TryLock
+				}
+				go func() {
+					l, err := lock(e.Context())
+					if time.Sleep(time.Second); err == nil {
+						err = l.Unlock()
+					}
+					results <- err
+				}()
+			}
+			if first, second := <-results, <-results; first != nil && second != nil {
+				e.Errorf("with Wait %v, both calls failed: %v; %v", wait, first, second)
+			}
+		})
+	}
 }
 
 func TestMultiQueuesOnlyAfterTheLaterNamesAreReleased(t *testing.T) {

@@ -3026,7 +3026,7 @@ async function acquireAll(names, spec, call) {
   const nested = call.held.some(({ name }) => ordered.includes(name));
   call.source.enter();
   try {
-    for (let ahead = ordered.length > 1 && !nested; ; ahead = false) {
+    for (let ahead = ordered.length > 2 && !nested; ; ahead = false) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call, ahead);
       if (result instanceof LeaseSet) return result;
       const message = `one name was lost before the others were acquired: ${result.loss.message}`;
@@ -3056,7 +3056,10 @@ async function acquireInOrder(names, specOf, call, ahead) {
     lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
   };
   try {
-    if (ahead) await acquireAhead(names.map(specOf), step, keep);
+    if (ahead) {
+      keep(await acquire(specOf(names[0]), step));
+      await acquireAhead(names.slice(1).map(specOf), step, keep);
+    }
     for (const name of names.slice(leases2.length)) {
       waiting.signal.throwIfAborted();
       keep(await acquire(specOf(name), step));

@@ -20,7 +20,7 @@ export async function acquireAll(names: readonly string[], spec: Spec, call: Cal
   const nested = call.held.some(({ name }) => ordered.includes(name));
   call.source.enter();
   try {
-    for (let ahead = ordered.length > 1 && !nested; ; ahead = false) {
+    for (let ahead = ordered.length > 2 && !nested; ; ahead = false) {
       const result = await acquireInOrder(ordered, (name) => ({ ...spec, name, wait: waitLeft() }), call, ahead);
       if (result instanceof LeaseSet) return result;
       // These are no LostErrors, because no work has run.
@@ -46,7 +46,7 @@ function mayStartAgain({ loss, longestWait }: Setback, spec: Spec): boolean {
   return loss.code !== "revoked"; // An operator wants that name to stay free.
 }
 
-/** With ahead, this first asks for the names together. After a setback, it has released the other names. */
+/** With ahead, this asks for the names after the first together. After a setback, it has released the other names. */
 async function acquireInOrder(names: string[], specOf: (name: string) => Spec, call: Call, ahead: boolean): Promise<LeaseSet | Setback> {
   let [granted, longestWait] = [now(), 0];
   const leases: RenewedLease[] = [];
@@ -62,7 +62,11 @@ async function acquireInOrder(names: string[], specOf: (name: string) => Spec, c
     lease.signal.addEventListener("abort", () => waiting.abort(lease.signal.reason));
   };
   try {
-    if (ahead) await acquireAhead(names.map(specOf), step, keep);
+    if (ahead) {
+      // Otherwise two calls that try the same free list could each get a part, and both fail.
+      keep(await acquire(specOf(names[0]), step));
+      await acquireAhead(names.slice(1).map(specOf), step, keep);
+    }
     for (const name of names.slice(leases.length)) {
       waiting.signal.throwIfAborted();
       keep(await acquire(specOf(name), step));

@@ -127,7 +127,7 @@ test("a list waits for a name only after the later ones are released, and report
   await relay(t, async ({ body: { requests = [] }, forward }) => {
     for (const { id, body } of requests.filter(({ op, id }) => op === "acquire" && !names.has(id))) {
       names.set(id, body.name);
-      if (!body.ahead) waits.resolve([...log, `wait for ${body.name}`]);
+      if (!body.ahead && body.name !== "list a") waits.resolve([...log, `wait for ${body.name}`]);
     }
     const reply = await forward();
     requests.forEach(({ id }, i) => reply.body.replies[i].status === 204 && log.push(`released ${names.get(id)}`));
@@ -143,15 +143,26 @@ test("a list waits for a name only after the later ones are released, and report
   await lease.release();
 });
 
+test("a list whose first name is held asks for no other", async (t) => {
+  const [blocker, asked] = [await holdfast.acquire("tried a"), new Set()];
+  await relay(t, ({ body: { requests = [] }, forward }) => {
+    for (const { op, body } of requests) if (op === "acquire") asked.add(body.name);
+    return forward();
+  });
+  await assert.rejects(holdfast.acquire(["tried c", "tried b", "tried a"], { waitMs: 0 }), holdfast.HeldError);
+  assert.deepEqual([...asked], ["tried a"]);
+  await blocker.release();
+});
+
 test("a list fails instead of waiting if the release of a later name is not confirmed", async (t) => {
-  const blocker = await holdfast.acquire("unconfirmed a");
+  const blocker = await holdfast.acquire("unconfirmed b");
   const refusal = { status: 503, body: { code: "unavailable", error: "no reply from the store" } };
   await relay(t, async ({ body: { requests = [] }, forward }) => {
     const reply = await forward();
     requests.forEach(({ op }, i) => op === "release" && (reply.body.replies[i] = refusal));
     return reply;
   });
-  await assert.rejects(holdfast.acquire(["unconfirmed a", "unconfirmed b"], { waitMs: 5_000 }), holdfast.UnavailableError);
+  await assert.rejects(holdfast.acquire(["unconfirmed a", "unconfirmed b", "unconfirmed c"], { waitMs: 5_000 }), holdfast.UnavailableError);
   await blocker.release();
 });
 
@@ -159,10 +170,10 @@ test("a list that is canceled during its first attempts holds nothing", async (t
   const controller = new AbortController();
   await relay(t, async ({ body, forward }) => {
     const reply = await forward();
-    if (has({ body }, "acquire")) controller.abort(new Error("stop"));
+    if (body.requests?.some((request) => request.body?.ahead)) controller.abort(new Error("stop"));
     return reply;
   });
-  const names = ["canceled a", "canceled b"];
+  const names = ["canceled a", "canceled b", "canceled c"];
   await assert.rejects(holdfast.acquire(names, { signal: controller.signal }), /stop/);
   await holdfast.withLock(names, () => {}, { waitMs: 5_000 });
 });
@@ -173,7 +184,7 @@ test("a list takes one name at a time from an agent without the feature ahead", 
     bodies.push(...(body.requests ?? []).map((request) => request.body));
     return path === "/v1/hello" ? { status: 200, body: { version: "v", features: [] } } : forward();
   });
-  assert.equal(await holdfast.withLock(["old a", "old b"], (lease) => lease.tokens.size), 2);
+  assert.equal(await holdfast.withLock(["old a", "old b", "old c"], (lease) => lease.tokens.size), 3);
   assert.ok(!bodies.some((body) => body?.ahead));
 });
 

@@ -91,7 +91,7 @@ class Batches(unittest.TestCase):
             sizes.clear()
             with acquire() as lease:
                 self.assertEqual(len(lease.tokens), 150)
-            self.assertEqual(sizes, [64, 64, 22, 150])
+            self.assertEqual(sizes, [64, 64, 21, 150])
 
     def test_list_waits_for_a_name_only_after_the_later_ones_are_released(self):
         lock = holdfast.lock(["a", "b", "c"], wait=0.05)
@@ -107,6 +107,12 @@ class Batches(unittest.TestCase):
                 self.assertEqual((last.releases, last.id), (True, a.id))
         self.assertEqual([event for event in events if event.endswith(" c")], [])
         self.assertEqual(events.count("failed b"), 2)
+
+    def test_list_whose_first_name_is_held_asks_for_no_other(self):
+        with self.locks.busy("a"):
+            begun = self.spy_on_calls()
+            self.assertRaises(holdfast.HeldError, holdfast.lock(["c", "b", "a"], wait=0).acquire)
+        self.assertEqual([call.request["body"]["name"] for call, _ in begun if call.acquires], ["a"])
 
     def test_list_that_is_interrupted_during_its_first_attempts_holds_nothing(self):
         wait = Caller.wait

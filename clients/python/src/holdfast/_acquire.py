@@ -31,11 +31,13 @@ async def acquire(
     """
     start = now()
     spec = _limit_wait(spec, lease._store.max_wait)
-    ahead = len(names) > 1 and not sys.is_finalizing()  # At exit, no thread could send for the caller.
+    ahead = len(names) > 2 and not sys.is_finalizing()  # At exit, no thread could send for the caller.
     while True:
         try:
             if ahead:
                 ahead = False
+                # Otherwise two calls that try the same free list could each get a part, and both fail.
+                await _acquire_each(lease, names[:1], spec, start, within, loop)
                 await _ask_ahead(lease, names, spec, within, loop)
             return await _acquire_each(lease, names, spec, start, within, loop)
         except Error:
@@ -76,7 +78,7 @@ async def _ask_ahead(
 ) -> None:
     began = now()
     try:
-        await acquire_ahead(lease, names, spec, within, loop)
+        await acquire_ahead(lease, names[1:], spec, within, loop)
     except Error as error:
         emit(Event("failed", names[len(lease._holds)], now() - began, code=error.code))
         raise

@@ -1,4 +1,4 @@
-"""The first attempt at a list of names, which asks for them together."""
+"""The first attempt at the names of a list after its first, which asks for them together."""
 
 import contextlib
 import itertools

@@ -29,7 +29,7 @@ runs of the NAME must give the same N. --limit does not work with --shared,
 --write or --at-least, or on a redlock:// store.
 
 With --also, run holds up to 100 locks together, and starts COMMAND only when it
-has all. It acquires them in byte order, so such runs cannot deadlock each
+has all. It waits for them in byte order, so such runs cannot deadlock each
 other, and holds the earlier ones while it waits. The loss of any one counts as
 a lost lock. --also does not work with --shared, --write, --limit or --at-least.
 
