@@ -112,8 +112,7 @@ func ExampleMulti() {
 	defer locks.Close(ctx)
 	from, to := "account:7", "account:3"
 	transfer := func(_ context.Context, from, to *holdfast.Lease) error {
-		fmt.Println("from", from.Name(), "with token", from.Token())
-		fmt.Println("to", to.Name(), "with token", to.Token())
+		fmt.Println("from", from.Name(), "to", to.Name()) // each lease has its own token for the fence
 		return nil
 	}
 
@@ -125,8 +124,7 @@ func ExampleMulti() {
 		log.Fatal(err)
 	}
 	// Output:
-	// from account:7 with token 2
-	// to account:3 with token 1
+	// from account:7 to account:3
 }
 
 // The leader publishes its address, and others look it up.

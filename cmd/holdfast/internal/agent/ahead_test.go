@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,9 +25,16 @@ func TestAttemptAheadDoesNotWait(t *testing.T) {
 	})
 }
 
-type kindLog []holdfast.EventKind
+type kindLog struct {
+	sync.Mutex
+	kinds []holdfast.EventKind
+}
 
-func (l *kindLog) Observe(_ context.Context, e holdfast.Event) { *l = append(*l, e.Kind) }
+func (l *kindLog) Observe(_ context.Context, e holdfast.Event) {
+	l.Lock()
+	defer l.Unlock()
+	l.kinds = append(l.kinds, e.Kind)
+}
 
 func TestMonitorSeesOnlyTheAttemptsAheadThatAreGranted(t *testing.T) {
 	inBubble(t, func(r *rig) {
@@ -35,8 +43,10 @@ func TestMonitorSeesOnlyTheAttemptsAheadThatAreGranted(t *testing.T) {
 		r.want("200", r.put(1, ahead))
 		r.want("409 held", r.put(2, ahead))
 		synctest.Wait()
-		if want := (kindLog{holdfast.Requested, holdfast.Acquired}); !slices.Equal(got, want) {
-			t.Errorf("got the events %v, want %v", got, want)
+		got.Lock()
+		defer got.Unlock()
+		if want := []holdfast.EventKind{holdfast.Requested, holdfast.Acquired}; !slices.Equal(got.kinds, want) {
+			t.Errorf("got the events %v, want %v", got.kinds, want)
 		}
 	})
 }
