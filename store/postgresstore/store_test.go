@@ -298,7 +298,7 @@ func TestUserPool(t *testing.T) {
 	wantError(t, err, driver.ErrUnavailable, "a pool of its own")
 	check(t, conn.Conn().DeallocateAll(t.Context()))
 	conn.Release()
-	s.acquire("a")
+	s.acquire("b") // The waiter still has its ticket for a.
 	check(t, s.Close(t.Context()))
 	check(t, pool.Ping(t.Context()))
 }
