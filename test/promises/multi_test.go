@@ -123,19 +123,16 @@ func TestThousandFreeNamesTakeFewRoundTrips(t *testing.T) {
 			names = append(names, fmt.Sprint("account ", i))
 		}
 		s.NoErr(client.Multi(names[:2], nil).Do(s.Context(), func(context.Context, *holdfast.MultiLease) error { return nil }))
-		// On loopback, a reply could come before a busy machine has started the next attempts.
-		links[0].Delay(20 * time.Millisecond)
 		multi := client.Multi(names, &holdfast.MultiOptions{TTL: time.Hour})
 		for _, lock := range []func(context.Context) (*holdfast.MultiLease, error){multi.Lock, multi.TryLock} {
-			links[0].ClearHistory()
-			held, err := lock(s.Context())
+			// The round trip is so long that a busy machine's work adds only a few.
+			const roundTrip = 400 * time.Millisecond
+			links[0].Delay(roundTrip / 2)
+			start := time.Now()
+			held, err := lock(s.within(25 * roundTrip))
 			s.NoErr(err)
-			// The link counts each of its reads, so a long request can count several times.
-			trips := len(links[0].Requests(""))
-			s.Logf("%d round trips", trips)
-			if trips > 25 {
-				s.Error("want at most 25")
-			}
+			s.Logf("%.1f round trips", float64(time.Since(start))/float64(roundTrip))
+			links[0].Delay(0)
 			s.NoErr(held.Unlock())
 		}
 	})
