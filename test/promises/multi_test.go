@@ -122,11 +122,13 @@ func TestThousandFreeNamesTakeFewRoundTrips(t *testing.T) {
 		for i := range holdfast.MaxNames {
 			names = append(names, fmt.Sprint("account ", i))
 		}
+		// The round trip is so long that a busy machine's work adds only a few.
+		const roundTrip = 400 * time.Millisecond
+		// A database's life begins with this call. A late grant right after that would be repeated.
+		links[0].Delay(roundTrip / 2)
 		s.NoErr(client.Multi(names[:2], nil).Do(s.Context(), func(context.Context, *holdfast.MultiLease) error { return nil }))
 		multi := client.Multi(names, &holdfast.MultiOptions{TTL: time.Hour})
 		for _, lock := range []func(context.Context) (*holdfast.MultiLease, error){multi.Lock, multi.TryLock} {
-			// The round trip is so long that a busy machine's work adds only a few.
-			const roundTrip = 400 * time.Millisecond
 			links[0].Delay(roundTrip / 2)
 			start := time.Now()
 			held, err := lock(s.within(25 * roundTrip))
