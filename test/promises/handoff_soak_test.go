@@ -42,7 +42,7 @@ func (s *site) nextInLine(ctx context.Context, join func()) *holdfast.Lease {
 func onQueues(t *testing.T, name string, f func(*site)) {
 	inRealTime(t, alone, name, func(s *site) {
 		if !s.Direct().Profile().Queue {
-			s.Skip("not applicable: the waiters race for the lock")
+			s.Skip("not applicable: the store does not hand a lock to its first waiter")
 		}
 		f(s)
 	})

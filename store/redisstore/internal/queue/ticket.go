@@ -149,8 +149,9 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 	if mayBeSkipped {
 		t.flags.returning = returning
 	}
+	t.advances = t.canAdvance(r)
 	advance := ""
-	if t.advances = t.canAdvance(r); t.advances {
+	if t.advances {
 		advance = "+" + strconv.FormatInt(script.Millis(r.TTL), 10)
 	}
 	return c.text(t.kindFlag, t.flags, t.request, advance, t.since)
@@ -159,7 +160,9 @@ func (c *Client) Prepare(r driver.Request, channel string) string {
 // canAdvance reports whether r should confirm its TTL in advance. A waiter that cannot use such a
 // grant without a request would only keep the lock for longer if it failed.
 func (t *ticket) canAdvance(r driver.Request) bool {
-	return r.Advance && r.TTL > FirstTerm && t.flags.grantable == grantable && t.flags.state != polling
+	hearsOfGrants := t.flags.grantable == grantable && t.flags.state != polling
+	outlastsReservation := r.TTL > FirstTerm
+	return r.Advance && hearsOfGrants && outlastsReservation
 }
 
 // Busy records that an acquire of r, sent after the given time, returned b. clock is that
