@@ -50,11 +50,11 @@ func TestCrowdThatIsCanceledAtRandomLeavesNothing(t *testing.T) {
 		}
 		runCrowd(4)
 
-		// Without replies, a call can return only by its cancellation or its timeout of 10 s.
+		// Without replies, a call can return only by its cancellation or after waitTimeout.
 		e.link.HoldReplies(e.batchSHA)
 		start := time.Now()
 		runCrowd(1)
-		if took := time.Since(start); took > 5*time.Second {
+		if took := time.Since(start); took > waitTimeout*3/4 {
 			t.Errorf("the canceled calls returned after %v", took)
 		}
 		e.link.Resume()

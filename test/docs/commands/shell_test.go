@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -72,8 +73,12 @@ func (s *shell) run(text string) int {
 	s.t.Helper()
 	_, err := fmt.Fprintf(s.input, "(exit %d); { %s\n} </dev/null; printf '\\0%%d\\0' $?\n", s.status, text)
 	servertest.Check(s.t, err)
-	if !testutil.Poll(s.readStatus) {
-		s.t.Fatalf("this command did not end:\n%s\nIts output is:\n%s", text, s.peek())
+	// Beside the other packages' tests, a build can take minutes. The timeout of go test limits it.
+	builds := strings.HasPrefix(text, "go install ")
+	for !testutil.Poll(s.readStatus) {
+		if !builds {
+			s.t.Fatalf("this command did not end:\n%s\nIts output is:\n%s", text, s.peek())
+		}
 	}
 	return s.status
 }
