@@ -6,7 +6,7 @@
 // peer, and STYLE is threads or tasks. Each caller locks and unlocks a name of its own for that
 // long and at least once. Then the worker prints a line with the time of each cycle. If HOLD is not
 // 0, it keeps each lock for that long, and prints the waits. "many tasks COUNT 0 HOLD" makes the
-// Python worker hold that many leases at once.
+// Python worker hold that many leases at once, and its "peer@0.005" polls at that interval.
 package main
 
 import (
@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,15 +45,17 @@ type language struct {
 	name, peer string
 	command    []string
 	loads      []load // The first has one caller.
+	// pollIntervals are those that the peer tries on a busy name, in seconds.
+	pollIntervals []string
 }
 
 var (
 	python = language{"Python", "redis-py", []string{"build/venv/bin/python", "bench/agent/worker.py"}, []load{
-		{"threads", 1, 0.8}, {"threads", 64, 1}, {"tasks", 1, 0.8}, {"tasks", 64, 0.8}, {"tasks", 640, 0},
-	}}
+		{"threads", 1, 0.8}, {"threads", 64, 1}, {"tasks", 1, 0.8}, {"tasks", 64, 0.95}, {"tasks", 640, 0},
+	}, []string{"0", "0.001", "0.005"}}
 	node = language{"Node", "node-redlock", []string{"node", "bench/agent/worker.cjs"}, []load{
 		{"tasks", 1, 0.75}, {"tasks", 64, 0.3}, {"tasks", 640, 0},
-	}}
+	}, nil}
 )
 
 func main() {
@@ -140,12 +143,39 @@ func (l language) compareProcesses(tb testing.TB, url string) {
 	}
 	own, peer, ratio := compare(3, func(library string) float64 { return quantile(ask(library+oneCaller+"3 0.001", workers...), 0.99) })
 	fmt.Printf("%s, 8 processes on one name, p99 wait: %.0f ms, %s %.0f ms, ratio %.2f (target: at most 0.1)\n", l.name, own, l.peer, peer, ratio)
+	if l.pollIntervals != nil {
+		l.compareGrants(workers, oneCaller)
+	}
 	for _, w := range workers { // With several agents, the pages of the command itself are shared.
 		memory = append(memory, w.agentMemory("smaps_rollup", "Private_Clean", "Private_Dirty"))
 	}
 	fmt.Printf("%s, first lock with the agent's start, median: %.0f ms (target: under 150)\n", l.name, quantile(first, 0.5))
 	fmt.Printf("%s, private memory of an agent after that work: median %.1f MB, at most %.1f MB (target: under 10)\n",
 		l.name, quantile(memory, 0.5), slices.Max(memory))
+}
+
+// compareGrants compares the grants of a busy name with those of the peer at its best interval.
+func (l language) compareGrants(workers []*worker, oneCaller string) {
+	const seconds = 2
+	for _, hold := range []float64{0.001, 0.005} {
+		rate := func(library string) float64 {
+			start := time.Now()
+			grants := len(ask(fmt.Sprint(library, oneCaller, seconds, " ", hold), workers...))
+			return float64(grants) / time.Since(start).Seconds()
+		}
+		var best string
+		var bestRate float64
+		for _, interval := range l.pollIntervals {
+			if r := rate("peer@" + interval); r > bestRate {
+				best, bestRate = interval, r
+			}
+		}
+		own, peer, ratio := compare(7, func(library string) float64 {
+			return rate(strings.Replace(library, "peer", "peer@"+best, 1))
+		})
+		fmt.Printf("%s, 8 processes that hold one name for %v s: %.0f grants/s, %s polling every %s s %.0f, ratio %.2f (target: at least 1)\n",
+			l.name, hold, own, l.peer, best, peer, ratio)
+	}
 }
 
 func quantile(samples []float64, q float64) float64 {

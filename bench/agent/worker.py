@@ -17,8 +17,9 @@ async_server = redis.asyncio.Redis.from_url(url, max_connections=1000)  # It tak
 
 def cycles(library: str, name: str, end: float, hold: float) -> list[float]:
     samples: list[float] = []
+    interval = float(library.partition("@")[2] or 0.1)  # The default is redis-py's.
     while (start := time.monotonic()) < end or not samples:
-        with locks.lock(name) if library == "own" else server.lock(name, timeout=30):
+        with locks.lock(name) if library == "own" else server.lock(name, timeout=30, sleep=interval):
             waited = time.monotonic() - start
             if hold:
                 time.sleep(hold)

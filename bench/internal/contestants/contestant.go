@@ -46,7 +46,6 @@ func NamesOf(contestants []Contestant) (names []string) {
 // Adapters has the libraries that a Go worker can use.
 var Adapters = map[string]func(context.Context, Settings) (Locker, error){
 	"Holdfast":          openHoldfast,
-	"Holdfast 5 s":      openHoldfastShortTTL,
 	"Holdfast MaxHold":  openHoldfastMaxHold,
 	"redislock":         openRedislock,
 	"redsync":           openRedsync,

@@ -32,12 +32,6 @@ func openHoldfast(ctx context.Context, s Settings) (Locker, error) {
 	return &holdfastLocker{c, holdfast.MutexOptions{TTL: s.TTL}, s.Kind}, err
 }
 
-// openHoldfastShortTTL uses the longest TTL with which a hand-off needs no confirmation.
-func openHoldfastShortTTL(ctx context.Context, s Settings) (Locker, error) {
-	s.TTL = 5 * time.Second
-	return openHoldfast(ctx, s)
-}
-
 func openHoldfastMaxHold(ctx context.Context, s Settings) (Locker, error) {
 	c, err := holdfast.Open(ctx, s.URL, nil)
 	return &holdfastLocker{client: c, options: holdfast.MutexOptions{TTL: s.TTL, MaxHold: turnLimit}}, err
@@ -48,6 +42,14 @@ func (h *holdfastLocker) Lock(ctx context.Context, name string) (func() error, e
 		return h.lockShared(ctx, name)
 	}
 	return unlockFunc(h.client.Mutex(name, &h.options).Lock(ctx))
+}
+
+func (h *holdfastLocker) LockAll(ctx context.Context, names []string) (func() error, error) {
+	lease, err := h.client.Multi(names, &holdfast.MultiOptions{TTL: h.options.TTL}).Lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return lease.Unlock, nil
 }
 
 func (h *holdfastLocker) Do(ctx context.Context, name string, fn func(context.Context, fence.Lease) error) error {

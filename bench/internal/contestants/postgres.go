@@ -73,22 +73,38 @@ func openAdvisory(ctx context.Context, s Settings) (Locker, error) {
 	return advisory{pool}, err
 }
 
-func (a advisory) Lock(ctx context.Context, name string) (func() error, error) {
+func advisoryKey(name string) int64 {
 	hash := fnv.New64a()
 	hash.Write([]byte(name))
-	key := int64(hash.Sum64())
+	return int64(hash.Sum64())
+}
+
+func (a advisory) Lock(ctx context.Context, name string) (func() error, error) {
+	return a.lock(ctx, advisoryKey(name), "SELECT pg_advisory_lock($1)", "SELECT pg_advisory_unlock($1)")
+}
+
+func (a advisory) LockAll(ctx context.Context, names []string) (func() error, error) {
+	keys := make([]int64, len(names))
+	for i, name := range names {
+		keys[i] = advisoryKey(name)
+	}
+	const each = " FROM unnest($1::bigint[]) AS k"
+	return a.lock(ctx, keys, "SELECT count(pg_advisory_lock(k))"+each, "SELECT bool_and(pg_advisory_unlock(k))"+each)
+}
+
+func (a advisory) lock(ctx context.Context, key any, lockSQL, unlockSQL string) (func() error, error) {
 	conn, err := a.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := conn.Exec(ctx, "SELECT pg_advisory_lock($1)", key); err != nil {
+	if _, err := conn.Exec(ctx, lockSQL, key); err != nil {
 		conn.Release()
 		return nil, err
 	}
 	return func() error {
 		defer conn.Release()
 		var held bool
-		if err := conn.QueryRow(context.Background(), "SELECT pg_advisory_unlock($1)", key).Scan(&held); err != nil || held {
+		if err := conn.QueryRow(context.Background(), unlockSQL, key).Scan(&held); err != nil || held {
 			return err
 		}
 		return errors.New("the advisory lock was not held")

@@ -41,6 +41,8 @@ type Request struct {
 	Shared string
 	// OneName makes OpCycle and OpLock use one name, for kinds that many can hold.
 	OneName bool
+	// List makes each cycle of OpCycle lock that many names together.
+	List int `json:",omitempty"`
 	// Turn gives each call of OpCycle with Shared a deadline, and work to do under the lock.
 	Turn  *Turn  `json:",omitempty"`
 	Fleet *Fleet `json:",omitempty"`

@@ -31,6 +31,14 @@ func (r *redislockLocker) Lock(ctx context.Context, name string) (func() error, 
 	return func() error { return l.Release(ctx) }, nil
 }
 
+func (r *redislockLocker) LockAll(ctx context.Context, names []string) (func() error, error) {
+	l, err := r.client.ObtainMulti(ctx, names, r.ttl, &redislock.Options{RetryStrategy: redislock.LinearBackoff(RetryDelay)})
+	if err != nil {
+		return nil, err
+	}
+	return func() error { return l.Release(ctx) }, nil
+}
+
 func (r *redislockLocker) LockAndRenew(ctx context.Context, name string, interval time.Duration) (func() error, error) {
 	l, err := r.obtain(ctx, name)
 	if err != nil {

@@ -49,6 +49,10 @@ func (s *session) cycle(r Request) (result Reply, err error) {
 	if r.Turn != nil && r.Turn.Stock != "" && s.data == nil {
 		s.data = redis.NewClient(&redis.Options{Addr: Hosts(s.URL)[0]})
 	}
+	library := s.Locker
+	if r.List > 0 {
+		library = newFixedList(library.(listLocker), r.List)
+	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	time.Sleep(time.Until(time.Unix(0, r.At)))
@@ -56,7 +60,7 @@ func (s *session) cycle(r Request) (result Reply, err error) {
 	if r.Turn != nil {
 		err = s.takeTurns(loops, *r.Turn, end)
 	} else {
-		err = forEach(r.N, r.N, func(i int) error { return loops[i].run(s.ctx, s.Locker, end) })
+		err = forEach(r.N, r.N, func(i int) error { return loops[i].run(s.ctx, library, end) })
 	}
 	result.At = time.Now().UnixNano()
 	runtime.ReadMemStats(&after)

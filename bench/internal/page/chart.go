@@ -38,7 +38,7 @@ text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f
 // without work, whose rates no real program gets, and the longest waits.
 func ChartOf(file string) (string, error) {
 	var tables []string
-	for _, name := range []string{"turns", "sale", "libraries"} {
+	for _, name := range []string{"turns", "singles", "sale", "libraries"} {
 		table, err := Section(file, name)
 		if err != nil {
 			return "", err

@@ -110,6 +110,46 @@ func turnsSection(s workloads.Store, turns ...workloads.Workload) func(Report, [
 	}
 }
 
+// singlesSection names its callers in the header, which becomes a caption of the chart.
+func singlesSection(r Report, benchmarks []workloads.Benchmark) string {
+	table := turnsSection(workloads.RedisFar, workloads.Singles...)(r, benchmarks)
+	return strings.Replace(table, "| Redis, ", "| One caller in each process; Redis, ", 1)
+}
+
+// listsSection has the time to lock and unlock each list.
+func listsSection(r Report, benchmarks []workloads.Benchmark) string {
+	s := workloads.RedisFar
+	names := contestants.NamesOf(withID(benchmarks, s.Name+"/"+workloads.Lists[0].Name).Contestants)
+	t := table{append([]string{r.network(s)}, names...)}
+	for _, w := range workloads.Lists {
+		line := []string{w.Title + " (ms)"}
+		for _, name := range names {
+			line = append(line, r.cell(s.Name+"/"+w.Name, name, "p50", 1e3))
+		}
+		t = append(t, line)
+	}
+	return t.markdown()
+}
+
+// advisoryRows has the title of each workload in the table of pg_advisory_lock.
+var advisoryRows = map[string]string{
+	"serial":     "Lock and unlock, 1 goroutine (cycles/s)",
+	"parallel":   "64 goroutines, distinct names (cycles/s)",
+	"multi-1000": "1,000 names together (cycles/s)",
+	"single-1ms": "One name held for 1 ms, 8 processes of one caller (grants/s)",
+	"turn-1ms":   "The same, 2 processes of 16 callers (grants/s)",
+}
+
+func advisorySection(r Report, _ []workloads.Benchmark) string {
+	all := workloads.AdvisoryBenchmarks()
+	names := contestants.NamesOf(all[0].Contestants)
+	t := table{append([]string{all[0].Store.Title}, names...)}
+	for _, b := range all {
+		t = append(t, r.line(advisoryRows[b.Name], b.ID(), names, "rate"))
+	}
+	return t.markdown()
+}
+
 // workSection shows how long the holders really worked.
 func workSection(r Report, benchmarks []workloads.Benchmark) string {
 	names := contestants.NamesOf(withID(benchmarks, workloads.RedisNear.Name+"/"+workloads.Sale.Name).Contestants)

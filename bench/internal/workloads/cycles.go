@@ -18,6 +18,13 @@ var (
 	random   = uncontended("random", "16 callers at random times", contestants.Request{N: 16, Pause: 5 * time.Millisecond})
 )
 
+// Lists lock and unlock several free names together.
+var Lists = []Workload{
+	uncontended("multi-10", "10 names", contestants.Request{N: 1, List: 10}),
+	uncontended("multi-100", "100 names", contestants.Request{N: 1, List: 100}),
+	uncontended("multi-1000", "1,000 names", contestants.Request{N: 1, List: 1000}),
+}
+
 var costColumns = []Column{
 	{"cpu", "client CPU per cycle, µs"}, {"server", "server CPU per cycle, µs"}, {"scripts", "script calls per cycle"}, {"allocs", "allocations per cycle"},
 }

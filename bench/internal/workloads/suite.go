@@ -30,10 +30,12 @@ var peerTargets = map[string][]Target{
 	"redis-1ms/random":    {AtMost("p50", 1.05, peers...)},
 	"redis-1ms/handoff":   {AtMost("p50", 1.05, peers...)},
 
-	"redis/turn-0":       {AtLeast("rate", 6, peers...), Below("p99", 1, peers...), AtLeast("share", 0.5)},
-	"redis-1ms/turn-0":   {AtLeast("rate", 15, peers...)},
-	"redis-1ms/turn-1ms": {AtLeast("rate", 2.5, peers...)},
-	"redis-0.25ms/sale":  {AtLeast("rate", 1.2, peers...), AtMost("p99", 0.5, peers...)},
+	"redis/turn-0":         {AtLeast("rate", 6, peers...), Below("p99", 1, peers...), AtLeast("share", 0.5)},
+	"redis-1ms/turn-0":     {AtLeast("rate", 15, peers...)},
+	"redis-1ms/turn-1ms":   {AtLeast("rate", 2.5, peers...)},
+	"redis-1ms/single-1ms": {AtLeast("rate", 1.15, "redislock")},
+	"redis-1ms/single-5ms": {AtLeast("rate", 1.05, "redislock")},
+	"redis-0.25ms/sale":    {AtLeast("rate", 1.2, peers...), AtMost("p99", 0.5, peers...)},
 }
 
 // versusPeers compares the peers with the named forms of Holdfast.
@@ -57,8 +59,11 @@ func peerBenchmarks() []Benchmark {
 			versusPeers(s, crowd, "Holdfast"),
 			versusPeers(s, Serial, "Holdfast"),
 			versusPeers(s, random, "Holdfast"),
-			versusPeers(s, handOff(2*contestants.RetryDelay), "Holdfast", "Holdfast 5 s"),
+			versusPeers(s, handOff(2*contestants.RetryDelay), "Holdfast"),
 		)
+	}
+	for _, w := range Lists {
+		all = append(all, Benchmark{RedisFar, w, contestants.Libraries("Holdfast", "redislock"), nil})
 	}
 	return all
 }
@@ -73,6 +78,12 @@ func TurnBenchmarks() (all []Benchmark) {
 		for _, w := range Turns {
 			all = append(all, versusPeers(s, w, "Holdfast", "Holdfast MaxHold"))
 		}
+	}
+	for _, w := range Singles {
+		// Eight JVMs would take the cores from each other.
+		b := Benchmark{RedisFar, w, contestants.Libraries("Holdfast", "redislock", "redsync", "rueidislock"), nil}
+		b.Targets = peerTargets[b.ID()]
+		all = append(all, b)
 	}
 	return append(all, versusPeers(RedisNear, Sale, "Holdfast", "Holdfast MaxHold"))
 }
@@ -175,7 +186,6 @@ func StoreBenchmarks() []Benchmark {
 	all = append(all,
 		versus(postgresStore, Serial, "bare PostgreSQL", 0.9),
 		Benchmark{postgresStore, parallel, contestants.Libraries("Holdfast", "pg_advisory_lock"), []Target{shown("rate", "pg_advisory_lock")}},
-		versus(postgresNear, parallel, "pg_advisory_lock", 1),
 		Benchmark{postgresStore, sqlRenewal(openPostgresMeter), alone, renewing},
 		versus(mysqlStore, Serial, "bare MySQL", 0.9),
 		versus(mysqlStore, parallel, "bare MySQL", 2),
@@ -187,6 +197,7 @@ func StoreBenchmarks() []Benchmark {
 		versus(etcdStore, parallel, "concurrency.Mutex", 1),
 		versus(etcdStore, contended(8, 1), "concurrency.Mutex", 1),
 	)
+	all = append(all, AdvisoryBenchmarks()...)
 	for _, s := range []Store{kubernetesStore, s3Store, mongoStore} {
 		many := Benchmark{s, parallel, alone, nil}
 		if s.Name == mongoStore.Name {
@@ -204,6 +215,19 @@ func StoreBenchmarks() []Benchmark {
 		all = append(all, b, Benchmark{s, takeOver, alone, nil})
 	}
 	return append(all, pairedBenchmarks(postgresStore)...)
+}
+
+// AdvisoryBenchmarks compares PostgreSQL with its advisory locks, over a network.
+func AdvisoryBenchmarks() []Benchmark {
+	const advisory = "pg_advisory_lock"
+	both := contestants.Libraries("Holdfast", advisory)
+	return []Benchmark{
+		{postgresNear, Serial, both, nil},
+		{postgresNear, parallel, both, []Target{AtLeast("rate", 1, advisory)}},
+		{postgresNear, Lists[2], both, nil},
+		{postgresNear, Singles[0], both, nil},
+		{postgresNear, Turns[1], both, nil},
+	}
 }
 
 // ComparedStores has the rows of the table of stores.

@@ -10,29 +10,39 @@ import (
 	"github.com/holdfast-go/holdfast/bench/internal/contestants"
 )
 
-// The callers of one name in the workloads of -turns.
-const turnProcesses, turnGoroutines = 2, 16
+// The callers of one name are some processes with the same number of goroutines.
+type callers struct{ processes, goroutines int }
+
+var (
+	inTwoProcesses = callers{2, 16}
+	onePerProcess  = callers{8, 1}
+)
 
 var (
 	// Turns hold one name for different times.
 	Turns = []Workload{
-		turns("turn-0", "1 µs", time.Microsecond, 1),
-		turns("turn-1ms", "1 ms", time.Millisecond, 1),
-		turns("turn-20ms", "20 ms", 20*time.Millisecond, 2), // one turn for each caller takes 0.7 s
+		inTwoProcesses.turns("turn-0", "1 µs", time.Microsecond, 1),
+		inTwoProcesses.turns("turn-1ms", "1 ms", time.Millisecond, 1),
+		inTwoProcesses.turns("turn-20ms", "20 ms", 20*time.Millisecond, 2), // one turn for each caller takes 0.7 s
+	}
+	// Singles are like Turns, but every grant goes to another process.
+	Singles = []Workload{
+		onePerProcess.turns("single-1ms", "1 ms", time.Millisecond, 1),
+		onePerProcess.turns("single-5ms", "5 ms", 5*time.Millisecond, 1),
 	}
 	workColumn = Column{"work", "mean work, ms"}
 )
 
 // turns is like contended, but each call has a deadline and works under the lock. A round is
 // longer than usual by the factor stretch.
-func turns(name, length string, work, stretch time.Duration) Workload {
+func (c callers) turns(name, length string, work, stretch time.Duration) Workload {
 	turn := contestants.Turn{Work: work}
 	return Workload{
 		Name: name, Title: fmt.Sprint("Held for ", length), family: "turn",
 		Columns: slices.Concat([]Column{{"rate", "grants/s"}, workColumn}, waitColumns, costColumns),
-		warmUp:  func(t *trial) { t.warmUp(turnProcesses, t.turnRequest(turn)) },
+		warmUp:  func(t *trial) { t.warmUp(c.processes, t.turnRequest(c, turn)) },
 		measure: func(t *trial) Values {
-			_, v := t.takeTurns(turn, stretch*t.Duration)
+			_, v := t.takeTurns(c, turn, stretch*t.Duration)
 			return v
 		},
 	}
@@ -44,8 +54,8 @@ var Sale = Workload{
 	Columns: slices.Concat([]Column{{"rate", "sales/s"}, workColumn}, waitColumns, costColumns),
 	warmUp: func(t *trial) {
 		t.withData(func(rdb *redis.Client) { t.check(rdb.Set(t.ctx, stockKey, ampleStock, 0).Err()) })
-		t.warmUp(turnProcesses, t.turnRequest(contestants.Turn{Stock: stockKey}))
-		t.sell(turnGoroutines, 0) // there are more callers than that, so it sells out
+		t.warmUp(inTwoProcesses.processes, t.turnRequest(inTwoProcesses, contestants.Turn{Stock: stockKey}))
+		t.sell(inTwoProcesses.goroutines, 0) // there are more callers than that, so it sells out
 	},
 	measure: func(t *trial) Values { return t.sell(ampleStock, t.Duration) },
 }
@@ -60,7 +70,7 @@ func (t *trial) sell(stock int, d time.Duration) (v Values) {
 	t.withData(func(rdb *redis.Client) {
 		t.check(rdb.Set(t.ctx, stockKey, stock, 0).Err())
 		var total contestants.Reply
-		total, v = t.takeTurns(contestants.Turn{Stock: stockKey}, d)
+		total, v = t.takeTurns(inTwoProcesses, contestants.Turn{Stock: stockKey}, d)
 		left, err := rdb.Get(t.ctx, stockKey).Int()
 		t.check(err)
 		if calls := len(total.Samples) - total.Stuck; total.Sold != min(calls, stock) || left != stock-total.Sold {
@@ -76,14 +86,14 @@ func (t *trial) withData(f func(*redis.Client)) {
 	f(rdb)
 }
 
-func (t *trial) turnRequest(turn contestants.Turn) contestants.Request {
-	r := t.oneName(turnGoroutines)
+func (t *trial) turnRequest(c callers, turn contestants.Turn) contestants.Request {
+	r := t.oneName(c.goroutines)
 	r.Turn = &turn
 	return r
 }
 
-func (t *trial) takeTurns(turn contestants.Turn, d time.Duration) (contestants.Reply, Values) {
-	total, v := t.contend(t.turnRequest(turn), d)
+func (t *trial) takeTurns(c callers, turn contestants.Turn, d time.Duration) (contestants.Reply, Values) {
+	total, v := t.contend(t.turnRequest(c, turn), d)
 	v["work"] = millis(total.Worked) / float64(max(len(total.Samples)-total.Stuck, 1))
 	return total, v
 }
