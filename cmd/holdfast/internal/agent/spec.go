@@ -113,45 +113,67 @@ func (s spec) check() *problem {
 }
 
 // acquire returns the lease, and its run if it is for a tick or a period.
-func (s spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
-	if s.isAdoption() {
+func (s *spec) acquire(ctx context.Context, locks *holdfast.Client, start time.Time) (lease *holdfast.Lease, run *holdfast.Run, err error) {
+	switch {
+	case s.isAdoption():
 		lease, err = s.adopt(ctx, locks)
-		return lease, nil, err
+	case s.Kind == kindOnce:
+		if run, err = s.startRun(ctx, locks, start); err == nil {
+			lease = run.Lease
+		}
+	default:
+		lease, err = s.lockFunc(locks)(ctx)
 	}
-	ttl, wait, maxHold := s.TTL.duration(), s.Wait.duration(), s.MaxHold.duration()
+	return lease, run, err
+}
+
+// limits returns the options that all kinds have.
+func (s *spec) limits() (ttl, wait, maxHold time.Duration) {
+	wait = s.Wait.duration()
 	if s.Wait == unlimited {
 		wait = 0
 	}
 	if s.Ahead { // Unlike TryLock, this passes no caller that waits in the agent or is being left a turn.
 		wait = time.Nanosecond
 	}
-	rw := locks.RWMutex(s.Name, &holdfast.RWMutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
+	return s.TTL.duration(), wait, s.MaxHold.duration()
+}
+
+// lockFunc returns the call that takes the lock. It does not make that call: with this large frame
+// below it, a request would outgrow a stack of 16 KB, and a busy agent would spend a tenth of its time on copies.
+func (s *spec) lockFunc(locks *holdfast.Client) func(context.Context) (*holdfast.Lease, error) {
+	ttl, wait, maxHold := s.limits()
 	switch s.Kind {
-	case kindMutex:
-		m := locks.Mutex(s.Name, &holdfast.MutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Fair: s.Fair})
-		lease, err = waitOrTry(s, m.Lock, m.TryLock)(ctx)
-	case kindRead:
-		lease, err = waitOrTry(s, rw.RLock, rw.TryRLock)(ctx)
-	case kindWrite:
-		lease, err = waitOrTry(s, rw.Lock, rw.TryLock)(ctx)
+	case kindRead, kindWrite:
+		rw := locks.RWMutex(s.Name, &holdfast.RWMutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
+		if s.Kind == kindRead {
+			return waitOrTry(s, rw.RLock, rw.TryRLock)
+		}
+		return waitOrTry(s, rw.Lock, rw.TryLock)
 	case kindPermit:
 		sem := locks.Semaphore(s.Name, s.Limit, &holdfast.SemaphoreOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
-		lease, err = waitOrTry(s, sem.Acquire, sem.TryAcquire)(ctx, s.Permits)
+		return withArgument(waitOrTry(s, sem.Acquire, sem.TryAcquire), s.Permits)
 	case kindElection:
 		e := locks.Election(s.Name, &holdfast.ElectionOptions{TTL: ttl, Wait: wait, MaxHold: maxHold})
-		lease, err = waitOrTry(s, e.Campaign, e.TryCampaign)(ctx, s.Value)
-	case kindOnce:
-		// Other callers must not skip a run that is undone because nobody collects it.
-		options := &holdfast.OnceOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Program: s.Job, Setup: 2 * abandonAfter}
-		var o *holdfast.Once
-		if o, err = s.once(locks, start, options); err != nil {
-			return nil, nil, err
-		}
-		if run, err = waitOrTry(s, o.Start, o.TryStart)(ctx); err == nil {
-			lease = run.Lease
-		}
+		return withArgument(waitOrTry(s, e.Campaign, e.TryCampaign), s.Value)
 	}
-	return lease, run, err
+	m := locks.Mutex(s.Name, &holdfast.MutexOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Fair: s.Fair})
+	return waitOrTry(s, m.Lock, m.TryLock)
+}
+
+func withArgument[T any](lock func(context.Context, T) (*holdfast.Lease, error), arg T) func(context.Context) (*holdfast.Lease, error) {
+	return func(ctx context.Context) (*holdfast.Lease, error) { return lock(ctx, arg) }
+}
+
+func (s *spec) startRun(ctx context.Context, locks *holdfast.Client, start time.Time) (*holdfast.Run, error) {
+	ttl, wait, maxHold := s.limits()
+	// Other callers must not skip a run that is undone because nobody collects it.
+	options := &holdfast.OnceOptions{TTL: ttl, Wait: wait, MaxHold: maxHold, Attempts: s.Attempts, Program: s.Job, Setup: 2 * abandonAfter}
+	o, err := s.once(locks, start, options)
+	if err != nil {
+		return nil, err
+	}
+	return waitOrTry(s, o.Start, o.TryStart)(ctx)
 }
 
 // once returns the job of a period, or the tick of a schedule at the given time.
@@ -166,7 +188,7 @@ func (s spec) once(locks *holdfast.Client, start time.Time, o *holdfast.OnceOpti
 	return locks.OnceAt(s.Name, tick, o), nil
 }
 
-func waitOrTry[F any](s spec, wait, try F) F {
+func waitOrTry[F any](s *spec, wait, try F) F {
 	if s.Wait == 0 {
 		return try
 	}
