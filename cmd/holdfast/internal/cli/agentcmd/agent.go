@@ -33,7 +33,7 @@ const (
 	drainPoll      = 50 * time.Millisecond
 
 	quietGCPercent = 50  // An agent beside each program should be small, and has little garbage to collect.
-	busyGCPercent  = 150 // With 50, a busy agent would spend up to a quarter of its time on that.
+	busyGCPercent  = 100 // With 50, a busy agent would spend up to a quarter of its time on that.
 )
 
 // agentServer implements "holdfast agent".
