@@ -16,6 +16,8 @@ const (
 	maxPausePerTurn = MaxPoll / nearTurns
 	// missedTurns is the distance up to which a new ticket may have been missed by those who left meanwhile.
 	missedTurns = 2
+	// missedRequests is the time, in requests, for which such a ticket waits for its call. A brief turn takes less.
+	missedRequests = 4
 )
 
 // A pace follows one waiter's reads of its place, and has the time of the next.
@@ -66,8 +68,12 @@ func (c *pace) pause(p *sqlstore.Place, listens bool, login time.Duration) (paus
 		pause -= rand.N(pause / 3)
 	case !willBeCalled:
 		pause = min(c.halfWay(), max(time.Duration(c.distance)*maxPausePerTurn, MaxPoll))
-	case c.reads == 1 && c.distance <= missedTurns:
+	case c.reads == 1 && c.distance == 0:
 		pause = 2 * MaxPoll
+	case c.reads == 1 && c.distance <= missedTurns:
+		// The waiter ahead may have had its whole turn before this ticket was committed. It has then
+		// called nobody, and the lock stays free until this read.
+		pause = min(max(missedRequests*c.latency, minPoll), 2*MaxPoll)
 	default:
 		pause = beat
 	}
