@@ -25,6 +25,9 @@ for library in $(library_modules); do
       go mod edit -require "$path@$version" "$module/go.mod"
     fi
   done
+  # Go selects each module's version by itself. Without this line, a program that raises the root
+  # keeps its older stores and adapters, and refuses to start.
+  [ "$library" = . ] || go mod edit -require "$path@$version" go.mod
 done
 scripts/tidy.sh >&2
 git diff --quiet || git commit -q -a -m "Require $version of Holdfast's modules"

@@ -44,6 +44,8 @@ tidy() {
     if [ "$1" = "$COMMAND_MODULE" ]; then
       edits+=("-dropreplace=$path")
       requires "$1/go.mod" "$path" || edits+=("-droprequire=$path")
+    elif [ "$1" = . ] && requires go.mod "$path"; then # A release has added it; see prepare-release.sh.
+      edits+=("-require=$(requirements go.mod | awk -v path="$path" '$1 == path { print $1 "@" $2 }')")
     elif ! requires "$2" "$path"; then
       edits+=("-dropreplace=$path")
     fi

@@ -1,7 +1,8 @@
 // Package onecommit checks that Holdfast's modules in a program come from one commit.
 //
 // They share internal packages, such as the SQL stores' rules, and nobody has tested a mixture.
-// Go cannot prevent one, because a go.mod file states only minimum versions.
+// The modules of a release require each other, so Go raises them together. A commit without a tag
+// cannot name its own version, so a program that selects one can get a mixture.
 package onecommit
 
 import (

@@ -26,7 +26,7 @@ func (m module) versions() map[string]string {
 
 func TestAStoreRaisesNoOtherStoresClient(t *testing.T) {
 	const always = `^golang.org/x/|/go-redis/|/xxhash/|^go.uber.org/atomic$` // The last two are for go-redis.
-	source, err := os.ReadFile(checkout + "/test/docs/start/main_test.go")
+	source, err := os.ReadFile("testdata/main.go")
 	servertest.Check(t, err)
 	for _, c := range []struct{ store, url, mayRise string }{
 		{"redisstore", redistest.Shared(t).URL(), always},

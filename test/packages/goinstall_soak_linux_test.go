@@ -101,6 +101,47 @@ func TestPreparedReleaseInstallsByVersion(t *testing.T) {
 	}
 }
 
+// release tags a version as RELEASING.md says.
+func (o origin) release(version string) {
+	clone := o.TempDir()
+	run(o, clone, o.env, "git", "clone", "-q", o.repo, ".")
+	run(o, o.repo, o.env, "git", "config", "receive.denyCurrentBranch", "ignore")
+	run(o, clone, o.env, "sh", "-ec", run(o, clone, o.env, "scripts/prepare-release.sh", version))
+}
+
+func TestReleasedModulesRiseTogether(t *testing.T) {
+	const first, second = "v1.98.0", "v1.99.0"
+	o := newOrigin(t)
+	o.release(first)
+	o.release(second)
+	for name, step := range map[string]string{
+		"the root alone is raised":     "go get $0@" + second,
+		"a further module is imported": `echo "package main; import _ \"$0/monitor/otelmonitor\"" >monitor.go; go mod tidy`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			app := postgresProgram(t)
+			run(t, app, o.env, "sh", "-ec", "go get $0; go mod tidy", module+"/store/postgresstore@"+first)
+			if got := run(t, app, o.env, "sh", "-ec", step+"; go run . 2>&1", module); !strings.Contains(got, "fencing token: ") {
+				t.Errorf("the program printed %q, want a token", got)
+			}
+			if got := run(t, app, o.env, "go", "list", "-m", "-f", "{{.Version}}", module+"/store/postgresstore"); got != second {
+				t.Errorf("the store has %s, want %s", got, second)
+			}
+		})
+	}
+
+	t.Run("a program with only Redis gets no other client", func(t *testing.T) {
+		app := t.TempDir()
+		servertest.WriteFile(t, app, "main.go", readFile(t, checkout+"/test/docs/start/main_test.go"))
+		got := run(t, app, o.env, "sh", "-ec", "go mod init app; go get $0; go mod tidy; go vet; go list -m all", module+"@"+second)
+		for _, client := range []string{"jackc/pgx", "go-sql-driver", "go.etcd.io", "mongo-driver", "aws-sdk-go", "modernc.org", "gocron/v2"} {
+			if strings.Contains(got, client) {
+				t.Errorf("the program's modules include %s:\n%s", client, got)
+			}
+		}
+	})
+}
+
 func TestLibraryFromSeveralCommitsRefusesUntilItsAdviceIsFollowed(t *testing.T) {
 	o, app := newOrigin(t), postgresProgram(t)
 	run(t, o.repo, o.env, "git", "commit", "-q", "--allow-empty", "-m", "later") // Tidy takes the store from this one.
@@ -115,11 +156,11 @@ func TestLibraryFromSeveralCommitsRefusesUntilItsAdviceIsFollowed(t *testing.T) 
 	}
 }
 
-// postgresProgram returns a new module with the README's program, changed to use PostgreSQL.
+// postgresProgram returns a new module with a program that locks on PostgreSQL.
 func postgresProgram(t *testing.T) string {
 	dir := t.TempDir()
 	toPostgres := strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).URL(t))
-	servertest.WriteFile(t, dir, "main.go", toPostgres.Replace(readFile(t, checkout+"/test/docs/start/main_test.go")))
+	servertest.WriteFile(t, dir, "main.go", toPostgres.Replace(readFile(t, checkout+"/test/modules/testdata/main.go")))
 	run(t, dir, nil, "go", "mod", "init", "app")
 	return dir
 }
