@@ -92,7 +92,7 @@ func newRootCmd(out *output.Printer) *cobra.Command {
 		Short:         "Run commands under a distributed lock",
 		Long:          rootHelp,
 		Example:       rootExamples,
-		Annotations:   map[string]string{help.CommandGroups: commandGroups, help.TopicGroups: topicGroups},
+		Annotations:   map[string]string{help.CommandGroups: commandGroups, help.Notes: rootNotes},
 		SilenceErrors: true,
 		SilenceUsage:  true,
 

@@ -31,11 +31,13 @@ See locks and jobs, and free a stuck lock: ls show jobs leader serve unlock
 Set up a store: init doctor drill
 Other commands: completion version help`
 
-const topicGroups = `More on running a job, in holdfast help TOPIC: kinds signals lost-lock environment nesting events flock
-More on scheduled jobs: crontab schedule attempts every
-More on leaders and scripts: elections handles latches
-More on seeing and freeing locks: listing json console revoking
-More on stores: stores setup`
+const topicGroups = `Running a job: kinds signals lost-lock environment nesting events flock
+Scheduled jobs: crontab schedule attempts every
+Leaders and scripts: elections handles latches
+Seeing and freeing locks: listing json console revoking
+Stores: stores setup`
+
+const rootNotes = "holdfast help COMMAND shows its flags. holdfast help topics lists longer texts."
 
 const rootExamples = `  # Wait for the lock and then run, or run only if the lock is free.
   holdfast run backup -- ./backup.sh
@@ -51,15 +53,18 @@ const rootExamples = `  # Wait for the lock and then run, or run only if the loc
 
   # List the held locks, and revoke one that is stuck.
   holdfast ls
-  holdfast unlock backup
-
-  # See the flags, exit codes and examples of a command.
-  holdfast help run`
+  holdfast unlock backup`
 
 // Topics returns all help topics.
 func Topics() []help.Topic {
 	return slices.Concat(connect.Topics, runcmd.Topics, croncmd.Topics, handlecmd.Topics, latchcmd.Topics, inspectcmd.Topics,
 		unlockcmd.Topics, setupcmd.Topics, servecmd.Topics)
+}
+
+// readable returns what "holdfast help" can print besides the help of a command.
+func readable() []help.Topic {
+	index := help.Topic{Name: "topics", Short: "The topics of holdfast help TOPIC", Text: help.TopicList(Topics(), topicGroups)}
+	return append(Topics(), index)
 }
 
 func newHelpCmd() *cobra.Command {
@@ -73,7 +78,7 @@ func newHelpCmd() *cobra.Command {
 			if len(rest) == 0 {
 				return command.Help()
 			}
-			for _, t := range Topics() {
+			for _, t := range readable() {
 				if t.Name != rest[0] {
 					continue
 				}
@@ -83,7 +88,7 @@ func newHelpCmd() *cobra.Command {
 				c.Printf("%s\n\n%s\n", t.Short, t.Text)
 				return nil
 			}
-			return exit.Usagef("unknown help topic %s; see holdfast help for a list", argtext.Quote(rest[0]))
+			return exit.Usagef("unknown help topic %s; see holdfast help topics", argtext.Quote(rest[0]))
 		},
 	}
 }
@@ -102,7 +107,7 @@ func completeHelp(c *cobra.Command, args []string, prefix string) (words []cobra
 		}
 	}
 	if len(args) == 0 {
-		for _, t := range Topics() {
+		for _, t := range readable() {
 			offer(t.Name, t.Short)
 		}
 	}

@@ -26,7 +26,7 @@ func allHelp() map[string]string {
 	for _, c := range allCommands(Commands()) {
 		texts[c.CommandPath()] = help.Text(c, Topics())
 	}
-	for _, t := range Topics() {
+	for _, t := range readable() {
 		texts[t.Name] = t.Text
 	}
 	return texts
@@ -38,6 +38,21 @@ func TestHelpFits80Columns(t *testing.T) {
 			if len(line) > 80 {
 				t.Errorf("%s: %q is too long", name, line)
 			}
+		}
+	}
+}
+
+func TestRootHelpFitsOneScreen(t *testing.T) {
+	if n := strings.Count(help.Text(Commands(), Topics()), "\n"); n > 60 {
+		t.Errorf("holdfast --help has %d lines, want at most 60", n)
+	}
+}
+
+func TestListOfTopicsNamesEachOne(t *testing.T) {
+	list := allHelp()["topics"]
+	for _, topic := range Topics() {
+		if !strings.Contains(list, "\n  "+topic.Name+" ") {
+			t.Errorf("holdfast help topics lacks %s:\n%s", topic.Name, list)
 		}
 	}
 }
@@ -68,7 +83,7 @@ func TestCommandsListExactlyTheTopics(t *testing.T) {
 	}
 }
 
-func TestRootHelpGroupsEveryCommandAndTopicOnce(t *testing.T) {
+func TestHelpGroupsEveryCommandAndTopicOnce(t *testing.T) {
 	root := Commands()
 	var commands, topics []string
 	for _, c := range root.Commands() {
@@ -77,16 +92,16 @@ func TestRootHelpGroupsEveryCommandAndTopicOnce(t *testing.T) {
 	for _, topic := range Topics() {
 		topics = append(topics, topic.Name)
 	}
-	for key, want := range map[string][]string{help.CommandGroups: commands, help.TopicGroups: topics} {
+	for groups, want := range map[string][]string{commandGroups: commands, topicGroups: topics} {
 		var got []string
-		for line := range strings.Lines(root.Annotations[key]) {
+		for line := range strings.Lines(groups) {
 			_, names, _ := strings.Cut(line, ":")
 			got = append(got, strings.Fields(names)...)
 		}
 		slices.Sort(got)
 		slices.Sort(want)
 		if !slices.Equal(got, want) {
-			t.Errorf("the %s have %v, want %v", key, got, want)
+			t.Errorf("the groups have %v, want %v", got, want)
 		}
 	}
 }

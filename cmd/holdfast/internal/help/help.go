@@ -19,9 +19,8 @@ const (
 	SeeAlso = "help topics"
 	// FlagGroups has one line for each group of flags: a title, a colon and the flags' names.
 	FlagGroups = "help flag groups"
-	// CommandGroups and TopicGroups have the same form, for subcommands and topics.
+	// CommandGroups has the same form, for subcommands.
 	CommandGroups = "help command groups"
-	TopicGroups   = "help topic groups"
 )
 
 const width = 80
@@ -33,7 +32,7 @@ type Topic struct {
 	Text  string
 }
 
-// Related returns the topics that the help of c lists. For the root, these are all.
+// Related returns the topics that belong to c. For the root, these are all.
 func Related(c *cobra.Command, all []Topic) []Topic {
 	if !c.HasParent() {
 		return all
@@ -52,7 +51,7 @@ func Text(c *cobra.Command, topics []Topic) string {
 	if c.Example != "" {
 		parts = append(parts, "Examples:\n"+c.Example)
 	}
-	var commands, related []row
+	var commands []row
 	for _, sub := range c.Commands() {
 		if !sub.Hidden {
 			commands = append(commands, row{sub.Name(), sub.Short})
@@ -63,12 +62,20 @@ func Text(c *cobra.Command, topics []Topic) string {
 		rows := g.rows()
 		parts = append(parts, table(g.Title, rows, indentOf(rows)))
 	}
-	for _, t := range Related(c, topics) {
-		related = append(related, row{t.Name, t.Short})
-	}
 	parts = append(parts, c.Annotations[Notes])
-	parts = append(parts, groupedTables("More in holdfast help TOPIC", related, c.Annotations[TopicGroups])...)
+	if c.HasParent() {
+		parts = append(parts, TopicList(Related(c, topics), ""))
+	}
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "\n\n") + "\n"
+}
+
+// TopicList returns the names and summaries of topics, in groups of the form of [FlagGroups].
+func TopicList(topics []Topic, groups string) string {
+	var rows []row
+	for _, t := range topics {
+		rows = append(rows, row{t.Name, t.Short})
+	}
+	return strings.TrimSpace(strings.Join(groupedTables("More in holdfast help TOPIC", rows, groups), "\n\n"))
 }
 
 type row struct{ term, description string }
