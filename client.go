@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/access"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
 	"github.com/holdfast-go/holdfast/internal/engine"
@@ -17,8 +18,15 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// A Client acquires locks in one store. It is safe for concurrent use. Open one client
-// per store, share it, and close it when done.
+// A Client acquires locks in one store. It is safe for concurrent use. Open one client per store,
+// share it, and close it when done.
+//
+// Its methods for the kinds of locks, such as [Client.Mutex], send no request. Their results have no
+// state, and are safe for concurrent use. Nil options select the defaults. An invalid argument, or a
+// kind that the store lacks, gives [ErrInvalid] at the first use.
+//
+// A client has a few goroutines, however many locks it holds. Elections, latches and, on some stores,
+// waiting calls add one or two each.
 type Client struct {
 	engine  *engine.Engine
 	records *record.Store
@@ -26,11 +34,14 @@ type Client struct {
 	store   driver.Store
 	profile driver.Profile
 	id      string
-	opts    Options // with defaults applied
+	opts    Options        // with defaults applied
+	agent   deadlock.Agent // zero unless the client acquires locks for other processes
 
 	enclosing       []*enclosing.Lock
 	loggedDeadlocks deadlock.Repeats
 	lookups         holderLookups
+
+	insideField
 }
 
 // New returns a client for s. It sends no request, and returns [ErrInvalid] for invalid
@@ -45,7 +56,8 @@ func New(s driver.Store, o *Options) (*Client, error) {
 		return nil, wrap("new client", "", err)
 	}
 	c := &Client{store: s, profile: profile, id: ownerid.NewClientID(), opts: opts, enclosing: enclosing.Locks()}
-	if opts.Agent.hasCalls() {
+	c.agent = *access.Of(&opts)
+	if c.agent.Calls != nil {
 		c.id = ownerid.NewAgentID()
 	}
 	cfg := engine.Config{ClientID: c.id, Timeout: opts.Timeout}
@@ -54,10 +66,11 @@ func New(s driver.Store, o *Options) (*Client, error) {
 	}
 	c.engine = engine.New(s, cfg)
 	c.records = record.NewStore(c.engine, s)
+	*access.Of(c) = inside{Store: s, Engine: c.engine, Records: c.records, client: c}
 	info := c.info()
 	c.setUpDeadlocks(info)
 	s.Attach(info, c.engine.Notify)
-	if c.waits != nil && opts.Agent.hasCalls() {
+	if c.waits != nil && c.agent.Calls != nil {
 		c.engine.GoUntilClose(func(ctx context.Context) { c.waits.RecordCalls(ctx, c.id[:8], c.agentCalls) })
 	}
 	return c, nil
@@ -90,17 +103,12 @@ func (c *Client) checkActive(ctx context.Context) error {
 	return nil
 }
 
-// unsupported returns the error for kinds that the store lacks.
-func (c *Client) unsupported(kinds string) error {
-	return lockerr.Invalid("the %s store has no %s; %s", c.profile.Name, kinds, cmp.Or(c.profile.KindHint, "use a mutex or another store"))
-}
-
-func (c *Client) isProxy() bool { return c.opts.Agent != nil && c.opts.Agent.PID != 0 }
+func (c *Client) isProxy() bool { return c.agent.PID != 0 }
 
 func (c *Client) hostAndPID() (string, int) {
 	host, _ := os.Hostname() // only displayed, so it may be empty
 	if c.isProxy() {
-		return host, c.opts.Agent.PID
+		return host, c.agent.PID
 	}
 	return host, os.Getpid()
 }
@@ -109,8 +117,8 @@ func (c *Client) info() driver.ClientInfo {
 	host, pid := c.hostAndPID()
 	program := cmp.Or(c.opts.Program, filepath.Base(os.Args[0]))
 	if c.isProxy() {
-		program = c.opts.Agent.Program
-	} else if c.opts.Agent.hasCalls() {
+		program = c.agent.Program
+	} else if c.agent.Calls != nil {
 		program += agentSuffix
 	}
 	return driver.ClientInfo{ID: c.id, Host: host, PID: pid, Program: program, Label: c.opts.Label, Started: time.Now(), Proxy: c.isProxy()}
@@ -130,15 +138,6 @@ func (c *Client) Store() string {
 		return ""
 	}
 	return c.profile.Name
-}
-
-// Place describes the parts of the store's address that can have a default, as in "namespace jobs
-// at https://10.0.0.1". The text is for people, has no secrets, and may be empty.
-func (c *Client) Place() string {
-	if c == nil {
-		return ""
-	}
-	return c.profile.Place
 }
 
 // Epoch returns the fencing epoch from Options.Epoch or the store's URL.
@@ -191,19 +190,6 @@ func (c *Client) Ping(ctx context.Context) error {
 	}
 	c.engine.MarkContacted()
 	return nil
-}
-
-// Connections asks the store how much of its server's limit for connections is in use. It is for
-// a program that starts other clients, such as a scheduler. The result is zero if the store cannot
-// tell. If few are left, a client of a SQL server reads through one connection until a later call
-// finds more.
-func (c *Client) Connections(ctx context.Context) (n driver.Connections, err error) {
-	if err = c.checkOpened(); err == nil {
-		if s, ok := c.store.(driver.ConnectionCounter); ok {
-			n, err = engine.Read(ctx, c.engine, 0, s.Connections)
-		}
-	}
-	return n, wrapContext(ctx, "count connections", "", err)
 }
 
 // Close shuts the client down. Waiting calls return [ErrClosed]. Leases end with that

@@ -65,35 +65,15 @@ func (d Deadlock) String() string {
 	return strings.Join(slices.Compact(parts), ", ") // One process may hold several permits.
 }
 
-// Deadlocks returns the cycles of waiting calls among all clients of the store. Options.Timeout
-// limits each request. Where cycles overlap, it returns one of them.
+// Deadlocks returns the cycles of waiting calls among all clients of the store, usually 5 to 15
+// seconds after they have formed. Where cycles overlap, it returns one of them.
 //
-// A call counts as holding the same client's leases that its context carries, as the context of
-// [Mutex.Do] does, and the earlier names of its [Multi]. After such a call has waited for three
-// seconds, its client records it in the store. A cycle is reported once each member has found
-// it and a later check has found it again, usually 5 to 15 seconds after it has formed.
-// If a member fails with [ErrDeadlock], only that call is sure to get the Deadlocked event.
+// A call counts as holding the leases that its context carries, as the context of [Mutex.Do] does,
+// and the earlier names of its [Multi]. So give a goroutine that the holder does not wait for a
+// context from [WithoutLeases].
 //
-// The client assumes that those leases stay held until the call returns. Give a goroutine that
-// the holder does not wait for a context from [WithoutLeases]. context.WithoutCancel keeps the
-// leases, and can cause a report of a cycle that would have ended by itself. A cycle also counts
-// if a member will give up later because of its Wait.
-//
-// One semaphore is enough for a cycle, if its holders all ask for more permits. A call for permits
-// is in a deadlock only if the holders that are not stuck cannot free enough of them.
-//
-// These deadlocks are not found:
-//
-//   - A cycle through a latch, another store, another library, or a client with [IgnoreDeadlocks].
-//   - A holder that keeps retrying with TryLock, or with a timeout shorter than the time to a report.
-//   - A call for permits that waits only because an earlier call needs more.
-//   - Some cycles through a client with over 50 different nested waits, because its record has
-//     room for 100 waits and 32 KB. Calls that want the same, and hold permits of the same
-//     semaphores, count as one.
-//
-// Nothing is sent for a call that holds no other lock. While a client has a recorded wait, it
-// sends a few requests every five seconds. If the store refuses the record, locking is unaffected
-// and no cycle is found.
+// It finds no cycle through a latch, another store, another library, a client with [IgnoreDeadlocks],
+// or a holder that keeps retrying with TryLock or a short timeout.
 func (c *Client) Deadlocks(ctx context.Context) ([]Deadlock, error) {
 	const op = "list deadlocks"
 	if err := c.checkOpened(); err != nil || c.waits == nil {

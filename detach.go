@@ -43,8 +43,8 @@ func (l *Lease) Detach(ctx context.Context) (Handle, error) {
 	return newHandle(hold, l.handle.Token()), nil
 }
 
-// AdoptOptions configures [Client.Adopt]. A nil *AdoptOptions selects the defaults. The fields
-// have the same meaning as in [MutexOptions].
+// AdoptOptions configures [Client.Adopt]. A nil *AdoptOptions selects the defaults. The fields have
+// the same meaning as in [MutexOptions].
 type AdoptOptions struct {
 	// TTL is how long the store keeps the lock after each renewal. The default is the TTL of
 	// the lease that was detached. A shorter one applies once the remaining time has passed.
@@ -56,7 +56,7 @@ type AdoptOptions struct {
 	// MaxHold ends the lease this long after the adoption.
 	MaxHold time.Duration
 
-	// Margin is how long before the lock expires the lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 }
 
@@ -131,17 +131,8 @@ func (c *Client) openHandle(ctx context.Context, h Handle, o MutexOptions) (d de
 	return d, cfg, cmp.Or(c.checkTransfers(), err, c.checkActive(ctx))
 }
 
-// CanDetach reports whether the store supports [Lease.Detach]. ZooKeeper and Redlock do not.
-func (c *Client) CanDetach() bool {
-	if c.checkOpened() != nil {
-		return false
-	}
-	_, ok := c.store.(driver.Transferer)
-	return ok && c.profile.Transfers
-}
-
 func (c *Client) checkTransfers() error {
-	if !c.CanDetach() {
+	if !c.engine.CanTransfer() {
 		return lockerr.Invalid("the %s store cannot detach locks; keep one process running, or use another store", c.profile.Name)
 	}
 	return nil

@@ -22,10 +22,9 @@ import (
 const MaxValueBytes = 4096
 
 // An Election chooses one leader among all clients of a store, and tells the others who it is.
-// It has no state of its own and is safe for concurrent use.
 //
-// The leader holds the [Mutex] of the same name, so its [Lease] has a fencing token and a
-// context that ends if it is deposed. It resigns with [Lease.Unlock].
+// The leader holds the [Mutex] of the same name, so its [Lease] has a fencing token and a context
+// that ends if it is deposed. It resigns with [Lease.Unlock].
 //
 // While a plain Mutex or another library holds that mutex, there is no leader.
 type Election struct {
@@ -33,8 +32,8 @@ type Election struct {
 	progressTimeout time.Duration
 }
 
-// ElectionOptions configures an [Election]. A nil *ElectionOptions selects the defaults. The
-// fields have the same meaning and defaults as in [MutexOptions].
+// ElectionOptions configures an [Election]. Its fields are as in
+// [MutexOptions].
 type ElectionOptions struct {
 	// TTL is how long a leader that has crashed keeps others from being elected.
 	TTL time.Duration
@@ -49,7 +48,7 @@ type ElectionOptions struct {
 	// first. Zero means no limit.
 	ProgressTimeout time.Duration
 
-	// Margin is how long before the lock expires a leader's lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 
 	// Wait limits how long Campaign waits.
@@ -70,9 +69,7 @@ type Leader struct {
 	PID   int
 }
 
-// Election returns the election with the given name. Nil options select the defaults. It sends
-// no request. An invalid argument, or a store without elections, is reported as [ErrInvalid] by
-// the election's methods.
+// Election returns the election with the given name.
 func (c *Client) Election(name string, o *ElectionOptions) *Election {
 	if o == nil {
 		o = new(ElectionOptions)
@@ -204,7 +201,7 @@ func (c *Client) putLeader(ctx context.Context, h *engine.Handle, r, stored reco
 			if stored.Version >= math.MaxInt64-1 {
 				return record.Result{}, fmt.Errorf("%w: the version of the election's record is too large; delete it from the store", ErrRefused)
 			}
-			if held, err := c.confirmHold(ctx, h, patience()); !held {
+			if held, err := c.records.ConfirmHold(ctx, h, patience()); !held {
 				return record.Result{}, err
 			}
 			next.Version, ifAtMost = stored.Version/2*2+2, stored.Version
@@ -296,17 +293,7 @@ func (e *Election) read(ctx context.Context) (record.Record, time.Duration, erro
 	if err = cmp.Or(err, r.Check(record.Election)); err != nil {
 		return record.Record{}, 0, err
 	}
-	return e.lock.client.confirmLeader(ctx, r)
-}
-
-// confirmLeader removes the leader from r unless it still holds the lock, because a leader that
-// has crashed leaves its record behind.
-func (c *Client) confirmLeader(ctx context.Context, r record.Record) (record.Record, time.Duration, error) {
-	h, held, err := c.holdOf(ctx, r, 0)
-	if !held || h.Revoked {
-		r = record.Record{Name: r.Name, Version: r.Version, Kind: r.Kind}
-	}
-	return r, h.Left, err
+	return e.lock.client.records.ConfirmLeader(ctx, r)
 }
 
 func (c *Client) newLeader(r record.Record) Leader {

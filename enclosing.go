@@ -57,7 +57,7 @@ func (c *Client) findEnclosing(ctx context.Context, outer *enclosing.Lock) (Hold
 // isAwaitedBy reports whether a run keeps its lock until the process that calls has exited.
 func (c *Client) isAwaitedBy(ctx context.Context, run Holder) bool {
 	host, pid := c.hostAndPID()
-	if c.opts.Agent != nil {
+	if c.agent.Serves() {
 		pid = enclosing.Caller(ctx)
 	}
 	return run.Host == host && enclosing.Awaits(run.PID, pid)

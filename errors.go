@@ -313,3 +313,9 @@ func remedy(err error) string {
 	}
 	return ""
 }
+
+// isStoreError reports whether err includes a failure of the store.
+func isStoreError(err error) bool {
+	_, fromStore := errors.AsType[*lockerr.StoreError](err)
+	return fromStore || errors.Is(err, ErrUnavailable)
+}

@@ -17,15 +17,12 @@ type InitOptions = driver.InitOptions
 // wait with an estimate of the time Left.
 type InitProgress = driver.InitProgress
 
-// Init prepares the store and checks that it can grant locks. It is safe to repeat, and
-// to call while locks are held. Set Options.NoPing to open a store that is not yet
-// prepared. On PostgreSQL, it also revokes all rights of PUBLIC, anon and authenticated on
-// the tables, unless the client has that role.
+// Init does what "holdfast init" does: it prepares the store, and checks that it can grant locks. It
+// is safe to repeat, and to call while locks are held. Set Options.NoPing to open a store that is not
+// yet prepared.
 //
-// On a quorum, Init waits until no reachable node is in quarantine, which can take
-// minutes. With NewQuorum it does not wait, but returns [ErrUnavailable] if a node does
-// not reply and [ErrRefused] if one has been in use. On other stores, Init acquires and
-// releases the test lock of [Client.Diagnose], and NewQuorum gives [ErrInvalid].
+// On a quorum, Init waits until no reachable node is in quarantine, which can take minutes. With
+// NewQuorum it does not wait, but fails if a node does not reply or has been in use.
 func (c *Client) Init(ctx context.Context, o *InitOptions) error {
 	if err := c.checkOpened(); err != nil {
 		return wrap("initialize the store", "", err)

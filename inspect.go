@@ -142,57 +142,43 @@ func silentSince(h driver.Holding) time.Time {
 	return time.Time{}
 }
 
-// A Listing is the result of [Client.List].
-type Listing struct {
-	// Holders is ordered by name.
-	Holders []Holder
-	// Omitted is the number of further locks that clients hold, but whose names they did
-	// not register. On Redis, a client registers some tens of thousands.
-	Omitted int
-	// Failures has an error for each server of a cluster whose locks could not be read.
-	Failures []error
+// Holders returns the holders of all locks, ordered by name. It fails if the locks of any server could
+// not be read. Options.Timeout limits each request.
+//
+// A store may not know of very recent holds or of other libraries' locks. On Redis, a client
+// registers only some tens of thousands. [Client.HoldersOf] finds any lock by its name.
+func (c *Client) Holders(ctx context.Context) ([]Holder, error) {
+	holders, gaps, err := c.list(ctx)
+	if len(gaps.Failures) > 0 {
+		return nil, gaps.Failures[0]
+	}
+	return holders, err
 }
 
-// List returns the holders of all locks that it can read, and reports what is missing.
-// Options.Timeout limits each of its requests. An error means that there is no list.
-//
-// A store may not know of very recent holds or of other libraries' locks.
-// [Client.HoldersOf] finds any lock by its name.
-func (c *Client) List(ctx context.Context) (Listing, error) {
+// list returns the holders that it can read, and the store's report of what is missing.
+func (c *Client) list(ctx context.Context) (holders []Holder, found driver.Listing, err error) {
 	const op = "list the holders"
 	if err := c.checkOpened(); err != nil {
-		return Listing{}, wrap(op, "", err)
+		return nil, found, wrap(op, "", err)
 	}
 	lister, ok := c.store.(driver.Lister)
 	if !ok {
 		hs, err := c.inspect(ctx, "")
-		return Listing{Holders: c.withCallers(ctx, hs)}, wrap(op, "", err)
+		return c.withCallers(ctx, hs), found, wrap(op, "", err)
 	}
 	start := time.Now()
-	var found driver.Listing
-	err := c.engine.RequestLimit().RetryAny(ctx, func(ctx context.Context) (err error) {
+	err = c.engine.RequestLimit().RetryAny(ctx, func(ctx context.Context) (err error) {
 		found, err = lister.List(ctx, c.opts.Timeout)
 		return err
 	})
 	if err != nil {
-		return Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
+		return nil, driver.Listing{}, wrap(op, "", requestError(ctx, lockerr.Explain(ctx, start, err)))
 	}
 	c.engine.MarkContacted()
-	list := Listing{Holders: c.withCallers(ctx, found.Holdings), Omitted: found.Omitted}
-	for _, err := range found.Failures {
-		list.Failures = append(list.Failures, wrap(op, "", requestError(ctx, err)))
+	for i, err := range found.Failures {
+		found.Failures[i] = wrap(op, "", requestError(ctx, err))
 	}
-	return list, nil
-}
-
-// Holders is like [Client.List], but returns only the holders. It fails if the locks of
-// any server could not be read.
-func (c *Client) Holders(ctx context.Context) ([]Holder, error) {
-	list, err := c.List(ctx)
-	if len(list.Failures) > 0 {
-		return nil, list.Failures[0]
-	}
-	return list.Holders, err
+	return c.withCallers(ctx, found.Holdings), found, nil
 }
 
 // A Waiter describes one waiter of a lock. Host, PID, Program and Label are empty if
@@ -214,10 +200,8 @@ type Waiter struct {
 // limited by Options.Timeout. A quorum does not know its waiters, and returns [ErrRefused].
 //
 // Each call of an [RWMutex], a [Semaphore] or a fair [Mutex] is one waiter. The other goroutines
-// of a client are one together, and none while that client holds the lock, unless it is an agent
-// (see [AgentOptions]). A waiter may appear
-// only after a second or two. On Redis, Holder.Waiters also counts Redisson's clients, which
-// cannot be listed.
+// of a client are one together, and none while that client holds the lock. A waiter may appear only
+// after a second or two. On Redis, Holder.Waiters also counts Redisson's clients, which cannot be listed.
 func (c *Client) Waiters(ctx context.Context, name string) ([]Waiter, error) {
 	ws, err := c.waiters(ctx, name)
 	return ws, wrap("list the waiters of", name, err)

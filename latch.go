@@ -15,23 +15,22 @@ import (
 // MaxCount is the largest count of a [Latch].
 const MaxCount = driver.MaxLatchCount
 
-// A Latch makes callers wait until a number of events have happened, on any machine. It has no
-// state of its own and is safe for concurrent use.
+// A Latch makes callers wait until a number of events have happened, on any machine.
 //
-// [Latch.Set] closes the latch with a count, and it opens when [Latch.CountDown] has brought
-// that to zero. It then stays open for 90 days, and can be set again. A closed latch does not
-// expire, so limit the wait for events that may never happen.
+// [Latch.Set] closes the latch with a count, and it opens when [Latch.CountDown] has brought that to
+// zero. It then stays open for 90 days, and can be set again. A closed latch does not expire, so
+// limit the wait for events that may never happen.
 //
 // CountDown and Wait return [ErrNotHeld] for a latch that was never set, or that the store has
-// forgotten. On Redis they take it for open unless the URL has peers=none, because Redisson leaves
-// no trace of a latch that it opens.
+// forgotten. On Redis they take it for open unless the URL has peers=none, because Redisson leaves no
+// trace of a latch that it opens.
 type Latch struct {
 	client *Client
 	name   string
 	opts   LatchOptions
 }
 
-// LatchOptions configures a [Latch]. A nil *LatchOptions selects the defaults.
+// LatchOptions configures a [Latch].
 type LatchOptions struct {
 	// Wait limits how long Latch.Wait waits. Zero means until the context is done.
 	Wait time.Duration
@@ -42,9 +41,7 @@ type LatchOptions struct {
 	Patience time.Duration
 }
 
-// Latch returns the latch with the given name. Nil options select the defaults. It sends no
-// request. An invalid argument, or a store without latches, is reported as [ErrInvalid] by the
-// latch's methods.
+// Latch returns the latch with the given name.
 func (c *Client) Latch(name string, o *LatchOptions) *Latch {
 	l := &Latch{client: c, name: name}
 	if o != nil {
@@ -199,7 +196,7 @@ func (l *Latch) checkUnused(ctx context.Context) error {
 	if noticesLocks, err := c.records.CheckLatchName(ctx, l.name, l.patience()); noticesLocks || err != nil {
 		return err
 	}
-	holds, err := c.holdsOf(ctx, l.name, l.patience())
+	holds, err := c.records.HoldsOf(ctx, l.name, l.patience())
 	if err != nil || len(holds) == 0 {
 		return err
 	}

@@ -77,7 +77,6 @@ func (l *Lease) Kind() string {
 // this lock that returned before this one started. Pass it with each read and write to
 // the protected resource, which should reject smaller tokens. Readers of an [RWMutex] are
 // compared only with writers; see package fence. The token includes Options.Epoch.
-// docs/reference/guarantees.md lists the faults that each store's tokens survive.
 func (l *Lease) Token() int64 {
 	if !l.acquired() {
 		return 0

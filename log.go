@@ -42,8 +42,7 @@ func (r *Run) LogValue() slog.Value {
 
 // LogValue implements [slog.LogValuer] with the lock's name and token, and without the secret.
 //
-// A JSON handler does not call it for a field of a struct. It uses encoding/json, which keeps the
-// whole handle so that it can be sent to another process. Give such a struct its own LogValue.
+// A JSON handler does not call it for a field of a struct, so give such a struct its own LogValue.
 func (h Handle) LogValue() slog.Value {
 	switch d, err := h.parse(); {
 	case h == "":

@@ -15,15 +15,15 @@ import (
 // MaxNames is the largest number of names in a [Multi].
 const MaxNames = 1000
 
-// A Multi locks several names together: a call gets all of them or none. Each name is an
-// ordinary [Mutex] in the store, so a Multi excludes every other holder of any of its names,
-// and works on every store. It has no state of its own and is safe for concurrent use.
+// A Multi locks several names together: a call gets all of them or none. Each name is an ordinary
+// [Mutex] in the store, so a Multi excludes every other holder of any of its names, and works on
+// every store.
 //
-// A call first asks for all names at once. If one is held, it releases those after it, and goes
-// on with one name at a time, in byte order. While it waits for a name, it holds only those before
-// it, so callers cannot deadlock each other, whatever order they give. Another caller's TryLock can
-// find the later names held for a moment, and the observer sees them as [GivenBack]. A call that waits
-// for at most a second acquires its first name alone, so one of two such calls for a free list succeeds.
+// A call first asks for all names at once. If one is held, it releases those after it, and goes on
+// with one name at a time, in byte order. While it waits for a name, it holds only those before it,
+// so callers cannot deadlock each other, whatever order they give. Another caller's TryLock can find
+// the later names held for a moment, and the observer sees them as [GivenBack]. A call that waits for
+// at most a second acquires its first name alone, so one of two such calls for a free list succeeds.
 //
 // Free names share their round trips on Redis, PostgreSQL and MySQL. A store that cannot batch
 // requests gets eight at a time. On Redis Cluster, the names need no common hash tag.
@@ -33,8 +33,8 @@ type Multi struct {
 	opts   MutexOptions
 }
 
-// MultiOptions configures a [Multi]. A nil *MultiOptions selects the defaults. The fields
-// have the same meaning and defaults as in [MutexOptions].
+// MultiOptions configures a [Multi]. Its fields are as in
+// [MutexOptions].
 type MultiOptions struct {
 	// TTL is how long the store keeps each lock after its last renewal.
 	TTL time.Duration
@@ -42,7 +42,7 @@ type MultiOptions struct {
 	// MaxHold ends the lease this long after the last name was acquired.
 	MaxHold time.Duration
 
-	// Margin is how long before a lock's expiry the lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 
 	// Wait limits how long Lock waits for all names together.
@@ -59,9 +59,8 @@ type MultiOptions struct {
 	Fair bool
 }
 
-// Multi returns the lock on all of the given names, of which there may be 1 to [MaxNames].
-// A repeated name counts once. Nil options select the defaults. It sends no request. An
-// invalid name or option is reported as [ErrInvalid] when locking.
+// Multi returns the lock on all of the given names, of which there may be 1 to [MaxNames]. A repeated
+// name counts once.
 func (c *Client) Multi(names []string, o *MultiOptions) *Multi {
 	if o == nil {
 		o = new(MultiOptions)

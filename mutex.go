@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// A Mutex is a named lock that has one owner at a time among all clients of a store.
-// It also excludes the goroutines of one process from each other. A Mutex has no state
-// of its own and is safe for concurrent use.
+// A Mutex is a named lock that has one owner at a time among all clients of a store. It also excludes
+// the goroutines of one process from each other.
 type Mutex struct {
 	client *Client
 	name   string
@@ -25,8 +25,7 @@ type Mutex struct {
 	blocked        *func() // see engine.WaitLimits; a pointer keeps Mutex comparable
 }
 
-// Mutex returns the mutex with the given name. Nil options select the defaults. It sends
-// no request. An invalid name or option is reported as [ErrInvalid] when locking.
+// Mutex returns the mutex with the given name.
 func (c *Client) Mutex(name string, o *MutexOptions) *Mutex {
 	m := &Mutex{client: c, name: name, kind: driver.Mutex}
 	if o != nil {
@@ -71,8 +70,7 @@ func (m *Mutex) Lock(ctx context.Context) (*Lease, error) {
 // TryLock, and so holdfast run --no-wait, can fail on a free lock just after another call has
 // given up, usually for a few milliseconds. The other call leaves the queue in the background, so
 // that a cancellation never waits for the store.
-//
-// If a call must succeed on a free lock, use [Mutex.Lock] with a short Wait instead.
+// To be sure of a free lock, use [Mutex.Lock] with a short Wait.
 func (m *Mutex) TryLock(ctx context.Context) (*Lease, error) {
 	return m.lock(ctx, func(key engine.Key, cfg engine.HoldConfig) (*engine.Handle, error) {
 		return m.client.engine.TryLock(ctx, key, cfg)
@@ -154,7 +152,7 @@ func (m *Mutex) explainOwnHold(err error) error {
 		err = wrap("", m.name, err)
 	}
 	held, ok := err.(*HeldError)
-	if !ok || held.Owner != m.client.id[:8] || m.client.opts.Agent != nil {
+	if !ok || held.Owner != m.client.id[:8] || m.client.agent.Serves() {
 		return err
 	}
 	held.own = !held.Resting && !held.Reserved && !held.Erased && m.kind != driver.Permit
@@ -172,9 +170,9 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 	}
 	if !c.profile.Supports(m.kind) {
 		if m.kind == driver.Permit {
-			return cfg, c.unsupported("semaphores")
+			return cfg, c.engine.Unsupported("semaphores")
 		}
-		return cfg, c.unsupported("read-write locks")
+		return cfg, c.engine.Unsupported("read-write locks")
 	}
 	if m.kind == driver.Permit {
 		if err := driver.CheckPermits(m.permits, m.limit); err != nil {
@@ -244,4 +242,13 @@ func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
 		return nil, err
 	}
 	return m.client.newLease(ctx, h), nil
+}
+
+// checkWithRecord validates a mutex that has a record of the given kind.
+func (m *Mutex) checkWithRecord(ctx context.Context, kind record.Kind) error {
+	if err := m.client.checkRecordCall(m.name, kind); err != nil {
+		return err
+	}
+	_, err := m.holdConfig()
+	return cmp.Or(err, m.client.checkActive(ctx))
 }

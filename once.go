@@ -23,13 +23,12 @@ const MaxAttempts = 100
 const defaultSetup = time.Second
 
 // A Once runs a job at most once among all clients of a store: for one tick of a schedule
-// ([Client.OnceAt]), or per period ([Client.Once]). It starts nothing by itself. It has no state
-// of its own and is safe for concurrent use.
+// ([Client.OnceAt]), or per period ([Client.Once]). It starts nothing by itself.
 //
-// A run counts whether it succeeds, fails or crashes, unless OnceOptions.Attempts allows
-// another. A run holds the [Mutex] of the same name, so runs never overlap.
+// A run counts whether it succeeds, fails or crashes, unless OnceOptions.Attempts allows another. A
+// run holds the [Mutex] of the same name, so runs never overlap.
 //
-// A job that is paused ([Job.Pause]) is skipped, unless the client may not read its state.
+// A job that "holdfast jobs --pause" has paused is skipped, unless the client may not read its state.
 type Once struct {
 	lock     Mutex
 	period   time.Duration
@@ -41,8 +40,8 @@ type Once struct {
 	byDaemon bool // see record.ForDaemon
 }
 
-// OnceOptions configures a [Once]. A nil *OnceOptions selects the defaults. The fields that
-// [MutexOptions] has too have the same meaning and defaults.
+// OnceOptions configures a [Once]. The fields that [MutexOptions] has too have the same meaning and
+// defaults.
 type OnceOptions struct {
 	// TTL is how long the store keeps a run's lock after its last renewal.
 	TTL time.Duration
@@ -53,7 +52,7 @@ type OnceOptions struct {
 	// MaxHold ends a run's lease this long after the grant.
 	MaxHold time.Duration
 
-	// Margin is how long before the lock expires a run's lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 
 	// Wait limits how long a call waits for a run to end. One that is still starting gets up to
@@ -86,7 +85,7 @@ type OnceOptions struct {
 
 	// Program says what runs, so that two jobs with one name can be told apart. A call that would
 	// skip because of another program's run returns [ErrRefused], so leave out any version.
-	// Its first 200 bytes are stored, so it must not contain a secret. It is optional.
+	// Its first 200 bytes are stored, so it must not contain a secret.
 	Program string
 }
 
@@ -95,14 +94,11 @@ type Clock interface {
 	Now() time.Time
 }
 
-// Once returns the job with the given name and a period of [MinPeriod] to [MaxPeriod]. Nil
-// options select the defaults. It sends no request. An invalid argument, or a store that lacks
-// this kind, is reported as [ErrInvalid] by the methods.
+// Once returns the job with the given name and a period of [MinPeriod] to [MaxPeriod].
 //
-// A run is due unless another one started less than a period ago on the store's clock, not
-// counting repeated attempts. A tenth of the period, up to a minute, is subtracted to allow for
-// jitter. One late start therefore delays the next, so use [Client.OnceAt] for a job that a
-// scheduler starts.
+// A run is due unless another one started less than a period ago on the store's clock, not counting
+// repeated attempts. A tenth of the period, up to a minute, is subtracted to allow for jitter. One
+// late start therefore delays the next, so use [Client.OnceAt] for a job that a scheduler starts.
 func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
 	if o == nil {
 		o = new(OnceOptions)
@@ -199,7 +195,7 @@ func (o *Once) wrap(ctx context.Context, err error) error {
 }
 
 // Reset forgets the last run, so that any tick or period is due at once. It does not stop a run.
-// The earlier runs are forgotten too unless another starts within an hour. So is the [JobState],
+// The earlier runs are forgotten too unless another starts within an hour. So is the job's state,
 // which ends a pause.
 func (o *Once) Reset(ctx context.Context) error {
 	err := o.check(ctx)
@@ -222,7 +218,7 @@ func (o *Once) reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return o.lock.client.Job(o.lock.name).forget(ctx, patience)
+	return records.ForgetJob(ctx, o.lock.name, patience)
 }
 
 func (o *Once) check(ctx context.Context) error {

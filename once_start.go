@@ -113,13 +113,13 @@ func (s *starter) checkBeforeLock(ctx context.Context, patience time.Duration) e
 	return s.tick.checkStoreClock(ctx, s.records, s.Name(), patience)
 }
 
-// checkInterrupted is like markInterrupted, but allows for a late report.
+// checkInterrupted is like MarkInterrupted, but allows for a late report.
 func (s *starter) checkInterrupted(ctx context.Context, r record.Record, patience time.Duration) (record.Record, error) {
-	marked, _, err := s.lock.client.markInterrupted(ctx, r, patience)
+	marked, _, err := s.lock.client.records.MarkInterrupted(ctx, r, patience)
 	r.Age = marked.Age // The inspection may have waited for the store.
 	if pause := s.pauseForReport(r, time.Since(s.begin)); err == nil && marked.Outcome == record.Interrupted && pause > 0 {
 		backoff.Sleep(ctx, pause)
-		marked, _, err = s.lock.client.markInterrupted(ctx, r, patience)
+		marked, _, err = s.lock.client.records.MarkInterrupted(ctx, r, patience)
 	}
 	return marked, err
 }
@@ -202,7 +202,7 @@ func (s *starter) recordStart(ctx context.Context, l *Lease) (*Run, error) {
 		// before a loss of data, which only the store can tell.
 		ended := last.Token < l.handle.Token()
 		if last.Outcome == "" && !ended {
-			if ended, err = l.client.confirmHold(ctx, l.handle, patience()); err != nil {
+			if ended, err = l.client.records.ConfirmHold(ctx, l.handle, patience()); err != nil {
 				break
 			}
 		}

@@ -32,47 +32,16 @@ func Register(scheme string, open Opener) {
 	openers[scheme] = open
 }
 
-// Open connects to the store at url and, unless Options.NoPing is set, checks that it
-// replies. The context limits only this call. An invalid URL or option is reported as
-// [ErrInvalid]. White space around the URL and the case of its scheme are ignored.
-// The program must import the store's package:
+// Open connects to the store at url and, unless Options.NoPing is set, checks that it replies. The
+// context limits only this call. An invalid URL or option is reported as [ErrInvalid]. White space
+// around the URL and the case of its scheme are ignored. The program must import the store's package:
 //
 //	import _ "github.com/holdfast-go/holdfast/store/sqlitestore"
 //
-// # Passwords and files
+// With several servers, Open and Ping can take longer than Options.Timeout, because each server gets
+// its own. To stop sooner, use the context.
 //
-// Holdfast first tries a password from a file or variable without surrounding white space and
-// quotes, and then as written.
-//
-// A pipe or a descriptor such as /dev/fd/63 is read only once.
-//
-// During a rotation, Holdfast keeps the last good value. That covers a file that is missing, empty
-// or cut off, a key that does not match its certificate, and a new password that the server
-// refuses or that is not UTF-8.
-//
-// Certificates and keys are PEM or DER. A key must not be encrypted, except with PostgreSQL's
-// sslpassword. A file may have up to 4 MiB, in UTF-8 or in UTF-16 with a byte order mark, and
-// any line endings. A leading ~/ is the home directory.
-//
-// # Several servers
-//
-// With several servers, Open, Ping and the command can take longer than timeout. Each server gets
-// the whole timeout, or two thirds of it on MySQL. To stop sooner, use the context or --wait.
-//
-// Holdfast tries every address of a host name. TLS verifies the name, not the address.
-//
-// # Placeholders
-//
-// What looks like a pattern or a placeholder in a URL is invalid, apart from braces in a Redis
-// prefix or around a GUID. The error gives the escapes that keep the same locks.
-//
-// # Secrets in errors and output
-//
-// An error never quotes a malformed URL. Of a valid URL, output shows only the scheme, user, hosts,
-// path and the parameters that are known not to be secret. In a Redis URL, a user without a
-// password is masked too, because some clients put the password there.
-//
-// A password in place of a host, as in redis://PASSWORD, cannot be recognized.
+// An error never quotes a malformed URL, and shows no secret of a valid one.
 func Open(ctx context.Context, url string, o *Options) (*Client, error) {
 	if err := checkBuild(); err != nil { // before the opener creates or migrates anything
 		return nil, wrap("open store", "", err)

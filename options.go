@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // Options configures a [Client]. A nil *Options selects the defaults.
@@ -59,11 +60,10 @@ type Options struct {
 	// A token with one does not fit a float64, so put it in JSON as a string.
 	Epoch uint8
 
-	// Agent is for a client that acquires locks for other processes, as "holdfast agent" does.
-	Agent *AgentOptions
+	agentField
 }
 
-// MutexOptions configures a [Mutex]. A nil *MutexOptions selects the defaults.
+// MutexOptions configures a [Mutex].
 type MutexOptions struct {
 	// TTL is how long the store keeps the lock after the last renewal. It ranges from
 	// the store's minimum to ten years. The default is Options.TTL. On ZooKeeper, the lock of a
@@ -171,13 +171,6 @@ func (o *Options) withDefaults(p driver.Profile) (Options, error) {
 		return r, lockerr.Invalid("Monitors[%d] is nil; remove it", i)
 	}
 	r.Monitors = slices.Clone(r.Monitors)
-	if r.Agent != nil {
-		r.Agent = new(*r.Agent)
-		empty := r.Agent.PID == 0 && r.Agent.Calls == nil
-		if empty || r.Agent.PID < 0 {
-			return r, lockerr.Invalid("Agent needs a PID above 0 or Calls; set at least one of them")
-		}
-	}
 	if r.Deadlocks > IgnoreDeadlocks {
 		return r, lockerr.Invalid("Deadlocks %d is unknown; use ReportDeadlocks, BreakDeadlocks or IgnoreDeadlocks", r.Deadlocks)
 	}
@@ -201,14 +194,15 @@ func (c *Client) checkName(name string) error {
 	if err := c.checkOpened(); err != nil {
 		return err
 	}
-	if err := driver.CheckName(name); err != nil {
-		return lockerr.Invalid("%w", err)
+	return c.engine.CheckName(name)
+}
+
+// checkRecordCall returns an error unless the store can keep a record of that kind and name.
+func (c *Client) checkRecordCall(name string, kind record.Kind) error {
+	if err := c.checkOpened(); err != nil {
+		return err
 	}
-	if limit := c.profile.MaxName; limit > 0 && len(name) > limit {
-		err := lockerr.Invalid("name of %d bytes is too long for the %s store; use at most %d", len(name), c.profile.Name, limit)
-		return lockerr.Matching(err, lockerr.ErrLongName)
-	}
-	return nil
+	return c.records.CheckCall(name, kind)
 }
 
 // holdConfig applies the defaults and validates the options for a store.

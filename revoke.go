@@ -64,47 +64,6 @@ func (c *Client) revoke(ctx context.Context, h Holder, o *RevokeOptions) error {
 	return c.explainGone(ctx, h, o.Now)
 }
 
-// RevokeAll is like [Client.Revoke] for many holds, such as the readers of a lock. It looks
-// up each name once, and sends one request for each hold. It skips holds that have ended,
-// and stops at the first error. It returns the holders that it revoked, even with an error.
-func (c *Client) RevokeAll(ctx context.Context, holders []Holder, o *RevokeOptions) (revoked []Holder, err error) {
-	if err := c.checkOpened(); err != nil {
-		return nil, wrap("revoke", "", err)
-	}
-	o = cmp.Or(o, new(RevokeOptions))
-	current := make(map[string]map[holdID]driver.Holding) // by name
-	for _, h := range holders {
-		if current[h.Name] == nil {
-			hs, err := c.inspectName(ctx, h.Name)
-			if err != nil {
-				return revoked, wrap("revoke", h.Name, err)
-			}
-			current[h.Name] = make(map[holdID]driver.Holding, len(hs))
-			for _, x := range hs {
-				current[h.Name][idOf(x)] = x
-			}
-		}
-		held, ok := current[h.Name][holdID{h.Fingerprint, h.Token}]
-		if !ok {
-			continue
-		}
-		if err := c.breakHold(ctx, held, o); err == nil {
-			revoked = append(revoked, h)
-		} else if err != driver.ErrGone {
-			return revoked, wrap("revoke", h.Name, err)
-		}
-	}
-	return revoked, nil
-}
-
-// holdID identifies one of a lock's holds without its owner ID.
-type holdID struct {
-	fingerprint string
-	token       int64
-}
-
-func idOf(h driver.Holding) holdID { return holdID{ownerid.Fingerprint(h.Owner), h.Token} }
-
 // breakHold returns driver.ErrGone itself if h has ended.
 func (c *Client) breakHold(ctx context.Context, h driver.Holding, o *RevokeOptions) error {
 	switch {
@@ -139,7 +98,9 @@ func (c *Client) findHold(ctx context.Context, h Holder) (driver.Holding, error)
 	if err != nil {
 		return driver.Holding{}, err
 	}
-	i := slices.IndexFunc(hs, func(x driver.Holding) bool { return idOf(x) == holdID{h.Fingerprint, h.Token} })
+	i := slices.IndexFunc(hs, func(x driver.Holding) bool {
+		return x.Token == h.Token && ownerid.Fingerprint(x.Owner) == h.Fingerprint
+	})
 	switch {
 	case len(hs) == 0:
 		return driver.Holding{}, errFree

@@ -56,9 +56,9 @@ type RunInfo struct {
 	Starting bool          // it is in progress, but may still be undone; see OnceOptions.Setup
 	Program  string        // see OnceOptions.Program
 
-	// These are for [Job.Report].
+	// Only "holdfast cron" sets these.
 	Manual      bool   // an operator started it, so it has no Tick
-	Overlapping bool   // it runs without the lock; see Run.Overlap
+	Overlapping bool   // it runs without the lock
 	Output      string // the end of what it printed; kept only for the last failure
 }
 
@@ -194,16 +194,6 @@ func (r *Run) report(ctx context.Context, l *Lease, outcome Outcome, details str
 		ctx = l.Context()
 	}
 	return r.replace(ctx, l, next, r.started)
-}
-
-// Overlap records that the tick has started, and unlocks, so that later ticks can start beside
-// the work. No other attempt follows. Give the outcome to [Job.Report].
-func (r *Run) Overlap() error {
-	err := r.Report(RunSucceeded, record.OverlapText)
-	if r != nil {
-		_ = r.Unlock() // a failed release continues in the background
-	}
-	return err
 }
 
 // storedText masks before it cuts, because the rest of a URL is what shows its password.

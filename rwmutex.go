@@ -8,15 +8,15 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// An RWMutex is a named lock that any number of readers or one writer can hold, among all
-// clients of a store. It has no state of its own and is safe for concurrent use.
+// An RWMutex is a named lock that any number of readers or one writer can hold, among all clients of
+// a store.
 //
-// Readers and writers are served in order of arrival. A waiting writer holds back the
-// readers that arrive after it, and the readers that wait for a writer proceed together.
-// Each reader has its own [Lease], with its own token and expiry.
+// Readers and writers are served in order of arrival. A waiting writer holds back the readers that
+// arrive after it, and the readers that wait for a writer proceed together. Each reader has its own
+// [Lease], with its own token and expiry.
 //
-// A [Mutex] of the same name excludes readers and writers. Only an RWMutex excludes the
-// read-write locks of Redisson and Curator, because they ignore a mutex.
+// A [Mutex] of the same name excludes readers and writers. Only an RWMutex excludes the read-write
+// locks of Redisson and Curator, because they ignore a mutex.
 //
 // A program can therefore change from a Mutex while others still use one. On PostgreSQL and MySQL,
 // give that Mutex the option Fair, or it overtakes other waiters.
@@ -24,8 +24,8 @@ type RWMutex struct {
 	read, write Mutex
 }
 
-// RWMutexOptions configures an [RWMutex]. A nil *RWMutexOptions selects the defaults. The
-// fields have the same meaning and defaults as in [MutexOptions].
+// RWMutexOptions configures an [RWMutex]. Its fields are as in
+// [MutexOptions].
 type RWMutexOptions struct {
 	// TTL is how long the store keeps a hold after its last renewal.
 	TTL time.Duration
@@ -36,7 +36,7 @@ type RWMutexOptions struct {
 	// MaxHold ends a lease this long after the grant.
 	MaxHold time.Duration
 
-	// Margin is how long before the hold's expiry a lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 
 	// Wait limits how long Lock and RLock wait.
@@ -54,9 +54,7 @@ type RWMutexOptions struct {
 	Reentrant bool
 }
 
-// RWMutex returns the read-write lock with the given name. Nil options select the defaults.
-// It sends no request. An invalid name or option, or a store without read-write locks, is
-// reported as [ErrInvalid] when locking.
+// RWMutex returns the read-write lock with the given name.
 func (c *Client) RWMutex(name string, o *RWMutexOptions) *RWMutex {
 	if o == nil {
 		o = new(RWMutexOptions)

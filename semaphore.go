@@ -14,23 +14,19 @@ const (
 	MaxPermits = driver.MaxPermits  // the most permits that one call can acquire
 )
 
-// A Semaphore limits how many permits all clients of a store hold at once. It has no state
-// of its own and is safe for concurrent use.
+// A Semaphore limits how many permits all clients of a store hold at once.
 //
-// Permits are leased: each call gets a [Lease] that is renewed until [Lease.Unlock], and
-// the permits of a crashed holder return when its TTL has passed. Calls are served in order
-// of arrival, so a call for many permits holds back later calls for few.
+// Permits are leased: each call gets a [Lease] that is renewed until [Lease.Unlock], and the permits
+// of a crashed holder return when its TTL has passed. Calls are served in order of arrival, so a call
+// for many permits holds back later calls for few.
 //
 // Every lease has its own token, but a resource cannot use the tokens to enforce the limit.
-//
-// A name is either a semaphore or another kind of lock. Making them wait for each other would
-// hide a mistake, and other libraries would not take part.
 type Semaphore struct {
 	lock Mutex
 }
 
-// SemaphoreOptions configures a [Semaphore]. A nil *SemaphoreOptions selects the defaults.
-// The fields have the same meaning and defaults as in [MutexOptions].
+// SemaphoreOptions configures a [Semaphore]. Its fields are as in
+// [MutexOptions].
 type SemaphoreOptions struct {
 	// TTL is how long the store keeps permits after their last renewal.
 	TTL time.Duration
@@ -41,7 +37,7 @@ type SemaphoreOptions struct {
 	// MaxHold ends a lease this long after the grant.
 	MaxHold time.Duration
 
-	// Margin is how long before the permits expire a lease ends if renewals fail.
+	// Margin is the time to stop if renewals fail.
 	Margin time.Duration
 
 	// Wait limits how long Acquire waits.
@@ -54,12 +50,10 @@ type SemaphoreOptions struct {
 	MaxWaiters int
 }
 
-// Semaphore returns the semaphore with the given name and a limit of 1 to [MaxLimit]
-// permits. Nil options select the defaults. It sends no request. An invalid argument, or a
-// store without semaphores, is reported as [ErrInvalid] when acquiring.
+// Semaphore returns the semaphore with the given name and a limit of 1 to [MaxLimit] permits.
 //
-// All callers must give the same limit. The store remembers it only while someone holds or
-// waits for permits, so a semaphore needs no setup and no cleanup.
+// All callers must give the same limit. The store remembers it only while someone holds or waits for
+// permits, so a semaphore needs no setup and no cleanup.
 //
 // To change the limit in a rolling upgrade, change the name as well. Both semaphores then grant
 // permits until the old callers are gone.

@@ -51,6 +51,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/access"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // Options configures a [Console].
@@ -77,7 +78,7 @@ type Options struct {
 	PublicURL string
 
 	// Store describes the store in the header of each page, and must contain no secret. The
-	// default is the type of the store and Client.Place.
+	// default is the type of the store, and the parts of its address that have a default.
 	Store string
 
 	// Refresh is how often the store is read and open pages are updated. The default is 2 s,
@@ -119,7 +120,7 @@ func New(locks *holdfast.Client, o *Options) (*Console, error) {
 	if !c.opts.NoAuth {
 		c.guard = access.NewGuard(c.opts.Token, c.site)
 	}
-	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, strings.TrimSuffix(locks.Store()+", "+locks.Place(), ", ")))
+	c.opts.Store = hidePasswords(cmp.Or(c.opts.Store, strings.TrimSuffix(locks.Store()+", "+admin.Of(locks).Place(), ", ")))
 	c.opts.Refresh = cmp.Or(c.opts.Refresh, defaultRefresh)
 	c.opts.Logger = cmp.Or(c.opts.Logger, slog.Default())
 	c.reader = snapshot.NewReader(locks, c.opts.Refresh, c.opts.Logger)

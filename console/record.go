@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/view"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 )
@@ -19,26 +20,26 @@ type recordChange struct {
 	verb  string
 	kind  string // of the record
 	next  string // the page that shows the result
-	apply func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error
+	apply func(ctx context.Context, locks *holdfast.Client, r admin.Record) error
 
 	// unchanged reports whether the state that the visitor saw, which the form repeats, is that of r.
-	unchanged func(form url.Values, r holdfast.Record) bool
+	unchanged func(form url.Values, r admin.Record) bool
 
 	// check says why the change makes no sense for r. It may be nil.
-	check func(r holdfast.Record) error
+	check func(r admin.Record) error
 }
 
 var (
 	openLatch = recordChange{
 		verb: "Open", kind: "latch", next: "lock",
-		unchanged: func(form url.Values, r holdfast.Record) bool { return form.Get("count") == strconv.Itoa(r.Count) },
-		apply: func(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+		unchanged: func(form url.Values, r admin.Record) bool { return form.Get("count") == strconv.Itoa(r.Count) },
+		apply: func(ctx context.Context, locks *holdfast.Client, r admin.Record) error {
 			return locks.Latch(r.Name, nil).Clear(ctx)
 		},
 	}
 	resetJob = recordChange{
 		verb: "Forget", kind: "once", next: "jobs",
-		unchanged: func(form url.Values, r holdfast.Record) bool {
+		unchanged: func(form url.Values, r admin.Record) bool {
 			return form.Get("token") == strconv.FormatInt(r.LastRun.Token, 10) && samePause(form, r)
 		},
 		apply: jobbatch.Forget.Do,
@@ -47,9 +48,9 @@ var (
 	resumeJob = recordChange{verb: "Resume", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Resume.Do, check: checkPaused}
 )
 
-func samePause(form url.Values, r holdfast.Record) bool { return form.Get("paused") == view.PauseID(r) }
+func samePause(form url.Values, r admin.Record) bool { return form.Get("paused") == view.PauseID(r) }
 
-func checkPaused(r holdfast.Record) error {
+func checkPaused(r admin.Record) error {
 	if !r.State.Paused() {
 		return errors.New("the job is not paused, so there is nothing to resume")
 	}
@@ -57,12 +58,12 @@ func checkPaused(r holdfast.Record) error {
 }
 
 // read returns the record from the store, because the snapshot may be behind. Otherwise it replies.
-func (c recordChange) read(x *exchange) (r holdfast.Record, ok bool) {
+func (c recordChange) read(x *exchange) (r admin.Record, ok bool) {
 	if !x.mayChange() {
 		return r, false
 	}
 	m := view.Message{Lock: x.r.Form.Get("name")}
-	switch r, m.Err = x.locks.Record(x.r.Context(), m.Lock); {
+	switch r, m.Err = admin.Of(x.locks).Record(x.r.Context(), m.Lock); {
 	case errors.Is(m.Err, holdfast.ErrInvalid):
 		x.refuse(http.StatusBadRequest, m.Err)
 	case m.Err != nil && !errors.Is(m.Err, holdfast.ErrNotHeld):

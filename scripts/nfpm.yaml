@@ -9,7 +9,7 @@ homepage: https://github.com/holdfast-go/holdfast
 license: Apache-2.0
 description: |-
   Run commands under a distributed lock
-  Holdfast runs a command while it holds a lock in an embedded store, or in
+  Holdfast runs a command while it holds a lock in a SQLite store, or in
   Redis, PostgreSQL, MySQL, MongoDB, ZooKeeper, etcd, Kubernetes or S3. It also
   lists and revokes locks, and serves a web console for them.
 umask: 0o022

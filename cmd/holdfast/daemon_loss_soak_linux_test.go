@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -39,7 +40,7 @@ func TestDaemonsKeepPausesAndTicksThroughCrashesAndFlushes(t *testing.T) {
 	servertest.Check(t, err)
 	defer c.Close(t.Context())
 	for i := 0; i < jobs; i += 10 {
-		servertest.Check(t, c.Job(fmt.Sprint("g/", i)).Pause(t.Context()))
+		servertest.Check(t, admin.Of(c).Job(fmt.Sprint("g/", i)).Pause(t.Context()))
 	}
 	replicas := []*process{e.replica(s.URL()), e.replica(s.URL()), e.replica(s.URL())}
 	all := append([]*process(nil), replicas...)
@@ -109,11 +110,11 @@ func TestDaemonRestoresAPauseAndATickOnEveryStore(t *testing.T) {
 			servertest.Check(t, err)
 			defer c.Close(t.Context())
 			knowing.awaitStderr(`"finished"`)
-			servertest.Check(t, c.Job("g/job").Pause(t.Context()))
+			servertest.Check(t, admin.Of(c).Job("g/job").Pause(t.Context()))
 			time.Sleep(5 * time.Second) // The replica has read the pause.
 
 			knowing.signal(syscall.SIGSTOP)
-			records, err := record.StoreOf(c, "g/job")
+			records, err := admin.Of(c).JobRecords("g/job")
 			servertest.Check(t, err)
 			for _, name := range []string{"g/job", record.JobPrefix + "g/job", record.InboxPrefix + "g"} {
 				r, err := records.Get(t.Context(), name, time.Minute)
@@ -122,10 +123,10 @@ func TestDaemonRestoresAPauseAndATickOnEveryStore(t *testing.T) {
 				_, err = records.Put(t.Context(), blank, r.Version, time.Hour, time.Minute)
 				servertest.Check(t, err)
 			}
-			awaitRecords(t, url, "the job is lost", time.Minute, func(r []holdfast.Record) bool { return len(r) == 0 })
+			awaitRecords(t, url, "the job is lost", time.Minute, func(r []admin.Record) bool { return len(r) == 0 })
 			knowing.signal(syscall.SIGCONT)
 			testutil.Eventually(t, "the job is restored", func() bool {
-				r, _ := c.Record(t.Context(), "g/job")
+				r, _ := admin.Of(c).Record(t.Context(), "g/job")
 				return r.State.Paused() && r.LastRun.Outcome == holdfast.RunSucceeded
 			})
 			stopAll(knowing)

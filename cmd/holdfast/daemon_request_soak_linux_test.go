@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -71,7 +72,7 @@ func TestReplicaThatIsKilledAfterTakingARequestLeavesAnInterruptedRun(t *testing
 			e.awaitFile("up")
 			survivor := e.replica(url)
 			killMachine(killed)
-			records := awaitRecords(t, url, "the job has failed", time.Minute, func(r []holdfast.Record) bool { return r[0].Failed })
+			records := awaitRecords(t, url, "the job has failed", time.Minute, func(r []admin.Record) bool { return r[0].Failed })
 			r.wantExit(exit.Unknown)
 			r.awaitStderr("counts as interrupted")
 			if runs := records[0].State.Runs; len(records) != 1 || len(runs) != 1 || runs[0].Outcome != holdfast.RunInterrupted {
@@ -158,7 +159,7 @@ func TestRequestedRunIsRunningUntilItEndsAfterItsDaemonIsKilled(t *testing.T) {
 	servertest.Check(t, syscall.Kill(parent(e.awaitPID("watchdog")), syscall.SIGTERM))
 	r.awaitExit()
 	r.awaitStderr("exit code 0 after SIGTERM")
-	records := awaitRecords(t, url, "the job has failed", time.Minute, func(r []holdfast.Record) bool { return r[0].Failed })
+	records := awaitRecords(t, url, "the job has failed", time.Minute, func(r []admin.Record) bool { return r[0].Failed })
 	if runs := records[0].State.Runs; len(runs) != 1 || runs[0].Outcome != holdfast.RunInterrupted || runs[0].Took < jobrequest.MaxSilence {
 		t.Errorf("the runs are %+v", runs)
 	}

@@ -3,7 +3,7 @@
 //
 //	go run ./examples/outbox
 //
-// It uses a temporary embedded store. In a real system, each worker is a process of its own.
+// It uses a temporary SQLite store. In a real system, each worker is a process of its own.
 package main
 
 import (

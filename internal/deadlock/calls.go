@@ -19,6 +19,23 @@ const callsSuffix = ":calls"
 // callsInterval is how often an agent looks at its calls, and how old they must be to be recorded.
 const callsInterval = 2 * time.Second
 
+// An Agent lets operators see the processes for which a client acquires locks, instead of the
+// client's own. It has Program and PID, or Calls, or all three.
+type Agent struct {
+	// Program and PID name the only process that the client serves. That process may outlive
+	// the client, so SQLite then keeps a dead client's locks until they expire.
+	Program string
+	PID     int
+
+	// Calls returns the current calls in a new slice. The client asks every two seconds, and records
+	// the oldest hundred in the store, unless that is a quorum. With a PID, it records only the calls that
+	// wait for its own leases, because the store already shows all others.
+	Calls func() []Call
+}
+
+// Serves reports whether the client acquires locks for other processes.
+func (a Agent) Serves() bool { return a.PID != 0 || a.Calls != nil }
+
 // A Call is the stored form of a wait or a hold that an agent has for another process.
 type Call struct {
 	Host    string `json:"host,omitempty"`

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
 )
 
@@ -68,7 +69,7 @@ func TestCycleOfThree(t *testing.T) {
 			m.Kind != "mutex" || !m.Since.Equal(start.Add(3*time.Second)) {
 			t.Errorf("member = %+v, holder = %+v, %v", m, holder, err)
 		}
-		if records, err := bystander.Records(e.ctx); len(records) != 0 || err != nil {
+		if records, err := admin.Of(bystander.Client).Records(e.ctx); len(records) != 0 || err != nil {
 			t.Errorf("Records = %v, %v, want none", records, err)
 		}
 		if n := len(clients[0].net.Calls(drivertest.Get, drivertest.Put, drivertest.Inspect)); n > 2*3600 {

@@ -11,6 +11,13 @@
 // member has found it and has written that into its own record. All members were then waiting
 // at the same moment: when the last of them was first recorded.
 //
+// A cycle counts even if a member will give up later because of its Wait. A call for permits is in one
+// only if the holders that are not stuck cannot free enough of them, and not if it only waits behind
+// a call that needs more. Some cycles through a client with over 50 different nested waits are missed.
+//
+// A client with a recorded wait sends a few requests every five seconds. If the store refuses the
+// record, locking is unaffected and no cycle is found.
+//
 // An agent also records which of its callers each long wait or hold belongs to; see [Call].
 package deadlock
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // noop is a function for Do that does nothing.
@@ -343,7 +344,7 @@ func TestDoCallsNoFunctionWithAnEndedLease(t *testing.T) {
 		if !e.free("k") {
 			e.Error("the lock is still held")
 		}
-		if _, err := c.Record(ctx, "k"); err == nil {
+		if _, err := admin.Of(c).Record(ctx, "k"); err == nil {
 			e.Error("the run was recorded")
 		}
 	})

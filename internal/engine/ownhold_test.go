@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 )
 
 func TestErrorSaysThatTheHolderIsTheCallersClient(t *testing.T) {
@@ -30,7 +32,7 @@ func TestErrorSaysThatTheHolderIsTheCallersClient(t *testing.T) {
 func TestErrorDoesNotBlameTheCallerForOthersHolds(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c, other := e.open(nil), e.open(nil)
-		agent := e.open(&holdfast.Options{Agent: &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall { return nil }}})
+		agent := e.open(admin.AsAgent(holdfast.Options{}, deadlock.Agent{Calls: func() []deadlock.Call { return nil }}))
 		defer e.unlock(e.lock(other, "other's", nil))
 		defer e.unlock(e.lock(agent, "caller's", nil))
 		e.unlock(e.lock(c, "resting", &holdfast.MutexOptions{AtLeast: time.Minute}))

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // holder returns the holder of name or fails the test.
@@ -283,11 +284,11 @@ func TestRevokeAll(t *testing.T) {
 		operator.net.Forget()
 		gone, down := drivertest.Fault{LoseRequest: true, Err: driver.ErrGone}, drivertest.Fault{LoseRequest: true, Err: driver.ErrUnavailable}
 		operator.net.Next(drivertest.Break, gone, drivertest.Fault{}, down)
-		revoked, err := operator.RevokeAll(e.Context(), holders, nil)
+		revoked, err := admin.Of(operator.Client).RevokeAll(e.Context(), holders, nil)
 		if e.wantErr(err, holdfast.ErrUnavailable); len(revoked) != 1 || revoked[0] != holders[2] {
 			e.Errorf("revoked %+v, want the third reader", revoked)
 		}
-		if revoked, err = operator.RevokeAll(e.Context(), holders, nil); err != nil || len(revoked) != 3 {
+		if revoked, err = admin.Of(operator.Client).RevokeAll(e.Context(), holders, nil); err != nil || len(revoked) != 3 {
 			e.Errorf("the second call revoked %+v, %v; want three readers", revoked, err)
 		}
 		if n := len(operator.calls(drivertest.Inspect)); n != 2 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -37,7 +38,7 @@ func (a Action) Done() string {
 }
 
 // Changes reports whether the action would change the job.
-func (a Action) Changes(r holdfast.Record) bool {
+func (a Action) Changes(r admin.Record) bool {
 	switch a {
 	case Pause:
 		return !r.State.Paused()
@@ -56,7 +57,7 @@ type Target struct {
 }
 
 // NewTarget returns the Target for a job's record.
-func NewTarget(r holdfast.Record) Target {
+func NewTarget(r admin.Record) Target {
 	t := Target{Name: r.Name, Token: r.LastRun.Token, Removed: r.Removed}
 	if r.State.Paused() {
 		t.Pause = timeline.PausedSince(r).UnixMilli()
@@ -81,7 +82,7 @@ func (a Action) Apply(ctx context.Context, locks *holdfast.Client, targets []Tar
 
 // applyTo succeeds if the job already is as the action would leave it, so a batch can be repeated.
 func (a Action) applyTo(ctx context.Context, locks *holdfast.Client, seen Target) error {
-	r, err := locks.Record(ctx, seen.Name)
+	r, err := admin.Of(locks).Record(ctx, seen.Name)
 	if err != nil && !errors.Is(err, holdfast.ErrNotHeld) {
 		return err
 	}
@@ -100,12 +101,12 @@ func (a Action) applyTo(ctx context.Context, locks *holdfast.Client, seen Target
 }
 
 // Do changes one job, whose record has just been read.
-func (a Action) Do(ctx context.Context, locks *holdfast.Client, r holdfast.Record) error {
+func (a Action) Do(ctx context.Context, locks *holdfast.Client, r admin.Record) error {
 	switch a {
 	case Pause:
-		return locks.Job(r.Name).Pause(ctx)
+		return admin.Of(locks).Job(r.Name).Pause(ctx)
 	case Resume:
-		return locks.Job(r.Name).Resume(ctx, timeline.ResumeTick(r, time.UTC, time.Now()))
+		return admin.Of(locks).Job(r.Name).Resume(ctx, timeline.ResumeTick(r, time.UTC, time.Now()))
 	}
 	return locks.Once(r.Name, holdfast.MinPeriod, nil).Reset(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -30,7 +31,7 @@ func inScene(t *testing.T, test func(*scene)) {
 		s.check(err)
 		defer s.locks.Close(t.Context())
 		s.replica = fakereplica.New(t, s.locks, "g", "host").Load("a", "b")
-		s.check(s.locks.Job("g/a").Pause(t.Context()))
+		s.check(admin.Of(s.locks).Job("g/a").Pause(t.Context()))
 		time.Sleep(time.Second)
 		test(s)
 	})
@@ -44,7 +45,7 @@ func (s *scene) check(err error) {
 }
 
 func (s *scene) see(name string) Target {
-	r, _ := s.locks.Record(s.Context(), name)
+	r, _ := admin.Of(s.locks).Record(s.Context(), name)
 	return NewTarget(r)
 }
 
@@ -61,10 +62,10 @@ func TestJobThatChangedAfterItWasListedIsLeftAsItIs(t *testing.T) {
 		s.check(err)
 		s.check(run.Unlock())
 	}
-	resume := func(s *scene) { s.check(s.locks.Job("g/a").Resume(s.Context(), holdfast.Tick{})) }
+	resume := func(s *scene) { s.check(admin.Of(s.locks).Job("g/a").Resume(s.Context(), holdfast.Tick{})) }
 	pauseAgain := func(s *scene) {
 		resume(s)
-		s.check(s.locks.Job("g/a").Pause(s.Context()))
+		s.check(admin.Of(s.locks).Job("g/a").Pause(s.Context()))
 	}
 	reset := func(s *scene) { s.check(s.locks.Once("g/a", time.Hour, nil).Reset(s.Context())) }
 	for name, c := range map[string]struct {
@@ -107,7 +108,7 @@ func TestBatchOutlastsALostReplyButEndsInAnOutage(t *testing.T) {
 		s.network.Heal()
 		s.network.Next(drivertest.Put, drivertest.Fault{LoseReply: true})
 		s.check(errors.Join(s.apply(Forget, a, b)...))
-		if left, err := s.locks.Records(s.Context()); len(left) > 0 || err != nil {
+		if left, err := admin.Of(s.locks).Records(s.Context()); len(left) > 0 || err != nil {
 			s.Errorf("Records() = %v, %v; want none", left, err)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -27,7 +28,7 @@ var (
 // Check returns nil if a live replica can serve a request for the job. Its error matches ErrNoCronJob
 // or ErrNoReplica unless the store has failed.
 func Check(ctx context.Context, c *holdfast.Client, job string) error {
-	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + job)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func findGroup(ctx context.Context, records *record.Store, job string) (string, 
 // Ask requests a manual run, or joins the request that is pending or running. It has the errors of
 // Check. After any error but ErrUnknown, the job does not start because of this call.
 func Ask(ctx context.Context, c *holdfast.Client, job, by string) (r Request, joined bool, err error) {
-	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + job)
 	if err != nil {
 		return r, false, err
 	}
@@ -133,7 +134,7 @@ func takeBack(ctx context.Context, c *holdfast.Client, r Request, joined bool, c
 
 // Withdraw ends a request unless a replica has claimed it, and returns it as it then is.
 func Withdraw(ctx context.Context, c *holdfast.Client, job, id string) (Request, error) {
-	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + job)
 	if err != nil {
 		return Request{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -26,7 +27,7 @@ type Claim struct {
 
 // NewClaim returns a Claim of the request in the notice. It sends nothing.
 func NewClaim(c *holdfast.Client, n record.Notice, r Replica) (*Claim, error) {
-	records, err := record.StoreOf(c, record.RequestPrefix+n.Job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + n.Job)
 	return &Claim{records: records, job: n.Job, id: n.ID, replica: r}, err
 }
 
@@ -78,7 +79,7 @@ func (c *Claim) Report(ctx context.Context, p Progress) error {
 
 // Continue is like [Claim.Report], for the run of a replica that has died since its claim.
 func Continue(ctx context.Context, c *holdfast.Client, job, id string, p Progress) error {
-	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + job)
 	if err != nil {
 		return err
 	}

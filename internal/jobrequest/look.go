@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -21,7 +22,7 @@ const remindInterval = 2500 * time.Millisecond
 // after the job's last request, or after 20 later ones. It ends a request that has passed its
 // deadline, and so needs the right to write.
 func Look(ctx context.Context, c *holdfast.Client, job, id string) (Request, error) {
-	records, err := record.StoreOf(c, record.RequestPrefix+job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + job)
 	if err != nil {
 		return Request{}, err
 	}
@@ -116,7 +117,7 @@ func Wait(ctx context.Context, c *holdfast.Client, r Request, running func(Reque
 // remind vouches for a pending request to the replicas that have started since it was made. They take
 // none without that, because they cannot tell it from one that has run before the store lost its claim.
 func remind(ctx context.Context, c *holdfast.Client, r Request, reminders int) {
-	records, err := record.StoreOf(c, record.RequestPrefix+r.Job)
+	records, err := admin.Of(c).JobRecords(record.RequestPrefix + r.Job)
 	if err != nil {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // A jobFunc returns an hourly job.
@@ -161,7 +162,7 @@ func TestUndoRestoresThePreviousRecord(t *testing.T) {
 			e.must(errors.Join(err, run.Undo(), run.Report(holdfast.RunFailed, ""), run.Unlock()))
 		}
 		undo()
-		e.wantErr(errorOf(c.Record(e.Context(), "k")), holdfast.ErrNotHeld)
+		e.wantErr(errorOf(admin.Of(c.Client).Record(e.Context(), "k")), holdfast.ErrNotHeld)
 		e.wantErr(errorOf(job(c, twice).Do(e.Context(), func(context.Context, *holdfast.Lease) error {
 			time.Sleep(time.Minute)
 			return errJob

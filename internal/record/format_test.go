@@ -7,6 +7,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // Stores keep these records, so their fields must keep their names and meanings.
@@ -15,7 +17,7 @@ func TestStoredFormat(t *testing.T) {
 		c, now := e.open(), time.Now()
 		leader := e.campaign(c, "")
 		defer leader.Unlock()
-		for data, want := range map[string]holdfast.Record{
+		for data, want := range map[string]admin.Record{
 			`{"kind":"latch","count":2,"round":7,"updates":"AAAAAAAAAAc=","added_later":1}`: {Kind: "latch", Count: 2},
 			`{"kind":"election","token":1,"text":"address","host":"h","pid":9}`: {
 				Kind: "election", Leader: holdfast.Leader{Value: "address", Token: 1, Host: "h", PID: 9},
@@ -31,7 +33,7 @@ func TestStoredFormat(t *testing.T) {
 			if want.Name = "k"; want.Kind == "once" {
 				want.Failed, want.LastFailure = true, want.LastRun
 			}
-			if got, err := c.Record(e.Context(), "k"); got != want {
+			if got, err := admin.Of(c.Client).Record(e.Context(), "k"); got != want {
 				e.Errorf("%s was read as %+v, %v", data, got, err)
 			}
 		}
@@ -46,12 +48,12 @@ func TestStoredFormatOfJobState(t *testing.T) {
 			`"failure":{"tick":` + at + `,"overlapping":true,"started":` + at + `,"outcome":"failed","text":"t","output":"o"}}}`
 		c, now := e.open(), time.Now().UTC()
 		e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "holdfast:job:k", Version: 2, Data: []byte(data)})))
-		want := holdfast.JobState{
-			Schedule: "s", Registered: now, Due: now, Pauses: []holdfast.Pause{{Since: now, Host: "h"}},
+		want := admin.JobState{
+			Schedule: "s", Registered: now, Due: now, Pauses: record.Pauses{{Since: now, Host: "h"}},
 			Runs:        []holdfast.RunInfo{{Token: 4, Attempt: 1, Manual: true, Started: now, Took: 5, Outcome: holdfast.RunSucceeded}},
 			LastFailure: holdfast.RunInfo{Tick: now, Overlapping: true, Started: now, Outcome: holdfast.RunFailed, Details: "t", Output: "o"},
 		}
-		if got, err := c.Job("k").State(e.Context()); !reflect.DeepEqual(got, want) {
+		if got, err := admin.Of(c.Client).Job("k").State(e.Context()); !reflect.DeepEqual(got, want) {
 			e.Errorf("the state was read as %+v, %v", got, err)
 		}
 	})

@@ -11,7 +11,7 @@ import (
 // GroupPrefix comes before the name of a cron group in that of its record.
 const GroupPrefix = "holdfast:group:"
 
-// ErrNoRuns matches the error of [StoreOf] for a store that cannot record runs.
+// ErrNoRuns matches the error for a store that cannot record runs.
 var ErrNoRuns = errors.New("the store cannot record runs")
 
 const (

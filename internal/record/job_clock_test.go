@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // changeTomorrow changes the state of the job "j" as a machine does whose clock is a day ahead.
 func (e *env) changeTomorrow(c *client, change func(s *record.JobState, now time.Time)) {
 	e.Helper()
-	records, err := record.StoreOf(c.Client, "j")
+	records, err := admin.Of(c.Client).JobRecords("j")
 	e.must(err)
 	e.must(records.UpdateJob(e.Context(), "j", 0, func(s *record.JobState, now time.Time) { change(s, now.AddDate(0, 0, 1)) }))
 }
@@ -19,7 +20,7 @@ func (e *env) changeTomorrow(c *client, change func(s *record.JobState, now time
 func (e *env) runByHand(c *client, outcome holdfast.Outcome) {
 	e.Helper()
 	time.Sleep(time.Second)
-	e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{Manual: true, Attempt: 1, Started: time.Now(), Outcome: outcome}))
+	e.must(admin.Of(c.Client).Job("j").Report(e.Context(), holdfast.RunInfo{Manual: true, Attempt: 1, Started: time.Now(), Outcome: outcome}))
 }
 
 func manualRun(outcome string) func(*record.JobState, time.Time) {
@@ -31,7 +32,7 @@ func manualRun(outcome string) func(*record.JobState, time.Time) {
 func TestResumeByAWrongClockSkipsNoLaterTick(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
-		e.must(c.Job("j").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("j").Pause(e.Context()))
 		e.changeTomorrow(c, func(s *record.JobState, now time.Time) { s.Pauses[0].Until = now })
 		time.Sleep(time.Hour)
 		e.runTick(c, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -23,15 +24,15 @@ var (
 func nextTick(s *schedule.Schedule) holdfast.Tick { return s.Tick(s.Next(time.Now())) }
 
 // wantJob checks the flags of the job "j", both alone and in the list.
-func (e *env) wantJob(c *client, want string) holdfast.Record {
+func (e *env) wantJob(c *client, want string) admin.Record {
 	e.Helper()
-	r, err := c.Record(e.Context(), "j")
+	r, err := admin.Of(c.Client).Record(e.Context(), "j")
 	e.must(err)
-	all, err := c.Records(e.Context())
+	all, err := admin.Of(c.Client).Records(e.Context())
 	if e.must(err); len(all) != 1 {
 		e.Fatalf("the list is %+v", all)
 	}
-	for _, r := range []holdfast.Record{r, all[0]} {
+	for _, r := range []admin.Record{r, all[0]} {
 		got := ""
 		for i, set := range []bool{r.Failed, r.Overdue, r.State.Paused()} {
 			if set {
@@ -69,16 +70,16 @@ func (e *env) finish(run *holdfast.Run, result error) {
 func TestRegisteredJobIsOverdueWithoutItsFirstRun(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
-		e.must(c.Job("j").Register(e.Context(), nextTick(everyHour)))
+		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyHour)))
 		if r := e.wantJob(c, ""); len(r.Runs()) > 0 || r.Schedule != everyHour.String() {
 			t.Errorf("the record is %+v", r)
 		}
 		time.Sleep(66 * time.Minute)
-		e.must(c.Job("j").Register(e.Context(), nextTick(everyHour))) // as at a restart
+		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyHour))) // as at a restart
 		e.wantJob(c, "overdue")
 		e.runTick(c, nil)
 		e.wantJob(c, "")
-		e.must(c.Job("j").Register(e.Context(), nextTick(everyDay)))
+		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyDay)))
 		time.Sleep(5 * time.Hour)
 		e.wantJob(c, "")
 		time.Sleep(24 * time.Hour)
@@ -90,18 +91,18 @@ func TestPausedJobIsNotOverdueUntilTheTickAfterItsPause(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
 		e.runTick(c, nil)
-		e.must(c.Job("j").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("j").Pause(e.Context()))
 		time.Sleep(200*24*time.Hour + 30*time.Minute)
 		e.wantJob(c, "paused")
 		time.Sleep(3 * time.Hour)
-		e.must(c.Job("j").Resume(e.Context(), nextTick(everyHour)))
+		e.must(admin.Of(c.Client).Job("j").Resume(e.Context(), nextTick(everyHour)))
 		if s := e.wantJob(c, "").State; !s.Skips(everyHour.Tick(time.Now()).Time) || s.Skips(nextTick(everyHour).Time) {
 			t.Errorf("the state is %+v", s)
 		}
 		time.Sleep(time.Hour)
 		e.wantJob(c, "overdue")
 		e.must(c.Once("j", time.Hour, nil).Reset(e.Context()))
-		e.wantErr(errorOf(c.Record(e.Context(), "j")), holdfast.ErrNotHeld)
+		e.wantErr(errorOf(admin.Of(c.Client).Record(e.Context(), "j")), holdfast.ErrNotHeld)
 	})
 }
 
@@ -111,14 +112,14 @@ func TestManualSuccessEndsFailureAndKeepsItOnRecord(t *testing.T) {
 		e.runTick(c, errors.New("broken"))
 		failure := e.wantJob(c, "failed").LastFailure
 		failure.Output = "no such table"
-		e.must(c.Job("j").Report(e.Context(), failure))
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), failure))
 		time.Sleep(time.Second)
 		manual := holdfast.RunInfo{Manual: true, Attempt: 1, Started: time.Now(), Outcome: holdfast.RunInProgress}
-		e.must(c.Job("j").Report(e.Context(), manual))
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), manual))
 		e.wantJob(c, "failed")
 		time.Sleep(time.Second)
 		manual.Outcome, manual.Took = holdfast.RunSucceeded, time.Second
-		e.must(c.Job("j").Report(e.Context(), manual))
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), manual))
 		if r := e.wantJob(c, ""); r.LastRun.Outcome != holdfast.RunFailed || !r.LastSuccess.Equal(time.Now()) || len(r.State.Runs) != 1 {
 			t.Errorf("the record is %+v", r)
 		}
@@ -140,7 +141,7 @@ func TestManualSuccessEndsFailureAndKeepsItOnRecord(t *testing.T) {
 func TestFailureToStartCountsUntilTheTickStarts(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
-		e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{Tick: time.Now(), Started: time.Now().Add(time.Minute), Outcome: holdfast.RunFailed}))
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), holdfast.RunInfo{Tick: time.Now(), Started: time.Now().Add(time.Minute), Outcome: holdfast.RunFailed}))
 		e.wantJob(c, "failed")
 		e.runTick(c, nil)
 		e.wantJob(c, "")
@@ -153,21 +154,21 @@ func TestOverlappingRunHasOnlyItsReportedOutcome(t *testing.T) {
 		once := c.OnceAt("j", everyHour.Tick(time.Now()), nil)
 		run, err := once.TryStart(e.Context())
 		e.must(err)
-		e.must(run.Overlap())
+		e.must(admin.Overlap(run))
 		e.wantErr(errorOf(once.TryStart(e.Context())), holdfast.ErrNotDue)
 		if r := e.wantJob(c, ""); r.LastRun.Outcome != holdfast.RunStarted || !r.LastSuccess.IsZero() {
 			t.Errorf("the record is %+v", r)
 		}
 		info := holdfast.RunInfo{Overlapping: true, Token: run.Token(), Tick: run.Tick(), Attempt: 1, Started: time.Now(), Outcome: holdfast.RunInProgress}
-		e.must(c.Job("j").Report(e.Context(), info))
-		time.Sleep(5 * holdfast.JobReportInterval)
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), info))
+		time.Sleep(5 * admin.JobReportInterval)
 		if r := e.wantJob(c, "failed"); r.LastRun.Outcome != holdfast.RunInterrupted {
 			t.Errorf("the silent run is %+v", r.LastRun)
 		}
 		ended := info
 		ended.Outcome, ended.Took = holdfast.RunSucceeded, time.Since(info.Started)
-		e.must(c.Job("j").Report(e.Context(), ended))
-		e.must(c.Job("j").Report(e.Context(), info)) // a late copy
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), ended))
+		e.must(admin.Of(c.Client).Job("j").Report(e.Context(), info)) // a late copy
 		if r := e.wantJob(c, ""); r.LastRun.Outcome != holdfast.RunSucceeded || r.LastSuccess.IsZero() {
 			t.Errorf("the record is %+v", r)
 		}
@@ -187,7 +188,7 @@ func TestOneCallClaimsAnAlertDespiteFaults(t *testing.T) {
 					return f
 				})
 				go func() {
-					claimed, err := c.Job("j").ClaimAlert(e.Context(), "key")
+					claimed, err := admin.Of(c.Client).Job("j").ClaimAlert(e.Context(), "key")
 					if claims <- claimed; err != nil {
 						t.Error(err)
 					}
@@ -212,7 +213,7 @@ func TestRecordNeedsNoRightToTheState(t *testing.T) {
 			return f
 		})
 		e.wantJob(c, "")
-		e.wantErr(c.Job("j").Pause(e.Context()), holdfast.ErrRefused)
+		e.wantErr(admin.Of(c.Client).Job("j").Pause(e.Context()), holdfast.ErrRefused)
 		e.must(c.Once("j", time.Hour, nil).Reset(e.Context()))
 	})
 }
@@ -221,13 +222,13 @@ func TestStateWithHostileTextsFitsAValue(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c, text := e.open(), strings.Repeat("\x01", 5000)
 		for i := range 100 {
-			e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{
+			e.must(admin.Of(c.Client).Job("j").Report(e.Context(), holdfast.RunInfo{
 				Manual: true, Token: int64(i + 1), Attempt: 1, Started: time.Now(), Outcome: holdfast.RunFailed, Host: text, Details: text, Output: text,
 			}))
-			e.must(errorOf(c.Job("j").ClaimAlert(e.Context(), fmt.Sprint(i, " a key of the usual length"))))
+			e.must(errorOf(admin.Of(c.Client).Job("j").ClaimAlert(e.Context(), fmt.Sprint(i, " a key of the usual length"))))
 			time.Sleep(time.Second)
 		}
-		if r := e.wantJob(c, "failed"); r.LastFailure.Token != 100 || len(r.LastFailure.Output) != holdfast.MaxOutputBytes {
+		if r := e.wantJob(c, "failed"); r.LastFailure.Token != 100 || len(r.LastFailure.Output) != record.MaxOutput {
 			t.Errorf("the last failure is %+v", r.LastFailure)
 		}
 	})
@@ -237,10 +238,10 @@ func TestTickThatPassesDuringResumeIsNotDue(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
 		e.runTick(c, nil)
-		e.must(c.Job("j").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("j").Pause(e.Context()))
 		next := nextTick(everyHour)
 		time.Sleep(time.Until(next.Time) + time.Second)
-		e.must(c.Job("j").Resume(e.Context(), next))
+		e.must(admin.Of(c.Client).Job("j").Resume(e.Context(), next))
 		time.Sleep(30 * time.Minute)
 		e.wantJob(c, "")
 		time.Sleep(time.Hour)
@@ -255,8 +256,8 @@ func TestReportAcceptsATokenWithAnEpoch(t *testing.T) {
 		defer c.Close(e.Context())
 		run, err := c.OnceAt("j", everyHour.Tick(time.Now()), nil).TryStart(e.Context())
 		e.must(err)
-		e.must(run.Overlap())
-		e.must(c.Job("j").Report(e.Context(), holdfast.RunInfo{
+		e.must(admin.Overlap(run))
+		e.must(admin.Of(c).Job("j").Report(e.Context(), holdfast.RunInfo{
 			Overlapping: true, Token: run.Token(), Tick: run.Tick(), Attempt: 1, Started: time.Now(), Outcome: holdfast.RunFailed,
 		}))
 		if r := e.wantJob(e.open(), "failed"); r.LastRun.Outcome != holdfast.RunFailed {
@@ -276,8 +277,8 @@ func TestResumeRefusesAClockThatWouldProlongThePause(t *testing.T) {
 		c, err := holdfast.New(slowClock{drivertest.NewFaulty(e.server.Store())}, nil)
 		e.must(err)
 		defer c.Close(e.Context())
-		e.must(c.Job("j").Pause(e.Context()))
-		e.wantErr(c.Job("j").Resume(e.Context(), nextTick(everyHour)), holdfast.ErrRefused)
+		e.must(admin.Of(c).Job("j").Pause(e.Context()))
+		e.wantErr(admin.Of(c).Job("j").Resume(e.Context(), nextTick(everyHour)), holdfast.ErrRefused)
 		e.wantJob(e.open(), "paused")
 	})
 }

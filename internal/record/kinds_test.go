@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 func TestKindsDoNotMix(t *testing.T) {
@@ -52,13 +53,13 @@ func TestRecords(t *testing.T) {
 			errorOf(c.Latch("open", nil).Set(ctx, 2)), c.Latch("open", nil).Clear(ctx), c.Election("vacant", nil).Do(ctx, "", noop),
 			errorOf(e.server.Store().(driver.ValueStore).Put(ctx, driver.Put{Name: "broken", Version: 1, Data: []byte("{")})),
 		))
-		all, err := c.Records(ctx)
-		if len(all) != 3 || all[0] != (holdfast.Record{Name: "closed", Kind: "latch", Count: 2}) ||
+		all, err := admin.Of(c.Client).Records(ctx)
+		if len(all) != 3 || all[0] != (admin.Record{Name: "closed", Kind: "latch", Count: 2}) ||
 			all[1].Kind != "once" || all[1].LastRun.Outcome != holdfast.RunSucceeded || all[2].Leader.Value != "address" {
 			e.Errorf("Records = %+v, %v", all, err)
 		}
-		e.wantErr(errorOf(c.Record(ctx, "open")), holdfast.ErrNotHeld)
-		e.wantErr(errorOf(c.Record(ctx, "broken")), holdfast.ErrCorrupt)
+		e.wantErr(errorOf(admin.Of(c.Client).Record(ctx, "open")), holdfast.ErrNotHeld)
+		e.wantErr(errorOf(admin.Of(c.Client).Record(ctx, "broken")), holdfast.ErrCorrupt)
 		e.wantErr(c.Latch("broken", nil).Wait(ctx), holdfast.ErrCorrupt)
 	})
 }
@@ -75,7 +76,7 @@ func TestInvalidCallsSendNothing(t *testing.T) {
 			c.Election("k", nil).Do(ctx, strings.Repeat("x", holdfast.MaxValueBytes+1), noop), c.Election("k", nil).Do(ctx, "\xff", noop),
 			c.Election("k", &holdfast.ElectionOptions{TTL: -1}).Do(ctx, "", noop),
 			(*holdfast.Latch)(nil).Wait(ctx), (*holdfast.Election)(nil).Do(ctx, "", noop), errorOf((*holdfast.Once)(nil).Do(ctx, noop)),
-			errorOf((*holdfast.Client)(nil).Records(ctx)),
+			errorOf(admin.Of(nil).JobRecords("k")), // A program can pass it to a scheduler's adapter.
 		}
 		for _, c := range []*holdfast.Client{plain, nil} {
 			errs = append(errs, c.Latch("k", nil).Wait(ctx), errorOf(c.Election("k", nil).Leader(ctx)), c.Once("k", time.Hour, nil).Reset(ctx))

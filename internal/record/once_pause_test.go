@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -23,10 +24,10 @@ func (e *env) wantPaused(err error) {
 func TestPausedJobSkipsUntilItIsResumed(t *testing.T) {
 	forTicksAndPeriods(t, func(e *env, job jobFunc) {
 		c := e.open()
-		e.must(c.Job("k").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("k").Pause(e.Context()))
 		e.wantPaused(errorOf(job(c, twice).Start(e.Context())))
 		e.wantPaused(errorOf(job(c, twice).TryStart(e.Context())))
-		e.must(c.Job("k").Resume(e.Context(), holdfast.Tick{}))
+		e.must(admin.Of(c.Client).Job("k").Resume(e.Context(), holdfast.Tick{}))
 		time.Sleep(time.Hour)
 		e.wantRun(job(c, twice), true)
 	})
@@ -35,9 +36,9 @@ func TestPausedJobSkipsUntilItIsResumed(t *testing.T) {
 func TestTickOfAPauseIsNotMadeUp(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
-		e.must(c.Job("k").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("k").Pause(e.Context()))
 		time.Sleep(70 * time.Minute)
-		e.must(c.Job("k").Resume(e.Context(), holdfast.Tick{}))
+		e.must(admin.Of(c.Client).Job("k").Resume(e.Context(), holdfast.Tick{}))
 		e.wantPaused(errorOf(c.tick(twice).Start(e.Context())))
 	})
 }
@@ -46,7 +47,7 @@ func TestPauseOutranksAFailure(t *testing.T) {
 	forTicksAndPeriods(t, func(e *env, job jobFunc) {
 		c, once := e.open(), holdfast.OnceOptions{Attempts: 1}
 		e.wantErr(errorOf(job(c, once).Do(e.Context(), fail)), errJob)
-		e.must(c.Job("k").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("k").Pause(e.Context()))
 		e.wantPaused(errorOf(job(c, once).Start(e.Context())))
 	})
 }
@@ -58,7 +59,7 @@ func TestStandByObeysAPauseThatBeganDuringItsWait(t *testing.T) {
 		e.must(err)
 		standBy := e.start(func(ctx context.Context) error { return errorOf(job(e.open(), twice).Start(ctx)) })
 		time.Sleep(time.Minute)
-		e.must(c.Job("k").Pause(e.Context()))
+		e.must(admin.Of(c.Client).Job("k").Pause(e.Context()))
 		e.finish(run, errJob)
 		e.wantPaused(standBy.wait())
 		e.wantErr(errorOf(c.Holder(e.Context(), "k")), holdfast.ErrNotHeld)
@@ -67,7 +68,7 @@ func TestStandByObeysAPauseThatBeganDuringItsWait(t *testing.T) {
 
 func TestClientThatMayNotReadAPauseIgnoresIt(t *testing.T) {
 	forTicksAndPeriods(t, func(e *env, job jobFunc) {
-		e.must(e.open().Job("k").Pause(e.Context()))
+		e.must(admin.Of(e.open().Client).Job("k").Pause(e.Context()))
 		c := e.open()
 		c.net.Plan(func(call drivertest.Call) (f drivertest.Fault) {
 			if call.Name == record.JobPrefix+"k" {

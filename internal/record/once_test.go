@@ -13,13 +13,14 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 func (c *client) hourly() *holdfast.Once { return c.Once("k", time.Hour, nil) }
 
 func (e *env) lastRun() holdfast.RunInfo {
 	e.Helper()
-	r, err := e.open().Record(e.Context(), "k")
+	r, err := admin.Of(e.open().Client).Record(e.Context(), "k")
 	e.must(err)
 	return r.LastRun
 }
@@ -190,7 +191,7 @@ func TestResetDuringRun(t *testing.T) {
 			reset := e.start(operator.hourly().Reset)
 			settle()
 			e.must(errors.Join(run.Report(holdfast.RunSucceeded, ""), run.Unlock(), reset.wait()))
-			e.wantErr(errorOf(operator.Record(e.Context(), "k")), holdfast.ErrNotHeld)
+			e.wantErr(errorOf(admin.Of(operator.Client).Record(e.Context(), "k")), holdfast.ErrNotHeld)
 		})
 	}
 }
@@ -238,6 +239,6 @@ func TestRunDoesNotStartAfterItsLeaseHasEnded(t *testing.T) {
 				e.Errorf("ran = %v, error = %v", ran, err)
 			}
 		}
-		e.wantErr(errorOf(c.Record(e.Context(), "k")), holdfast.ErrNotHeld) // neither has used up its period
+		e.wantErr(errorOf(admin.Of(c.Client).Record(e.Context(), "k")), holdfast.ErrNotHeld) // neither has used up its period
 	})
 }

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 func (e *env) requestStore() (*client, *record.Store) {
 	c := e.open()
-	s, err := record.StoreOf(c.Client, "g/a")
+	s, err := admin.Of(c.Client).JobRecords("g/a")
 	e.must(err)
 	return c, s
 }
@@ -35,7 +36,7 @@ func TestStoredFormatOfRequests(t *testing.T) {
 				e.Errorf("%s is %s, %v", name, v.Data, err)
 			}
 		}
-		if listed, err := c.Records(e.Context()); len(listed) > 0 || err != nil {
+		if listed, err := admin.Of(c.Client).Records(e.Context()); len(listed) > 0 || err != nil {
 			e.Errorf("the list is %+v, %v", listed, err)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 // Store is one client's access to records. Callers check Supports first.
 type Store struct {
 	engine  *engine.Engine
+	store   driver.Store
 	values  driver.ValueStore // nil if the store has none
 	atomic  bool              // the values are driver.AtomicValues
 	latcher driver.Latcher    // nil unless the store has latches of its own
@@ -27,7 +28,7 @@ type Store struct {
 // NewStore returns a Store for the client that has the given engine. It sends no request.
 func NewStore(e *engine.Engine, s driver.Store) *Store {
 	p := s.Profile()
-	r := &Store{engine: e, fragile: p.Has(driver.LosesOnRestart)}
+	r := &Store{engine: e, store: s, fragile: p.Has(driver.LosesOnRestart)}
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
 		r.atomic = r.values != nil && p.Values == driver.AtomicValues

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -39,9 +40,9 @@ func (c *client) tick(o holdfast.OnceOptions) *holdfast.Once {
 	return c.OnceAt("k", hours.Tick(o.Clock.Now()), &o)
 }
 
-func (e *env) record() holdfast.Record {
+func (e *env) record() admin.Record {
 	e.Helper()
-	r, err := e.open().Record(e.Context(), "k")
+	r, err := admin.Of(e.open().Client).Record(e.Context(), "k")
 	e.must(err)
 	return r
 }
@@ -142,7 +143,7 @@ func TestTickAheadOfTheStoreIsRefused(t *testing.T) {
 		_, err := c.tick(holdfast.OnceOptions{Clock: clockAhead(3 * time.Minute)}).Start(e.Context())
 		e.wantErr(err, holdfast.ErrRefused)
 		e.wantText(err, "2m1s ahead of the store's clock")
-		e.wantErr(errorOf(c.Record(e.Context(), "k")), holdfast.ErrNotHeld)
+		e.wantErr(errorOf(admin.Of(c.Client).Record(e.Context(), "k")), holdfast.ErrNotHeld)
 		time.Sleep(time.Second)
 		e.wantRun(c.tick(holdfast.OnceOptions{Clock: clockAhead(3 * time.Minute)}), true)
 	})
@@ -290,7 +291,7 @@ func TestRunThatEndsDuringALookupIsNotInterrupted(t *testing.T) {
 		reader.always(drivertest.Inspect, drivertest.Fault{Before: time.Second})
 		skip := e.start(func(ctx context.Context) error { return errorOf(reader.tick(holdfast.OnceOptions{}).Start(ctx)) })
 		time.AfterFunc(time.Second/2, func() { _ = errors.Join(run.Report(holdfast.RunSucceeded, ""), run.Unlock()) })
-		if r, err := reader.Record(e.Context(), "k"); r.LastRun.Outcome != holdfast.RunSucceeded {
+		if r, err := admin.Of(reader.Client).Record(e.Context(), "k"); r.LastRun.Outcome != holdfast.RunSucceeded {
 			e.Errorf("the last run is %+v, %v", r.LastRun, err)
 		}
 		e.wantErr(skip.wait(), holdfast.ErrNotDue)

@@ -10,10 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
-// StoreOf returns the records of a *holdfast.Client, or an error if it cannot keep a job's record
-// with that name. The root package sets it, so that what only the command needs is not exported.
-var StoreOf func(client any, name string) (*Store, error)
-
 // GetJob returns the state of the named job. Without an error, it is not nil.
 func (s *Store) GetJob(ctx context.Context, name string, patience time.Duration) (*JobState, error) {
 	r, err := s.Get(ctx, JobPrefix+name, patience)

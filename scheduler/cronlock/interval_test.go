@@ -11,6 +11,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/scheduler/cronlock"
 )
 
@@ -132,10 +133,10 @@ func TestEveryFormObeysAPause(t *testing.T) {
 				start(s)
 				s.expect(70, []int{60})
 				operator := s.lab.Client(nil)
-				_, err := operator.Record(t.Context(), "report") // "holdfast jobs --pause" needs that
-				err = errors.Join(err, operator.Job("report").Pause(t.Context()))
+				_, err := admin.Of(operator.Client).Record(t.Context(), "report") // "holdfast jobs --pause" needs that
+				err = errors.Join(err, admin.Of(operator.Client).Job("report").Pause(t.Context()))
 				s.expect(190, []int{60})
-				err = errors.Join(err, operator.Job("report").Resume(t.Context(), holdfast.Tick{}))
+				err = errors.Join(err, admin.Of(operator.Client).Job("report").Resume(t.Context(), holdfast.Tick{}))
 				s.expect(250, []int{60, 240})
 				s.update(func() {
 					if err != nil || s.skips != 2 || !strings.Contains(s.reason, "was paused") {
@@ -160,7 +161,7 @@ func TestFailureIsOnRecordWithoutItsText(t *testing.T) {
 			onSite(t, func(t *testing.T, s *site) {
 				start(s)
 				s.sleepUntil(70)
-				r, err := s.lab.Client(nil).Record(t.Context(), "report")
+				r, err := admin.Of(s.lab.Client(nil).Client).Record(t.Context(), "report")
 				if err != nil || !r.Failed || r.LastRun.Details != "the job returned an error" {
 					t.Errorf("the last run is %+v, %v", r.LastRun, err)
 				}

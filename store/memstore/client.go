@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/access"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
@@ -44,7 +45,7 @@ func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Cl
 	o = new(storeutil.ClientOptions(rawURL, o))
 	if name == "" {
 		server := NewServer()
-		if o.Agent != nil { // The tests of a client use one agent after another, and may fence one database.
+		if access.Of(o).Serves() { // The tests of a client use one agent after another, and may fence one database.
 			server.purgedToken = time.Now().UnixMicro()
 		}
 		return storeutil.Open(ctx, server.Store(), o)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/mongostore/mongotest"
@@ -127,9 +128,9 @@ func TestDatabaseWithOtherCapitalsCannotBeRead(t *testing.T) {
 	early := open(t, url+"/Shop")
 	servertest.Check(t, errorOf(create(t.Context(), openBackend(t, url+"/shop"), "k")))
 	wantOpenError(t, url+"/Shop", driver.ErrRefused, "other capitals")
-	wantError(t, errorOf(early.List(t.Context())), driver.ErrRefused, "other capitals")
+	wantError(t, errorOf(admin.Of(early).List(t.Context())), driver.ErrRefused, "other capitals")
 	wantError(t, errorOf(early.HoldersOf(t.Context(), "k")), driver.ErrRefused, "other capitals")
-	servertest.Check(t, errorOf(open(t, url+"/shop").List(t.Context())))
+	servertest.Check(t, errorOf(admin.Of(open(t, url+"/shop")).List(t.Context())))
 }
 
 // A reset also hits the connection on which the driver checks the server.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
@@ -51,7 +52,7 @@ func TestPoolsWithoutAUsableConfigLockWaitAndRenew(t *testing.T) {
 			check(t, err)
 			check(t, holder.Unlock())
 			check(t, testutil.Receive(t, "the waiter", done))
-			if place := locks.Place(); place != "" {
+			if place := admin.Of(locks).Place(); place != "" {
 				t.Errorf("the place is %q, although the Config has none", place)
 			}
 		})

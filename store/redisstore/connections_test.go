@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -23,11 +24,11 @@ func TestConnectionsCountsClientsIfTheServerTells(t *testing.T) {
 	c, err := holdfast.Open(t.Context(), s.URL(), &holdfast.Options{Timeout: testutil.Timeout})
 	servertest.Check(t, err)
 	defer c.Close(t.Context())
-	if n, err := c.Connections(t.Context()); err != nil || n.Used < 1 || n.Limit != 50 || n.PerHolder != 2 {
+	if n, err := admin.Of(c).Connections(t.Context()); err != nil || n.Used < 1 || n.Limit != 50 || n.PerHolder != 2 {
 		t.Errorf("Connections returned %+v, %v", n, err)
 	}
 	s.Do("ACL", "SETUSER", "default", "-info")
-	if n, err := c.Connections(t.Context()); err != nil || n != (driver.Connections{}) {
+	if n, err := admin.Of(c).Connections(t.Context()); err != nil || n != (driver.Connections{}) {
 		t.Errorf("without INFO, Connections returned %+v, %v", n, err)
 	}
 	s.Do("CONFIG", "SET", "maxclients", 1)

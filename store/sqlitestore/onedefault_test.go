@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -144,8 +145,8 @@ func TestRecordsOfTwoDefaultDirectoriesCountInBoth(t *testing.T) {
 	inState, inHome := l.apart()
 	l.wantRun(inState, "of the shell", true)
 	l.wantRun(inHome, "of cron", true)
-	l.must(inState.Job("paused").Pause(ctx))
-	l.must(inHome.Job("paused").Register(ctx, schedule.MustParse("@hourly").Tick(time.Now())))
+	l.must(admin.Of(inState).Job("paused").Pause(ctx))
+	l.must(admin.Of(inHome).Job("paused").Register(ctx, schedule.MustParse("@hourly").Tick(time.Now())))
 	l.must(errorOf(inState.Latch("closed", nil).Set(ctx, 2)))
 	l.must(errorOf(inHome.Latch("closed", nil).Set(ctx, 0)))
 
@@ -155,12 +156,12 @@ func TestRecordsOfTwoDefaultDirectoriesCountInBoth(t *testing.T) {
 			l.wantRun(c, name, false)
 		}
 		l.wantCount(c, "closed", 2)
-		if all, err := c.Records(ctx); len(all) != 4 {
+		if all, err := admin.Of(c).Records(ctx); len(all) != 4 {
 			t.Errorf("Records = %+v, %v; want four", all, err)
 		}
 	}
 
-	l.must(cron.Job("paused").Resume(ctx, holdfast.Tick{}))
+	l.must(admin.Of(cron).Job("paused").Resume(ctx, holdfast.Tick{}))
 	l.wantRun(shell, "paused", true)
 	l.must(cron.Once("of the shell", time.Hour, nil).Reset(ctx))
 	l.wantRun(inState, "of the shell", true) // No copy is left that could come back.

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/schedule"
@@ -165,11 +166,11 @@ func TestScreenshotsOfJobs(t *testing.T) {
 	visit("job", "lock?name=billing/invoices", "2 ticks had no run")
 
 	c := s.client("cron", "worker-1", 7)
-	r, err := c.Record(t.Context(), "billing/invoices")
+	r, err := admin.Of(c).Record(t.Context(), "billing/invoices")
 	servertest.Check(t, err)
 	r.LastRun.Output = strings.Repeat("invoice\tsent\n", 40) + markup + "\nERROR: relation orders does not exist\n"
-	servertest.Check(t, c.Job(r.Name).Report(t.Context(), r.LastRun))
-	servertest.Check(t, c.Job(r.Name).Pause(t.Context()))
+	servertest.Check(t, admin.Of(c).Job(r.Name).Report(t.Context(), r.LastRun))
+	servertest.Check(t, admin.Of(c).Job(r.Name).Pause(t.Context()))
 	visit("job-paused", "lock?name=billing/invoices", "Replicas of billing")
 	b.want("document.images.length", "0")
 	visit("job-pause", "pause?name=cache/warm", "never made up")

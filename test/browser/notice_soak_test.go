@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -31,7 +32,7 @@ func TestDoubleClickShowsANoticeThatGoesWithItsState(t *testing.T) {
 	s.record(pastJob{"other", "@yearly", "worker-1", "", "f"})
 	b.await(`document.querySelector("#nav .badge")`)
 	b.awaitText("The job was paused.") // It has outlasted an update.
-	servertest.Check(t, s.client("", "app-1", 1).Job("report").Resume(t.Context(), holdfast.Tick{}))
+	servertest.Check(t, admin.Of(s.client("", "app-1", 1)).Job("report").Resume(t.Context(), holdfast.Tick{}))
 	b.await(`!document.body.innerText.includes("paused")`)
 
 	b.click(`a[href^="reset"]`)

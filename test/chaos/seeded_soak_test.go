@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
 
@@ -85,7 +86,7 @@ func newSeededRun(t *testing.T, d *deployment) *seededRun {
 	if !d.mutexOnly {
 		r.locks = append(r.locks, fairLock, sharedLock, poolLock, onceLock, latches)
 	}
-	if d.Client(t, noPing).CanDetach() {
+	if admin.Of(d.Client(t, noPing)).CanDetach() {
 		r.locks = append(r.locks, handedLock)
 	}
 	r.worker = worker{Locks: r.locks, Paced: true}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
@@ -50,7 +51,7 @@ func (j *job) checkOneSuccess(t *testing.T) {
 	}
 	runs, _ := os.ReadFile(j.dir + "/runs")
 	output, _ := os.ReadFile(j.dir + "/output")
-	record, err := j.client().Record(t.Context(), "job")
+	record, err := admin.Of(j.client()).Record(t.Context(), "job")
 	servertest.Check(t, err)
 	if string(runs) != "attempt 1\n" || record.LastRun.Outcome != holdfast.RunSucceeded {
 		t.Errorf("got the runs %q and the outcome %q, want one success", runs, record.LastRun.Outcome)

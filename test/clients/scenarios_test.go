@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
@@ -97,7 +98,7 @@ func TestScenarios(t *testing.T) {
 // playScenarios runs all scenarios at once, because they mostly wait, and lets them share their actors.
 func playScenarios(t *testing.T, store stores.Store, language, agent string) {
 	s := newSite(t, store.Name)
-	met := offered(store, s.client().CanDetach(), agent)
+	met := offered(store, admin.Of(s.client()).CanDetach(), agent)
 	common := s.newCast(language, agent)
 	common["a"]() // A start could take too long between two steps.
 	common["b"]()

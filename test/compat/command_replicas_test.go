@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
@@ -25,7 +26,7 @@ func (c cli) withGroups(t *testing.T) cli {
 	locks := open(t, s.url, holdfast.Options{Timeout: testutil.Timeout})
 	resumeGroups(t, locks, f)
 	// A group forgets old crontabs. Only the job's own state then shows its removal.
-	groups, err := record.StoreOf(locks, liveGroup)
+	groups, err := admin.Of(locks).JobRecords(liveGroup)
 	must(t, err)
 	must(t, groups.UpdateGroup(t.Context(), liveGroup, func(g *record.GroupState, _ time.Time) bool {
 		g.Crontabs = g.Crontabs[:min(1, len(g.Crontabs))]
@@ -116,7 +117,7 @@ func testCrontabDigest(t *testing.T, c cli) {
 	other := fakereplica.New(t, locks, "shop", "other").Load("other")
 	p := c.start(t, "cron --json shop", servertest.WriteFile(t, t.TempDir(), "crontab", crontab))
 	testutil.Eventually(t, "the daemon has joined the group", func() bool {
-		r, err := locks.Record(t.Context(), "shop/other")
+		r, err := admin.Of(locks).Record(t.Context(), "shop/other")
 		return err == nil && len(r.Replicas()) == 2
 	})
 	other.Beat()
@@ -157,7 +158,7 @@ func testOverdueTick(t *testing.T, c cli) {
 	p.wait(t, 0)
 
 	key := fmt.Sprint(earlier.Schedule.Tick(time.Now()).Time.Unix(), " overdue")
-	if first, err := open(t, c.url, holdfast.Options{}).Job("shop/job").ClaimAlert(t.Context(), key); first || err != nil {
+	if first, err := admin.Of(open(t, c.url, holdfast.Options{})).Job("shop/job").ClaimAlert(t.Context(), key); first || err != nil {
 		t.Errorf("ClaimAlert(%q) = %v, %v; want false", key, first, err)
 	}
 }
@@ -186,7 +187,7 @@ func testOrphansAndRefusals(t *testing.T, c cli) {
 func registerOverdueJob(t *testing.T, locks *holdfast.Client) (file string, last time.Time) {
 	ticks := yearly(3)
 	tick := schedule.MustParse(ticks).Tick(time.Now())
-	jobs, err := record.StoreOf(locks, "shop")
+	jobs, err := admin.Of(locks).JobRecords("shop")
 	must(t, err)
 	must(t, jobs.UpdateJob(t.Context(), "shop/job", 0, func(job *record.JobState, now time.Time) {
 		job.SetSchedule(tick.Schedule, tick.Previous, tick.Time, now)
@@ -204,7 +205,7 @@ func testOverdueManualRun(t *testing.T, c cli) {
 func testTicksMissedBeforeAManualRun(t *testing.T, c cli) {
 	ticks := yearly(3)
 	missed := schedule.MustParse(ticks).Tick(time.Now().AddDate(-2, 0, 0))
-	jobs, err := record.StoreOf(open(t, c.url, holdfast.Options{Timeout: testutil.Timeout}), "shop")
+	jobs, err := admin.Of(open(t, c.url, holdfast.Options{Timeout: testutil.Timeout})).JobRecords("shop")
 	must(t, err)
 	must(t, jobs.UpdateJob(t.Context(), "shop/job", 0, func(job *record.JobState, now time.Time) {
 		job.SetSchedule(missed.Schedule, missed.Time, missed.Next, now)
@@ -222,7 +223,7 @@ func testKeyOfMissedTicks(t *testing.T, c cli) {
 	p.event(t, "reported")
 	must(t, p.cmd.Process.Signal(syscall.SIGTERM))
 	p.wait(t, 0)
-	if first, err := locks.Job("shop/job").ClaimAlert(t.Context(), fmt.Sprint(last.Unix(), false)); first || err != nil {
+	if first, err := admin.Of(locks).Job("shop/job").ClaimAlert(t.Context(), fmt.Sprint(last.Unix(), false)); first || err != nil {
 		t.Errorf("ClaimAlert for the tick %v = %v, %v; want false", last, first, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/internal/testutil/sample"
 )
@@ -144,7 +145,7 @@ func checkNoAlarm(t *testing.T, url string) {
 	c, err := holdfast.Open(t.Context(), url, nil)
 	must(t, err)
 	defer c.Close(t.Context())
-	records, err := c.Records(t.Context())
+	records, err := admin.Of(c).Records(t.Context())
 	must(t, err)
 	groups := timeline.Groups(records)
 	if len(records) != 1 || records[0].Failed || records[0].Removed || len(groups) != 1 || groups[0].Live != 3 || groups[0].Abandoned {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/machine"
 )
 
@@ -59,7 +60,7 @@ func TestDefaultDirectoryBesideTheLatestRelease(t *testing.T) {
 				if ran || err != nil {
 					t.Errorf("client %d: the job has run again: %v, %v", i, ran, err)
 				}
-				if job, err := c.Job("paused").State(ctx); !job.Paused() {
+				if job, err := admin.Of(c).Job("paused").State(ctx); !job.Paused() {
 					t.Errorf("client %d: State = %+v, %v; want a pause", i, job, err)
 				}
 				_, err = c.Latch("latch", nil).CountDown(ctx)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
@@ -152,7 +153,7 @@ func checkListing(t *testing.T, c *holdfast.Client, f fixture) []holdfast.Holder
 }
 
 func checkRecords(t *testing.T, c *holdfast.Client, f fixture) {
-	found, err := c.Records(t.Context())
+	found, err := admin.Of(c).Records(t.Context())
 	must(t, err)
 	var got []listedRecord
 	var withState []string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -57,7 +58,7 @@ type listedRequest struct {
 // replica counts as one that takes requests. That replica must be live.
 func checkRequests(t *testing.T, c *holdfast.Client, requests []listedRequest) {
 	must(t, jobrequest.Check(t.Context(), c, requestedJob))
-	s, err := record.StoreOf(c, liveGroup)
+	s, err := admin.Of(c).JobRecords(liveGroup)
 	must(t, err)
 	inbox, err := s.GetInbox(t.Context(), liveGroup)
 	must(t, err)
@@ -77,8 +78,8 @@ func checkRequests(t *testing.T, c *holdfast.Client, requests []listedRequest) {
 
 // checkGroups checks that c sees the replicas as the release did, and what they say about their jobs.
 func checkGroups(t *testing.T, c *holdfast.Client, f fixture) {
-	read := func(name string) holdfast.Record {
-		r, err := c.Record(t.Context(), name)
+	read := func(name string) admin.Record {
+		r, err := admin.Of(c).Record(t.Context(), name)
 		must(t, err)
 		return r
 	}
@@ -106,19 +107,19 @@ func checkGroups(t *testing.T, c *holdfast.Client, f fixture) {
 	}
 }
 
-func sameReplica(r holdfast.Replica, l listedReplica) bool {
+func sameReplica(r admin.Replica, l listedReplica) bool {
 	return r.Host == l.Host && r.PID == l.PID && r.Version == l.Version && r.Jobs == l.Jobs && r.Crontab == l.Digest &&
 		r.Stopped == (l.State == "stopped") && sameTime(r.Started, l.Started) && sameTime(r.Seen, l.Seen) &&
 		r.ReloadRefused == l.ReloadRefused
 }
 
-func sameWait(a, b holdfast.WaitingTick) bool {
+func sameWait(a, b admin.WaitingTick) bool {
 	return a.Tick.Equal(b.Tick) && sameTime(a.Since, b.Since) && a.Host == b.Host && a.Reason == b.Reason
 }
 
 // checkCrontabs checks the evidence for removals, which no command prints.
 func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
-	s, err := record.StoreOf(c, liveGroup)
+	s, err := admin.Of(c).JobRecords(liveGroup)
 	must(t, err)
 	for _, name := range []string{stoppedGroup, liveGroup} {
 		g, err := s.GetGroup(t.Context(), name)
@@ -141,7 +142,7 @@ func checkCrontabs(t *testing.T, c *holdfast.Client, f fixture) {
 
 // checkReturn checks the first tick after a job's return, which no command prints.
 func checkReturn(t *testing.T, c *holdfast.Client) {
-	s, err := record.StoreOf(c, emptiedGroup)
+	s, err := admin.Of(c).JobRecords(emptiedGroup)
 	must(t, err)
 	job, err := s.GetJob(t.Context(), returnedJob, 0)
 	must(t, err)
@@ -153,7 +154,7 @@ func checkReturn(t *testing.T, c *holdfast.Client) {
 // resumeGroups keeps the live replicas live, and the tick of waitingJob waiting. It adds to the stored times,
 // so a time that c cannot read stays in the past.
 func resumeGroups(t *testing.T, c *holdfast.Client, f fixture) {
-	s, err := record.StoreOf(c, liveGroup)
+	s, err := admin.Of(c).JobRecords(liveGroup)
 	must(t, err)
 	shift := f.age() + ticketLife
 	for name := range f.Replicas {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // A listedJob is what show prints about a job beside its last run.
@@ -40,7 +41,7 @@ func storedParts(runs []listedAttempt) (stored []listedAttempt) {
 }
 
 func checkJob(t *testing.T, c *holdfast.Client, name string, want listedJob) {
-	r, err := c.Record(t.Context(), name)
+	r, err := admin.Of(c).Record(t.Context(), name)
 	must(t, err)
 	var got []listedAttempt
 	for _, run := range r.Runs() {
@@ -73,7 +74,7 @@ func checkTickInUse(t *testing.T, c *holdfast.Client, name string, job listedJob
 	}
 	wantError(t, "the successful tick of "+name, start(0, last.Attempt+2), holdfast.ErrNotDue)
 	must(t, start(time.Minute, 1))
-	if r, err := c.Record(t.Context(), name); err != nil || len(r.Runs()) != runs {
+	if r, err := admin.Of(c).Record(t.Context(), name); err != nil || len(r.Runs()) != runs {
 		t.Errorf("Runs of %s = %+v, %v; want %d", name, r.Runs(), err, runs)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
@@ -351,7 +351,7 @@ func (w *fixtureWriter) awaitRemoval(job string) {
 	c, err := holdfast.Open(w.Context(), w.cli.url, nil)
 	must(w, err)
 	defer c.Close(w.Context())
-	records, err := record.StoreOf(c, job)
+	records, err := admin.Of(c).JobRecords(job)
 	must(w, err)
 	testutil.Eventually(w, "the removal is on record", func() bool {
 		state, err := records.GetJob(w.Context(), job, 0)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // The jobs of holdfast cron in the fixtures.
@@ -29,8 +30,8 @@ type listedState struct {
 
 	// Since v0.6.0.
 	Cron    listedOrigin
-	Removed bool                 `json:",omitempty"`
-	Waiting holdfast.WaitingTick `json:",omitzero"`
+	Removed bool              `json:",omitempty"`
+	Waiting admin.WaitingTick `json:",omitzero"`
 
 	// Since v0.7.0.
 	Orphaned bool `json:",omitempty"`
@@ -56,7 +57,7 @@ func checkStates(t *testing.T, c *holdfast.Client, states map[string]listedState
 		checkState(t, c, name, want)
 	}
 
-	paused := c.Job(pausedJob)
+	paused := admin.Of(c).Job(pausedJob)
 	state, err := paused.State(ctx)
 	must(t, err)
 	if len(state.Pauses) != 2 || state.Pauses[1].Until.IsZero() || state.Due.IsZero() || state.Registered.IsZero() {
@@ -69,14 +70,14 @@ func checkStates(t *testing.T, c *holdfast.Client, states map[string]listedState
 
 	// A replica must not report a failure that one of the release has reported.
 	tick := states[overlappingJob].LastFailure.Tick
-	if first, err := c.Job(overlappingJob).ClaimAlert(ctx, fmt.Sprint(tick.Unix(), true)); first || err != nil {
+	if first, err := admin.Of(c).Job(overlappingJob).ClaimAlert(ctx, fmt.Sprint(tick.Unix(), true)); first || err != nil {
 		t.Errorf("ClaimAlert for the tick %v = %v, %v; want false", tick, first, err)
 	}
 }
 
 func checkState(t *testing.T, c *holdfast.Client, name string, want listedState) {
 	t.Helper()
-	r, err := c.Record(t.Context(), name)
+	r, err := admin.Of(c).Record(t.Context(), name)
 	must(t, err)
 	if r.State == nil {
 		t.Fatalf("%s has no state", name)

@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/store/etcdstore/etcdtest"
 )
 
@@ -103,7 +104,7 @@ func checkAgeAfterElection(t *testing.T, f fixture) {
 	s.restore(t, f)
 	checkAge := func(want time.Duration) {
 		t.Helper()
-		r, err := open(t, s.url, holdfast.Options{}).Record(t.Context(), "succeeded-run")
+		r, err := admin.Of(open(t, s.url, holdfast.Options{})).Record(t.Context(), "succeeded-run")
 		must(t, err)
 		if age := time.Since(r.LastRun.Started); age.Round(day) != want {
 			t.Errorf("the run started %v ago, want about %v", age, want)

@@ -24,7 +24,8 @@ func once(tb testing.TB, name string, create func(testing.TB) string) string {
 	return get.(func(testing.TB) string)(tb)
 }
 
-// tree returns a directory with the source of v. The programs in test/compat are the current ones.
+// tree returns a directory with the source of v. The programs in test/compat are the current ones,
+// apart from agent, which uses internal packages.
 func (v version) tree(t *testing.T) string {
 	t.Helper()
 	if v == current {
@@ -33,8 +34,8 @@ func (v version) tree(t *testing.T) string {
 	return once(t, string(v), func(tb testing.TB) string {
 		tree := servertest.SourceTree(tb, commits[v])
 		dir := filepath.Join(tree, "test", "compat")
-		must(tb, os.RemoveAll(dir))
-		for _, folder := range []string{"agent", "contender", "fencer", "internal", "jobber", "sharder", "ticker"} {
+		for _, folder := range []string{"contender", "fencer", "internal", "jobber", "sharder", "ticker"} {
+			must(tb, os.RemoveAll(filepath.Join(dir, folder)))
 			must(tb, os.CopyFS(filepath.Join(dir, folder), os.DirFS(folder)))
 		}
 		return tree

@@ -8,14 +8,15 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // register does what holdfast cron does when it loads an hourly job.
-func (e *env) register(name string) *holdfast.Job {
+func (e *env) register(name string) *admin.Job {
 	e.Helper()
-	job, hourly := e.client("").Job(name), schedule.MustParse("CRON_TZ=UTC @hourly")
+	job, hourly := admin.Of(e.client("")).Job(name), schedule.MustParse("CRON_TZ=UTC @hourly")
 	e.check(job.Register(e.Context(), hourly.Tick(hourly.Next(time.Now()))))
 	return job
 }
@@ -47,7 +48,7 @@ func TestManualSuccessEndsAFailureWhoseOutputStaysText(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c, job := e.client(""), e.register("job")
 		e.endRun(e.startRun(c, "job", tickOf("@hourly")), errDiskFull)
-		r, err := c.Record(e.Context(), "job")
+		r, err := admin.Of(c).Record(e.Context(), "job")
 		e.check(err)
 		r.LastRun.Output = "first\tline\r\n\x1b[31m\u202e</pre><img src=x>\n"
 		e.check(job.Report(e.Context(), r.LastRun))
@@ -123,7 +124,7 @@ func (e *env) runByHand(name string, lead time.Duration, outcome holdfast.Outcom
 	lease := e.hold(name, "")
 	run := holdfast.RunInfo{Manual: true, Token: lease.Token(), Attempt: 1, Started: time.Now().Add(lead), Took: time.Second, Outcome: outcome, Details: details}
 	e.pass(run.Took)
-	e.check(e.client("").Job(name).Report(e.Context(), run))
+	e.check(admin.Of(e.client("")).Job(name).Report(e.Context(), run))
 	e.check(lease.Unlock())
 	e.pass(refresh)
 }
@@ -133,7 +134,7 @@ func TestNewFailureWithoutOutputReplacesAnOldOne(t *testing.T) {
 		inBubble(t, func(e *env) {
 			c, job := e.client(""), e.register("job")
 			e.endRun(e.startRun(c, "job", tickOf("@hourly")), errDiskFull)
-			r, err := c.Record(e.Context(), "job")
+			r, err := admin.Of(c).Record(e.Context(), "job")
 			e.check(err)
 			r.LastRun.Output = "fatal: db locked"
 			e.check(job.Report(e.Context(), r.LastRun))

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -29,7 +30,7 @@ func heapInUse() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// With -v, it prints the figures of docs/reference/performance.md.
+// With -v, it prints the figures of bench/README.md.
 func TestThousandsOfJobsWith20Runs(t *testing.T) {
 	var record []byte
 	inBubble(t, func(e *env) { // in the year 2000, so the copies are overdue
@@ -112,7 +113,7 @@ func TestTenThousandJobsArePausedResumedAndForgotten(t *testing.T) {
 		}
 		t.Logf("%s: %v for the question, %d KB in the form, %v in all, %d requests", path, asked, size>>10, time.Since(began), requests)
 	}
-	if left, err := locks.Records(t.Context()); len(left) > 0 || err != nil {
+	if left, err := admin.Of(locks).Records(t.Context()); len(left) > 0 || err != nil {
 		t.Errorf("%d jobs are left: %v", len(left), err)
 	}
 }

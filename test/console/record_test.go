@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // form returns the hidden fields of a page.
@@ -82,7 +83,7 @@ func TestResetActsOnlyOnTheRunShown(t *testing.T) {
 func TestChangesOfRecordsHaveTheSameRefusals(t *testing.T) {
 	inBubble(t, func(e *env) {
 		e.holdEveryKind()
-		e.check(e.client("").Job("report").Pause(e.Context()))
+		e.check(admin.Of(e.client("")).Job("report").Pause(e.Context()))
 		for path, name := range map[string]string{"/open": "migrations", "/reset": "report", "/pause": "report", "/resume": "report"} {
 			e.start(console.Options{AllowRevoke: true})
 			form := e.get(path + "?name=" + name).form()

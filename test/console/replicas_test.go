@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 )
 
@@ -44,7 +45,7 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c, replica := e.client(""), e.replica("g", "web-1", "old", "slow", "well")
 		e.endRun(e.startRun(c, "g/old", tickOf("@hourly")), errDiskFull)
-		e.check(c.Job("g/old").Pause(e.Context()))
+		e.check(admin.Of(c).Job("g/old").Pause(e.Context()))
 		e.pass(time.Second)
 		replica.Load("slow", "well")
 		e.pass(time.Hour + time.Minute)
@@ -113,7 +114,7 @@ func TestResumingSeveralJobsShowsTheAgeOfEachPause(t *testing.T) {
 		c := e.client("")
 		e.replica("shop", "web-1", "broken", "sync")
 		for _, name := range []string{"shop/broken", "shop/sync"} {
-			e.check(c.Job(name).Pause(e.Context()))
+			e.check(admin.Of(c).Job(name).Pause(e.Context()))
 			e.pass(time.Hour)
 		}
 		e.start(console.Options{AllowRevoke: true})
@@ -138,7 +139,7 @@ func TestJobThatCannotStartHasItsCauseListedOnce(t *testing.T) {
 		const cause = "./report is not executable"
 		replica := e.replica("shop", "web-1", "report")
 		failure := holdfast.RunInfo{Tick: tickOf("@hourly").Time, Started: time.Now(), Outcome: holdfast.RunFailed, Details: cause}
-		e.check(e.client("").Job("shop/report").Report(e.Context(), failure))
+		e.check(admin.Of(e.client("")).Job("shop/report").Report(e.Context(), failure))
 		replica.Wait("report", cause)
 		e.start(console.Options{})
 		e.get("/jobs").shows("reported: " + cause + " Schedule")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/memstore"
@@ -47,7 +48,7 @@ var kinds = []struct {
 	{"[`Once`](jobs.md)", func(ctx context.Context, c *holdfast.Client) error { return c.Once("k", time.Hour, nil).Reset(ctx) }},
 	{"[`Latch`](#latches)", func(ctx context.Context, c *holdfast.Client) error { return c.Latch("k", nil).Wait(ctx) }},
 	{"[`Detach`](#hand-a-lock-to-another-process)", func(ctx context.Context, c *holdfast.Client) error {
-		if !c.CanDetach() {
+		if !admin.Of(c).CanDetach() {
 			return holdfast.ErrInvalid
 		}
 		return ctx.Err()

@@ -135,7 +135,7 @@ func TestGoGuideHasARowForEachOptionAndError(t *testing.T) {
 	var names []string
 	for _, options := range []reflect.Type{reflect.TypeFor[holdfast.MutexOptions](), reflect.TypeFor[holdfast.Options]()} {
 		for field := range options.Fields() {
-			if field.Name != "Agent" { // Only "holdfast agent" sets it.
+			if field.IsExported() {
 				names = append(names, field.Name)
 			}
 		}

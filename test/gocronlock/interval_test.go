@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/scheduler/gocronlock"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -159,7 +160,7 @@ func TestEveryFormObeysAPause(t *testing.T) {
 				var log strings.Builder
 				start(f, slog.New(slog.NewTextHandler(&log, nil)))
 				f.runUntil(70 * time.Second)
-				job := f.lab.Client(nil).Job("report")
+				job := admin.Of(f.lab.Client(nil).Client).Job("report")
 				f.check(job.Pause(f.Context()))
 				f.runUntil(190 * time.Second)
 				f.check(job.Resume(f.Context(), holdfast.Tick{}))
@@ -180,7 +181,7 @@ func TestLockerIgnoresAPauseThatItMayNotRead(t *testing.T) {
 		locks, err := holdfast.New(net, nil)
 		f.check(err)
 		defer locks.Close(f.Context())
-		f.check(locks.Job("report").Pause(f.Context()))
+		f.check(admin.Of(locks).Job("report").Pause(f.Context()))
 		net.Plan(func(call drivertest.Call) drivertest.Fault {
 			return drivertest.Fault{LoseRequest: strings.HasPrefix(call.Name, record.JobPrefix), Err: driver.ErrRefused}
 		})

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/holdfasttest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/scheduler/gocronlock"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/quorum"
@@ -51,7 +52,7 @@ func (f *fleet) takes(d time.Duration) func(context.Context, *holdfast.Run) erro
 
 func (f *fleet) wantOutcomes(want ...holdfast.Outcome) {
 	f.Helper()
-	r, _ := f.lab.Client(nil).Record(f.Context(), "report")
+	r, _ := admin.Of(f.lab.Client(nil).Client).Record(f.Context(), "report")
 	var got []holdfast.Outcome
 	for _, run := range slices.Backward(r.Runs()) {
 		got = append(got, run.Outcome)

@@ -11,7 +11,7 @@ var cronMutants = []mutant{
 		{cron + "catchup.go", "case registered && ", "case false && registered && "},
 	}},
 	{"the ticks of a pause are made up", test{cron, "TestPauseHoldsOnAllReplicasAndIsNeverMadeUp"}, []edit{
-		{"job_state.go", "tick.Before(s.Pauses[0].Until)", "false"},
+		{"internal/record/operate.go", "tick.Before(p[0].Until)", "false"},
 	}},
 	{"an unavailable state stops a job", test{cron, "TestJobRunsWithoutAccessToItsState"}, []edit{
 		{cron + "state.go", "min(statePatience, f.gap()/3)", "time.Hour"},
@@ -68,7 +68,7 @@ var cronMutants = []mutant{
 		{cron + "alert/manualgap.go", "{gap.settled.Time, gap.settled.Previous}", "{gap.settled.Previous}"},
 	}},
 	{"the schedule of a lagging replica stays", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
-		{"job_status.go", "lagged := differs && ", "lagged := false && "},
+		{"internal/admin/status.go", "lagged := differs && ", "lagged := false && "},
 	}},
 	{"a long lag is not corrected", test{cron, "TestJobIsJudgedByTheScheduleThatItsReplicasHave"}, []edit{
 		{cron + "roster/review.go", "if agreed && ", "if !agreed && "},

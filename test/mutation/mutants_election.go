@@ -5,10 +5,10 @@ var electionMutants = []mutant{
 		{"election.go", "patience()); !held {", "patience()); !held && h.Err() != nil {"},
 	}},
 	{"a hold is confirmed by its token", test{records, "TestCandidateWhoseHoldVanishesDoesNotLead"}, []edit{
-		{"records.go", "x.Owner == own.Owner", "x.Token == h.Token()"},
+		{"internal/record/holds.go", "x.Owner == own.Owner", "x.Token == h.Token()"},
 	}},
 	{"a minority confirms a hold", test{records, "TestHoldOnAMinorityRaisesNoVersion"}, []edit{
-		{"records.go", " && !x.Unsure", ""},
+		{"internal/record/holds.go", " && !x.Unsure", ""},
 	}},
 	{"a raised version replaces one that was not read", test{records, "TestCandidateWhoseHoldVanishesDoesNotLead"}, []edit{
 		{"election.go", "/2*2+2, stored.Version", "/2*2+2, stored.Version/2*2+2"},

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
@@ -17,20 +19,20 @@ func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
 		if e.Store.Has(stores.Quorum) {
 			e.Skip("not applicable: a quorum keeps no records")
 		}
-		var holding, queued atomic.Pointer[[]holdfast.AgentCall]
-		agentWith := func(calls *atomic.Pointer[[]holdfast.AgentCall]) *holdfast.Options {
-			calls.Store(new([]holdfast.AgentCall))
-			return &holdfast.Options{Label: "server", Agent: &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall { return *calls.Load() }}}
+		var holding, queued atomic.Pointer[[]deadlock.Call]
+		agentWith := func(calls *atomic.Pointer[[]deadlock.Call]) *holdfast.Options {
+			calls.Store(new([]deadlock.Call))
+			return admin.AsAgent(holdfast.Options{Label: "server"}, deadlock.Agent{Calls: func() []deadlock.Call { return slices.Clone(*calls.Load()) }})
 		}
 		a, b, operator := e.ClientFor(e.NewStore(), agentWith(&holding)), e.ClientFor(e.NewStore(), agentWith(&queued)), e.Client()
-		call := func(pid int, l *holdfast.Lease) holdfast.AgentCall {
-			return holdfast.AgentCall{PID: pid, Program: "app.py", Name: "k", Kind: "mutex", Since: time.Now(), Lease: l}
+		call := func(pid int, l *holdfast.Lease) deadlock.Call {
+			return deadlock.Call{PID: pid, Program: "app.py", Name: "k", Kind: "mutex", Since: time.Now().UnixMilli(), Hold: l.Fingerprint()}
 		}
 		l := a.Lock("k", nil)
 		ctx, cancel := context.WithCancel(context.Background())
 		p := b.StartWaiter(ctx, "k", nil)
-		holding.Store(&[]holdfast.AgentCall{call(1, l), call(2, nil), call(3, nil)})
-		queued.Store(&[]holdfast.AgentCall{call(4, nil)})
+		holding.Store(&[]deadlock.Call{call(1, l), call(2, nil), call(3, nil)})
+		queued.Store(&[]deadlock.Call{call(4, nil)})
 		sees := func(holder int, waiters ...int) func() bool {
 			return func() bool {
 				h, _ := operator.Holder(context.Background(), "k")
@@ -42,7 +44,7 @@ func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
 		e.Eventually(e.Sec(5), "the callers are shown", sees(1, 4, 2, 3))
 		holding.Store(new((*holding.Load())[:1]))
 		e.Eventually(e.Sec(3), "the callers that have left are not shown", sees(1, 4))
-		if records, err := operator.Records(context.Background()); err != nil || len(records) > 0 {
+		if records, err := admin.Of(operator.Client).Records(context.Background()); err != nil || len(records) > 0 {
 			e.Errorf("Records = %+v, %v; want none", records, err)
 		}
 		cancel()
@@ -53,7 +55,7 @@ func TestOperatorsSeeTheCallersOfAnAgent(t *testing.T) {
 
 func TestOperatorsSeeTheProgramOfAPrivateAgent(t *testing.T) {
 	eachStore(t, waiting, func(e *site) {
-		a := e.ClientFor(e.NewStore(), &holdfast.Options{Agent: &holdfast.AgentOptions{Program: "app.py", PID: 42}})
+		a := e.ClientFor(e.NewStore(), admin.AsAgent(holdfast.Options{}, deadlock.Agent{Program: "app.py", PID: 42}))
 		a.Lock("k", nil)
 		operator := e.Client()
 		e.Eventually(e.Sec(3), "the program is shown", func() bool {
@@ -68,13 +70,14 @@ func TestOperatorsSeeTheCallsThatWaitForTheirOwnProgram(t *testing.T) {
 		if e.Store.Has(stores.Quorum) {
 			e.Skip("not applicable: a quorum keeps no records")
 		}
-		var calls atomic.Pointer[[]holdfast.AgentCall]
-		calls.Store(new([]holdfast.AgentCall))
-		agent := &holdfast.AgentOptions{Program: "app.py", PID: 42, Calls: func() []holdfast.AgentCall { return *calls.Load() }}
-		a, operator := e.ClientFor(e.NewStore(), &holdfast.Options{Agent: agent}), e.Client()
-		wait := holdfast.AgentCall{Name: "k", Kind: "mutex", Since: time.Now()}
+		var calls atomic.Pointer[[]deadlock.Call]
+		calls.Store(new([]deadlock.Call))
+		agent := deadlock.Agent{Program: "app.py", PID: 42, Calls: func() []deadlock.Call { return slices.Clone(*calls.Load()) }}
+		a, operator := e.ClientFor(e.NewStore(), admin.AsAgent(holdfast.Options{}, agent)), e.Client()
+		wait := deadlock.Call{Name: "k", Kind: "mutex", Since: time.Now().UnixMilli()}
 		hold := wait
-		hold.Lease = a.Lock("k", nil)
+		lease := a.Lock("k", nil)
+		hold.Hold = lease.Fingerprint()
 		sees := func(n int) func() bool {
 			return func() bool {
 				list, _ := operator.Holders(context.Background())
@@ -86,9 +89,9 @@ func TestOperatorsSeeTheCallsThatWaitForTheirOwnProgram(t *testing.T) {
 				return list[0].Program == "app.py" && !slices.ContainsFunc(ws, isOther)
 			}
 		}
-		calls.Store(&[]holdfast.AgentCall{hold, wait, wait})
+		calls.Store(&[]deadlock.Call{hold, wait, wait})
 		e.Eventually(e.Sec(5), "both waits are shown", sees(2))
-		calls.Store(&[]holdfast.AgentCall{hold})
+		calls.Store(&[]deadlock.Call{hold})
 		e.Eventually(e.Sec(3), "the waits that have ended are not shown", sees(0))
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -26,7 +27,7 @@ func TestLongListingFromADistance(t *testing.T) {
 		}
 		servertest.Check(s, group.Wait())
 		link.Delay(400 * time.Millisecond)
-		if all, err := far.Records(ctx); len(all) != records || err != nil {
+		if all, err := admin.Of(far).Records(ctx); len(all) != records || err != nil {
 			s.Errorf("Records returned %d of %d records, and %v", len(all), records, err)
 		}
 	})

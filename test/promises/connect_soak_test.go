@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/dnstest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
@@ -74,7 +75,7 @@ func testStaleServer(t *testing.T, trial stores.Trial) {
 	questions := map[string]func(context.Context, *holdfast.Client) error{
 		"Latch.Wait": func(ctx context.Context, c *holdfast.Client) error { return c.Latch("latch", nil).Wait(ctx) },
 		"Leader":     func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Election("e", nil).Leader(ctx)) },
-		"Record":     func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Record(ctx, "e")) },
+		"Record":     func(ctx context.Context, c *holdfast.Client) error { return errorOf(admin.Of(c).Record(ctx, "e")) },
 		"Holder":     func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Holder(ctx, "k")) },
 		"TryLock":    func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Mutex("k", nil).TryLock(ctx)) },
 	}

@@ -14,7 +14,7 @@
 //
 //	go test -tags soak -v -timeout 30m -run TestRecoveryOnServers ./test/promises
 //
-// So does the maintenance scenario, whose table is the one in docs/reference/performance.md:
+// So does the maintenance scenario, whose table is the one in bench/README.md:
 //
 //	go test -tags soak -v -timeout 30m -run TestMaintenanceCostsNoLock ./test/promises
 package promises

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
 )
 
@@ -88,7 +89,7 @@ func TestCallsOutlastPassingRefusal(t *testing.T) {
 			"Ping":    c.Ping,
 			"Holder":  func(ctx context.Context) error { return errorOf(c.Holder(ctx, "held")) },
 			"Holders": func(ctx context.Context) error { return errorOf(c.Holders(ctx)) },
-			"Records": func(ctx context.Context) error { return errorOf(c.Records(ctx)) },
+			"Records": func(ctx context.Context) error { return errorOf(admin.Of(c).Records(ctx)) },
 			"Extend":  func(ctx context.Context) error { return l.Extend(ctx, time.Minute) },
 		}
 		if !s.noQueue {

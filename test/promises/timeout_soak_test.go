@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -47,7 +48,7 @@ func TestEveryCallNamesItsLimit(t *testing.T) {
 		"TryLock":   func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Mutex("a", nil).TryLock(ctx)) },
 		"Holder":    func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Holder(ctx, "a")) },
 		"List":      func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Holders(ctx)) },
-		"Records":   func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Records(ctx)) },
+		"Records":   func(ctx context.Context, c *holdfast.Client) error { return errorOf(admin.Of(c).Records(ctx)) },
 		"Leader":    func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Election("b", nil).Leader(ctx)) },
 		"Deadlocks": func(ctx context.Context, c *holdfast.Client) error { return errorOf(c.Deadlocks(ctx)) },
 		"Lock": func(ctx context.Context, c *holdfast.Client) error {

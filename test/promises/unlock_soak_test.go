@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/test/harness/stores"
@@ -73,7 +74,7 @@ func TestReleaseOfAnAdoptedHandleAfterALostReply(t *testing.T) {
 		t := s.T
 		linked, links := s.Linked()
 		ctx, c := t.Context(), linked.Client(t, nil)
-		if !c.CanDetach() {
+		if !admin.Of(c).CanDetach() {
 			t.Skip("not applicable: the store cannot detach locks")
 		}
 		l, err := c.Mutex("k", nil).Lock(ctx)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
 
@@ -31,9 +32,9 @@ func TestPlaceholderIsRefusedUnlessEscaped(t *testing.T) {
 			if isHashTag := strings.HasPrefix(start, "red") && forms[0] == "{db}"; !isHashTag {
 				rejected(t, "placeholder", start+forms[0])
 			}
-			want := openLater(t, start+forms[1]).Place()
+			want := admin.Of(openLater(t, start+forms[1])).Place()
 			for _, form := range forms[2:] {
-				if got := openLater(t, start+form).Place(); got != want {
+				if got := admin.Of(openLater(t, start+form)).Place(); got != want {
 					t.Errorf("%s is at %q, want %q", start+form, got, want)
 				}
 			}
@@ -48,7 +49,7 @@ func TestPlaceShowsWhatDefaultsSelected(t *testing.T) {
 		"etcd://h/": `prefix ""`, "k8s://": " at http", "s3://b/": "http://127.0.0.1:1/b/",
 		"mongodb://u:p@h/?ssl=true&replicaSet=globaldb&retrywrites=false&appName=@account@": "database holdfast,",
 	} {
-		if got := openLater(t, url).Place(); !strings.Contains(got, want) || storeurl.NamesPlace(url) {
+		if got := admin.Of(openLater(t, url)).Place(); !strings.Contains(got, want) || storeurl.NamesPlace(url) {
 			t.Errorf("%s is at %q, want %q", url, got, want)
 		}
 	}

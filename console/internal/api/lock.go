@@ -3,12 +3,13 @@ package api
 import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // newEntries returns the objects that "holdfast ls --json" has for l: one for each hold, and
 // one for a record without a hold.
-func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, stored func(holdfast.Record) lockjson.Stored) []any {
+func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, stored func(admin.Record) lockjson.Stored) []any {
 	entries := make([]any, 0, len(l.Holds))
 	var content lockjson.Stored
 	if l.Record != nil {

@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // A Job is the record of a [holdfast.Once].
 type Job struct {
-	*holdfast.Record
+	*admin.Record
 	ReadAt time.Time
 	Group  *timeline.Group // nil unless its replicas are known
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -12,9 +13,9 @@ import (
 type Lock struct {
 	Name       string
 	Holds      []holdfast.Holder
-	Record     *holdfast.Record // nil unless the name has a leader, a last run or a closed latch
-	Job        *Job             // nil unless Record is that of a job
-	Group      *Group           // nil unless the holds are those of a group's workers
+	Record     *admin.Record // nil unless the name has a leader, a last run or a closed latch
+	Job        *Job          // nil unless Record is that of a job
+	Group      *Group        // nil unless the holds are those of a group's workers
 	ReadAt     time.Time
 	Deadlocked bool
 
@@ -30,7 +31,7 @@ type Lock struct {
 	BlockingUntil time.Time // when the last of them was seen; ReadAt if one still waits
 }
 
-func newLock(name string, holds []holdfast.Holder, record *holdfast.Record, readAt time.Time) *Lock {
+func newLock(name string, holds []holdfast.Holder, record *admin.Record, readAt time.Time) *Lock {
 	l := &Lock{Name: name, Holds: holds, Record: record, ReadAt: readAt, Waiters: -1}
 	for i, h := range holds {
 		if !h.Since.IsZero() && (l.Since.IsZero() || h.Since.Before(l.Since)) {

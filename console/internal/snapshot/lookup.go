@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 )
 
@@ -71,7 +72,7 @@ func isOutdated(r jobrequest.Request, job *Job) bool {
 		return false
 	}
 	expired := r.Asked.Add(jobrequest.TakeLimit)
-	return slices.ContainsFunc(job.Replicas(), func(replica holdfast.Replica) bool { return replica.Live && replica.Seen.After(expired) })
+	return slices.ContainsFunc(job.Replicas(), func(replica admin.Replica) bool { return replica.Live && replica.Seen.After(expired) })
 }
 
 func (r *Reader) latestRequest(ctx context.Context, job string) (*jobrequest.Request, error) {

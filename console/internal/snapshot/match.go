@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -48,7 +49,7 @@ func (m matcher) waiter(w holdfast.Waiter) bool {
 	return m.process(w.Host, w.PID) || m.in(w.Program) || m.in(w.Label) || w.Owner == m.lower
 }
 
-func (m matcher) record(r *holdfast.Record) bool {
+func (m matcher) record(r *admin.Record) bool {
 	run := timeline.Current(*r)
 	hasOutcome := r.Kind == "once" && !r.Removed && string(run.Outcome) == m.lower
 	return m.in(r.Leader.Value) || m.process(r.Leader.Host, r.Leader.PID) || m.process(run.Host, run.PID) || hasOutcome

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -180,13 +181,13 @@ func (r *Reader) Visit(ctx context.Context) *Snapshot {
 func (r *Reader) read(ctx context.Context) *Snapshot {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
-	list, err := r.client.List(ctx)
+	list, err := admin.Of(r.client).List(ctx)
 	if err != nil {
 		return r.latest.Load().failed(err)
 	}
 	s := &Snapshot{ReadAt: time.Now(), Omitted: list.Omitted, Failures: list.Failures}
-	var records []holdfast.Record
-	records, s.RecordsErr = r.client.Records(ctx)
+	var records []admin.Record
+	records, s.RecordsErr = admin.Of(r.client).Records(ctx)
 	s.Deadlocks, s.DeadlocksErr = r.client.Deadlocks(ctx)
 	s.index(list.Holders, records)
 	s.CronGroups = timeline.Groups(records)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -21,8 +22,8 @@ type Snapshot struct {
 	Jobs       []*Job           // by urgency, and then by name
 	CronGroups []timeline.Group // sorted by name
 	Groups     []*Group         // sorted by name
-	Omitted    int              // as in holdfast.Listing
-	Failures   []error          // as in holdfast.Listing
+	Omitted    int              // as in admin.Listing
+	Failures   []error          // as in admin.Listing
 	Deadlocks  []holdfast.Deadlock
 	Totals     Totals
 
@@ -95,8 +96,8 @@ func (s *Snapshot) Problems() Count {
 }
 
 // index builds Locks. The holders are sorted by name.
-func (s *Snapshot) index(holders []holdfast.Holder, records []holdfast.Record) {
-	recordOf := make(map[string]*holdfast.Record, len(records))
+func (s *Snapshot) index(holders []holdfast.Holder, records []admin.Record) {
+	recordOf := make(map[string]*admin.Record, len(records))
 	for i, r := range records {
 		recordOf[r.Name] = &records[i]
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/shellquote"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
@@ -151,12 +152,12 @@ func lastLine(output string) string {
 }
 
 // waitsForFailure reports whether the obstacle of a waiting tick already has the details of the last failure.
-func waitsForFailure(r holdfast.Record) bool {
+func waitsForFailure(r admin.Record) bool {
 	return timeline.IsWaiting(r) && strings.Contains(r.Waiting.Reason, r.LastFailure.Details)
 }
 
 // runCommand returns the shell command that runs a job of "holdfast cron" by hand, or "".
-func runCommand(r holdfast.Record) string {
+func runCommand(r admin.Record) string {
 	group := timeline.GroupName(r)
 	if group == "" || r.Removed || r.Orphaned {
 		return ""
@@ -175,7 +176,7 @@ func runCommand(r holdfast.Record) string {
 }
 
 // PauseID identifies the pause of a job in a form. It returns "" if the job is not paused.
-func PauseID(r holdfast.Record) string {
+func PauseID(r admin.Record) string {
 	if !r.State.Paused() {
 		return ""
 	}

@@ -3,7 +3,7 @@ package lockjson
 import (
 	"time"
 
-	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -14,7 +14,7 @@ type Origin struct {
 	Line  int    `json:"line,omitempty"`
 }
 
-// A WaitingTick is a [holdfast.WaitingTick].
+// A WaitingTick is a [admin.WaitingTick].
 type WaitingTick struct {
 	Tick   time.Time `json:"tick"`
 	Since  time.Time `json:"since"`
@@ -22,7 +22,7 @@ type WaitingTick struct {
 	Reason string    `json:"reason,omitempty"`
 }
 
-func newWaitingTick(w holdfast.WaitingTick) WaitingTick {
+func newWaitingTick(w admin.WaitingTick) WaitingTick {
 	return WaitingTick{Tick: Time(w.Tick), Since: Time(w.Since), Host: w.Host, Reason: w.Reason}
 }
 
@@ -36,7 +36,7 @@ type CronGroup struct {
 	Replicas      []Replica `json:"replicas"`
 }
 
-// A Replica is a [holdfast.Replica].
+// A Replica is a [admin.Replica].
 type Replica struct {
 	State   string    `json:"state"`
 	Host    string    `json:"host,omitempty"`

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
-// Unheld is a [holdfast.Record] without a hold. Its kind is never that of a [Hold].
+// Unheld is a [admin.Record] without a hold. Its kind is never that of a [Hold].
 type Unheld struct {
 	Name  string `json:"name"`
 	Kind  string `json:"kind"`
@@ -18,12 +19,12 @@ type Unheld struct {
 }
 
 // NewUnheld converts r.
-func NewUnheld(r holdfast.Record) Unheld {
+func NewUnheld(r admin.Record) Unheld {
 	return Unheld{Name: r.Name, Kind: r.Kind, State: RecordState(r), Stored: NewStored(r)}
 }
 
 // RecordState returns the state of a record that has no hold, such as "closed".
-func RecordState(r holdfast.Record) string {
+func RecordState(r admin.Record) string {
 	switch {
 	case r.Kind == "election":
 		return "leading"
@@ -35,7 +36,7 @@ func RecordState(r holdfast.Record) string {
 	return "closed"
 }
 
-// Stored is the content of a [holdfast.Record].
+// Stored is the content of a [admin.Record].
 type Stored struct {
 	Leader *Leader `json:"leader,omitempty"`
 	Count  int     `json:"count,omitempty"` // of a closed latch
@@ -63,7 +64,7 @@ type Stored struct {
 
 // NewStored converts r, which may be zero. It leaves out the runs and the output, which would
 // swell a list.
-func NewStored(r holdfast.Record) Stored {
+func NewStored(r admin.Record) Stored {
 	s := Stored{
 		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
 		Paused: timeline.IsPaused(r), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
@@ -83,7 +84,7 @@ func NewStored(r holdfast.Record) Stored {
 }
 
 // NewStoredInFull is like NewStored, but leaves nothing out.
-func NewStoredInFull(r holdfast.Record) Stored {
+func NewStoredInFull(r admin.Record) Stored {
 	s := NewStored(r)
 	s.Runs, s.OtherRuns = newRuns(r.Runs()), newRuns(timeline.OtherRuns(r))
 	if s.LastFailure != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -15,7 +15,7 @@ import (
 // A Group is the replicas of "holdfast cron" that have one name.
 type Group struct {
 	Name     string
-	Replicas []holdfast.Replica
+	Replicas []admin.Replica
 	Live     int
 	Differ   bool // the live replicas do not all have the same jobs
 
@@ -30,7 +30,7 @@ type Group struct {
 
 // Groups returns the groups whose replicas are known, sorted by name. Give it all records, because
 // a run or a pause of any job helps to decide whether its group is abandoned.
-func Groups(records []holdfast.Record) []Group {
+func Groups(records []admin.Record) []Group {
 	byName := map[string]*Group{}
 	for _, r := range records {
 		if replicas := r.Replicas(); len(replicas) > 0 && byName[r.State.Group] == nil {
@@ -60,7 +60,7 @@ func Groups(records []holdfast.Record) []Group {
 }
 
 // GroupOf returns the job's group from a result of [Groups], or nil.
-func GroupOf(r holdfast.Record, groups []Group) *Group {
+func GroupOf(r admin.Record, groups []Group) *Group {
 	i, ok := slices.BinarySearchFunc(groups, GroupName(r), func(g Group, name string) int { return strings.Compare(g.Name, name) })
 	if !ok {
 		return nil
@@ -75,7 +75,7 @@ func (g *Group) IsAbandoned() bool { return g != nil && g.Abandoned }
 var ReplicaStates = []string{"live", "stopped", "lost"}
 
 // ReplicaState returns "lost" for a replica that has fallen silent without stopping.
-func ReplicaState(r holdfast.Replica) string {
+func ReplicaState(r admin.Replica) string {
 	switch {
 	case r.Live:
 		return "live"
@@ -115,7 +115,7 @@ func (g *Group) LastSeen() (last time.Time) {
 }
 
 // newGroup returns a group that is paused until one of its jobs shows otherwise.
-func newGroup(name string, replicas []holdfast.Replica) *Group {
+func newGroup(name string, replicas []admin.Replica) *Group {
 	g, crontabs := &Group{Name: name, Replicas: replicas, Paused: true}, map[string]bool{}
 	for _, r := range replicas {
 		if r.Live {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -25,7 +26,7 @@ func TestGroupIsAbandonedUntilAnUnknownReplicaRunsATick(t *testing.T) {
 		defer c.Close(t.Context())
 		want := func(want string) {
 			t.Helper()
-			records, err := c.Records(t.Context())
+			records, err := admin.Of(c).Records(t.Context())
 			check(err)
 			g := Groups(records)[0]
 			if got := fmt.Sprintf("%s: %s, differ %t, abandoned %t", g.Name, g.Summary(), g.Differ, g.Abandoned); got != want {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // MissedBefore returns a warning if the ticks just before that of run had no run, and otherwise "".
@@ -16,7 +17,7 @@ func MissedBefore(ctx context.Context, locks *holdfast.Client, run *holdfast.Run
 		return ""
 	}
 	due := previous.Due
-	if state, _ := locks.Job(run.Name()).State(ctx); state.Skips(due) { // Without the state, it warns.
+	if state, _ := admin.Of(locks).Job(run.Name()).State(ctx); state.Skips(due) { // Without the state, it warns.
 		due = state.Due
 	}
 	if due.IsZero() || due.After(tick.Previous) {

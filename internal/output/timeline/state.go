@@ -6,31 +6,32 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // NoRun stands in for the outcome of a job that has not run.
 const NoRun holdfast.Outcome = "new"
 
 // HasRun reports whether a tick or a period of the job has a run on record.
-func HasRun(r holdfast.Record) bool { return r.LastRun.Outcome != "" }
+func HasRun(r admin.Record) bool { return r.LastRun.Outcome != "" }
 
 // IsPeriodic reports whether the job runs per period, and so has no ticks.
-func IsPeriodic(r holdfast.Record) bool {
+func IsPeriodic(r admin.Record) bool {
 	return HasRun(r) && r.LastRun.Tick.IsZero() && r.Schedule == ""
 }
 
 // IsRegistered reports whether a scheduler has recorded the job's schedule.
-func IsRegistered(r holdfast.Record) bool { return r.State != nil && r.State.Schedule != "" }
+func IsRegistered(r admin.Record) bool { return r.State != nil && r.State.Schedule != "" }
 
 // IsPaused reports whether a pause keeps the job from running. A removed job keeps its pause in case
 // it returns, but nobody needs to end it.
-func IsPaused(r holdfast.Record) bool { return r.State.Paused() && !r.Removed }
+func IsPaused(r admin.Record) bool { return r.State.Paused() && !r.Removed }
 
 // IsWaiting reports whether a replica is still trying one of the job's ticks.
-func IsWaiting(r holdfast.Record) bool { return !r.Waiting.Tick.IsZero() }
+func IsWaiting(r admin.Record) bool { return !r.Waiting.Tick.IsZero() }
 
 // GroupName returns the job's group, or "" if it is unknown.
-func GroupName(r holdfast.Record) string {
+func GroupName(r admin.Record) string {
 	if r.State == nil {
 		return ""
 	}
@@ -38,7 +39,7 @@ func GroupName(r holdfast.Record) string {
 }
 
 // PausedSince returns the start of the job's pause, or the zero time if it is not paused.
-func PausedSince(r holdfast.Record) time.Time {
+func PausedSince(r admin.Record) time.Time {
 	if !r.State.Paused() {
 		return time.Time{}
 	}
@@ -60,7 +61,7 @@ func Details(run holdfast.RunInfo) string {
 
 // Unrepeated returns the last run if a crash or a signal has cut its tick short, and no replica is
 // known to be trying that again. Otherwise it returns nil.
-func Unrepeated(r holdfast.Record) *holdfast.RunInfo {
+func Unrepeated(r admin.Record) *holdfast.RunInfo {
 	run := Current(r)
 	cutShort := r.Failed && run.Outcome == holdfast.RunInterrupted && !run.Tick.IsZero()
 	if !cutShort || IsWaiting(r) {
@@ -70,12 +71,12 @@ func Unrepeated(r holdfast.Record) *holdfast.RunInfo {
 }
 
 // IsLastRun reports whether run describes r.LastRun.
-func IsLastRun(r holdfast.Record, run holdfast.RunInfo) bool {
+func IsLastRun(r admin.Record, run holdfast.RunInfo) bool {
 	return HasRun(r) && !run.Manual && run.Attempt > 0 && run.Token == r.LastRun.Token
 }
 
 // OtherRuns returns the runs and the failures to start that r.Runs lacks, the latest first.
-func OtherRuns(r holdfast.Record) []holdfast.RunInfo {
+func OtherRuns(r admin.Record) []holdfast.RunInfo {
 	if r.State == nil || len(r.State.Runs) == 0 {
 		return nil
 	}
@@ -88,7 +89,7 @@ func OtherRuns(r holdfast.Record) []holdfast.RunInfo {
 
 // Current returns the run that gives the job its state: the one in progress, or else the failure
 // that no success has ended, or else the latest other one. Without any, the outcome is [NoRun].
-func Current(r holdfast.Record) holdfast.RunInfo {
+func Current(r admin.Record) holdfast.RunInfo {
 	last, others := r.LastRun, OtherRuns(r)
 	if last.Outcome = cmp.Or(last.Outcome, NoRun); last.Outcome == holdfast.RunInProgress {
 		return last
@@ -111,7 +112,7 @@ func Current(r holdfast.Record) holdfast.RunInfo {
 }
 
 // HasToken reports whether a hold with that token belongs to the job's last run or to a manual one.
-func HasToken(r holdfast.Record, token int64) bool {
+func HasToken(r admin.Record, token int64) bool {
 	return token != 0 && (token == r.LastRun.Token ||
 		r.State != nil && slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Token == token }))
 }
@@ -120,7 +121,7 @@ func HasToken(r holdfast.Record, token int64) bool {
 var States = []string{"problem", "overdue", "failed", "abandoned", "waiting", "paused", "removed", "running", "succeeded", "new"}
 
 // InState reports whether the job is in one of [States]. Its group may be nil.
-func InState(r holdfast.Record, g *Group, state string) bool {
+func InState(r admin.Record, g *Group, state string) bool {
 	switch state {
 	case "problem":
 		return r.Overdue || r.Failed || g.IsAbandoned()

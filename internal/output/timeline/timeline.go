@@ -6,19 +6,20 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // A Timeline is the record of a job at one moment.
 type Timeline struct {
-	Record   holdfast.Record
+	Record   admin.Record
 	Schedule *schedule.Schedule // nil if it is unknown
 	Now      time.Time
 }
 
 // New returns the timeline of r, whose parsed Schedule is s or nil. It ignores a schedule that
 // gives other ticks here than on the machine that recorded it, as one in the zone Local may.
-func New(r holdfast.Record, s *schedule.Schedule, now time.Time) Timeline {
+func New(r admin.Record, s *schedule.Schedule, now time.Time) Timeline {
 	if awaitsFirstRun(r) && !hasTick(s, r.State.Due) || !awaitsFirstRun(r) && !hasTickOf(s, r.LastRun) {
 		s = nil
 	}
@@ -26,7 +27,7 @@ func New(r holdfast.Record, s *schedule.Schedule, now time.Time) Timeline {
 }
 
 // awaitsFirstRun reports whether the job has a registered schedule that its last run did not have.
-func awaitsFirstRun(r holdfast.Record) bool {
+func awaitsFirstRun(r admin.Record) bool {
 	return r.State != nil && r.Schedule != r.LastRun.Schedule
 }
 
@@ -60,9 +61,9 @@ func (t Timeline) NextTicks() (ticks []time.Time) {
 	return ticks
 }
 
-// ResumeTick returns the argument for [holdfast.Job.Resume]. It is zero if the schedule is unknown.
+// ResumeTick returns the argument for [admin.Job.Resume]. It is zero if the schedule is unknown.
 // A resumed job is due by its registered schedule, whichever its last run had.
-func ResumeTick(r holdfast.Record, defaultZone *time.Location, now time.Time) holdfast.Tick {
+func ResumeTick(r admin.Record, defaultZone *time.Location, now time.Time) holdfast.Tick {
 	if IsRegistered(r) {
 		r.Schedule = r.State.Schedule
 	}

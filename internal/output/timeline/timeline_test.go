@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -27,7 +28,7 @@ func (p *player) check(err error) {
 }
 
 func (p *player) timeline() Timeline {
-	r, err := p.client.Record(p.Context(), "j")
+	r, err := admin.Of(p.client).Record(p.Context(), "j")
 	p.check(err)
 	s, _ := schedule.Parse(r.Schedule)
 	return New(r, s, time.Now())
@@ -41,7 +42,7 @@ func (p *player) play(step string) {
 	}
 	defer time.Sleep(time.Second)
 	verb, outcome, _ := strings.Cut(step, ":")
-	ctx, job, tick := p.Context(), p.client.Job("j"), p.schedule.Tick(time.Now())
+	ctx, job, tick := p.Context(), admin.Of(p.client).Job("j"), p.schedule.Tick(time.Now())
 	run := holdfast.RunInfo{Attempt: 1, Started: time.Now(), Outcome: holdfast.Outcome(outcome)}
 	switch verb {
 	case "daily":
@@ -66,7 +67,7 @@ func (p *player) play(step string) {
 	case "overlap":
 		r, err := p.client.OnceAt("j", tick, nil).Start(ctx)
 		p.check(err)
-		p.check(r.Overlap())
+		p.check(admin.Overlap(r))
 		if run.Overlapping, run.Token, run.Tick = true, r.Token(), r.Tick(); outcome != "" {
 			p.check(job.Report(ctx, run))
 		}

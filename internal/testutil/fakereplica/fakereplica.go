@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/schedule"
 )
@@ -25,7 +26,7 @@ type Replica struct {
 
 // New returns a replica that has not loaded a crontab yet.
 func New(t testing.TB, c *holdfast.Client, group, host string) *Replica {
-	store, err := record.StoreOf(c, group)
+	store, err := admin.Of(c).JobRecords(group)
 	r := &Replica{
 		Schedule: schedule.MustParse("CRON_TZ=UTC @hourly"), t: t, store: store, group: group,
 		self: record.Replica{ID: host, Host: host, PID: 7, Version: "v0.6.0", Started: time.Now()},

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -149,7 +150,7 @@ func (g *Guard) checkOptions(name string) error {
 
 // openJournal returns nil if the job can do without a record, and the store cannot keep one.
 func (g *Guard) openJournal(name string, t tick) (*journal, error) {
-	records, err := record.StoreOf(g.locks, name)
+	records, err := admin.Of(g.locks).JobRecords(name)
 	switch {
 	case err == nil:
 		return &journal{records: records, name: name, tick: t, decides: g.options.AtLeast == 0}, nil

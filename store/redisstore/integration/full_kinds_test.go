@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
@@ -50,7 +51,7 @@ func TestEveryKindOnAFullRedis(t *testing.T) {
 						f := &fullRedis{T: t, url: url + "&prefix=" + layout + strings.ReplaceAll(kind, " ", "-") + ":", servers: servers}
 						f.limitMemory(0)
 						f.Client = f.open()
-						f.check(f.Init(t.Context(), &holdfast.InitOptions{NewQuorum: scheme == "redlock"}))
+						f.check(f.Client.Init(t.Context(), &holdfast.InitOptions{NewQuorum: scheme == "redlock"}))
 						test(f, t.Context())
 					})
 				}
@@ -105,7 +106,7 @@ var fullTests = map[string]func(*fullRedis, context.Context){
 		f.fill()
 		f.check(run.Report(holdfast.RunSucceeded, ""))
 		f.finish(run.Lease)
-		if r, err := f.Record(ctx, "k"); r.LastRun.Outcome != holdfast.RunSucceeded {
+		if r, err := admin.Of(f.Client).Record(ctx, "k"); r.LastRun.Outcome != holdfast.RunSucceeded {
 			f.Errorf("Record = %+v, %v; want a run that has succeeded", r, err)
 		}
 	},

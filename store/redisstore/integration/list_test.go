@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
@@ -66,7 +67,7 @@ func TestListWithNodeDown(t *testing.T) {
 	registry := c.Master("{hf:clients}")
 	down.Kill()
 
-	list, err := observer.List(t.Context())
+	list, err := admin.Of(observer).List(t.Context())
 	if err != nil || len(list.Holders) != 2 || len(list.Failures) != 1 {
 		t.Fatalf("List = %+v, %v; want two holders and one failure", list, err)
 	}
@@ -78,7 +79,7 @@ func TestListWithNodeDown(t *testing.T) {
 	}
 
 	registry.Kill()
-	if _, err := observer.List(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot read the client registry") {
+	if _, err := admin.Of(observer).List(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot read the client registry") {
 		t.Errorf("List without the registry: %v", err)
 	}
 }

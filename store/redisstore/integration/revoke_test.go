@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
@@ -285,7 +286,7 @@ func TestRevokeLeavesOtherDataAlone(t *testing.T) {
 			h.Unrecognized = false // the stored value decides
 			e.checkUnchanged("cart", func() {
 				for _, o := range []*holdfast.RevokeOptions{nil, {Now: true}} {
-					revoked, allErr := c.RevokeAll(ctx, []holdfast.Holder{h}, o)
+					revoked, allErr := admin.Of(c).RevokeAll(ctx, []holdfast.Holder{h}, o)
 					for _, err := range []error{c.Revoke(ctx, h, o), allErr} {
 						if !errors.Is(err, holdfast.ErrUnrecognized) || !errors.Is(err, holdfast.ErrRefused) ||
 							!strings.Contains(err.Error(), "RevokeOptions.Unrecognized") || revoked != nil {
@@ -299,7 +300,7 @@ func TestRevokeLeavesOtherDataAlone(t *testing.T) {
 					t.Errorf("%.20q was not revoked", value)
 				}
 			}
-			e.noError(c.RevokeAll(ctx, []holdfast.Holder{e.holder(c, "cart")}, &holdfast.RevokeOptions{Now: true, Unrecognized: true}))
+			e.noError(admin.Of(c).RevokeAll(ctx, []holdfast.Holder{e.holder(c, "cart")}, &holdfast.RevokeOptions{Now: true, Unrecognized: true}))
 			e.unlock(e.tryLock(c, "cart"))
 		}
 	}

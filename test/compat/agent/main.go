@@ -1,5 +1,5 @@
-// Agent holds a mutex for another process until its standard input ends. It is built against the
-// latest release, whose own agent allows no TTL that would outlast a fixture.
+// Agent holds a mutex for another process until its standard input ends. Each release has its
+// own copy. The command's agent allows no TTL that would outlast a fixture.
 //
 //	agent private|shared NAME
 //
@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	_ "github.com/holdfast-go/holdfast/store/etcdstore"
 	_ "github.com/holdfast-go/holdfast/store/k8sstore"
 	_ "github.com/holdfast-go/holdfast/store/mongostore"
@@ -35,22 +37,22 @@ func main() {
 
 func run(ctx context.Context, mode, name string) error {
 	var held atomic.Pointer[holdfast.Lease]
-	agent, since := &holdfast.AgentOptions{Program: "caller", PID: 4242}, time.Now()
-	agent.Calls = func() []holdfast.AgentCall {
-		call := holdfast.AgentCall{PID: 4242, Program: "caller", Name: name, Kind: "mutex", Since: since}
+	agent, since := deadlock.Agent{Program: "caller", PID: 4242}, time.Now().UnixMilli()
+	agent.Calls = func() []deadlock.Call {
+		call := deadlock.Call{PID: 4242, Program: "caller", Name: name, Kind: "mutex", Since: since}
 		holder := call
-		holder.Lease = held.Load()
-		return []holdfast.AgentCall{holder, call}
+		holder.Hold = held.Load().Fingerprint()
+		return []deadlock.Call{holder, call}
 	}
 	if mode == "shared" {
-		agent = &holdfast.AgentOptions{Calls: func() []holdfast.AgentCall {
-			return []holdfast.AgentCall{
-				{Host: "caller-host", PID: 4242, Program: "caller", Label: "billing", Name: name, Kind: "mutex", Since: since, Lease: held.Load()},
+		agent = deadlock.Agent{Calls: func() []deadlock.Call {
+			return []deadlock.Call{
+				{Host: "caller-host", PID: 4242, Program: "caller", Label: "billing", Name: name, Kind: "mutex", Since: since, Hold: held.Load().Fingerprint()},
 				{PID: 4243, Program: "waiter", Label: "export", Name: name, Kind: "mutex", Since: since},
 			}
 		}}
 	}
-	locks, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), &holdfast.Options{Agent: agent})
+	locks, err := holdfast.Open(ctx, os.Getenv("HOLDFAST_STORE"), admin.AsAgent(holdfast.Options{}, agent))
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
@@ -105,7 +106,7 @@ func (s *site) revokeNow(names ...string) {
 	for _, name := range names {
 		holders, err := operator.HoldersOf(s.Context(), name)
 		servertest.Check(s, err)
-		if revoked, err := operator.RevokeAll(s.Context(), holders, &holdfast.RevokeOptions{Now: true}); err != nil || len(revoked) == 0 {
+		if revoked, err := admin.Of(operator).RevokeAll(s.Context(), holders, &holdfast.RevokeOptions{Now: true}); err != nil || len(revoked) == 0 {
 			s.Errorf("%s: revoked %d of %d holders: %v", name, len(revoked), len(holders), err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
 )
 
@@ -145,22 +146,24 @@ func (c *call) describe() Lease {
 	return Lease{OfDescendant: c.origin.descendant, ReleaseAtExit: c.spec.ReleaseAtExit}
 }
 
-// Calls implements [holdfast.AgentOptions.Calls].
-func (a *Agent) Calls() (calls []holdfast.AgentCall) {
+// Calls implements [deadlock.Agent.Calls].
+func (a *Agent) Calls() (calls []deadlock.Call) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, c := range a.live {
-		call := holdfast.AgentCall{
+		call := deadlock.Call{
 			Host: c.origin.host, PID: c.origin.pid, Program: c.origin.program, Label: c.spec.Label,
-			Name: c.spec.Name, Kind: c.spec.Kind, Fair: c.spec.Fair, Since: c.started,
+			Name: c.spec.Name, Kind: c.spec.Kind, Since: c.started.UnixMilli(),
 		}
 		if call.Kind == kindElection || call.Kind == kindOnce {
 			call.Kind = kindMutex
 		}
+		call.Ticket = c.spec.Fair || call.Kind != kindMutex
 		if isClosed(c.decided) {
-			if call.Lease = c.lease; c.lease == nil {
+			if c.lease == nil {
 				continue
 			}
+			call.Hold = c.lease.Fingerprint()
 		}
 		calls = append(calls, call)
 	}

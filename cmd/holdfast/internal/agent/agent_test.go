@@ -12,6 +12,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/holdfasttest"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 )
 
 const (
@@ -44,7 +46,7 @@ func newRig(t *testing.T, lab *holdfasttest.Lab) *rig {
 		Locks: func() (*holdfast.Client, error) { return r.client.Client, nil },
 		Warn:  func(text string) { r.warnings <- text },
 	})
-	r.client = lab.Client(&holdfast.Options{Monitors: []holdfast.Monitor{r.agent.Monitor(nil)}, Agent: &holdfast.AgentOptions{Calls: r.agent.Calls}})
+	r.client = lab.Client(admin.AsAgent(holdfast.Options{Monitors: []holdfast.Monitor{r.agent.Monitor(nil)}}, deadlock.Agent{Calls: r.agent.Calls}))
 	r.handler = r.agent.Handler(secret)
 	t.Cleanup(func() {
 		time.Sleep(2 * time.Minute)
@@ -216,7 +218,7 @@ func TestOutcomeOfATickIsRecorded(t *testing.T) {
 		inBubble(t, func(r *rig) {
 			r.want("200", r.put(1, yearly))
 			end(r)
-			if record, err := r.client.Record(r.Context(), "k"); err != nil || record.LastRun.Outcome != want {
+			if record, err := admin.Of(r.client.Client).Record(r.Context(), "k"); err != nil || record.LastRun.Outcome != want {
 				t.Errorf("got %+v, %v; want the outcome %s", record, err, want)
 			}
 		})
@@ -369,7 +371,7 @@ func TestSecondJobWithOneNameIsRefused(t *testing.T) {
 
 func TestPausedJobIsNotDue(t *testing.T) {
 	inBubble(t, func(r *rig) {
-		if err := r.client.Job("k").Pause(r.Context()); err != nil {
+		if err := admin.Of(r.client.Client).Job("k").Pause(r.Context()); err != nil {
 			t.Fatal(err)
 		}
 		r.want("409 not_due", r.put(1, yearly))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/stall"
@@ -102,7 +103,7 @@ func (c *call) decide(ctx context.Context) {
 	locks, s, err := c.awaitStore(ctx)
 	if err == nil {
 		c.lease, c.run, err = s.acquire(ctx, locks, c.started)
-		c.detachable = s.Kind == kindMutex && locks.CanDetach()
+		c.detachable = s.Kind == kindMutex && admin.Of(locks).CanDetach()
 	}
 	granted := time.Now()
 	if c.run != nil { // Its lock was granted before its record was read and written.

@@ -34,12 +34,12 @@ type Flags struct {
 func (f *Flags) Register(c *cobra.Command) {
 	flags := c.Flags()
 	flags.SortFlags = false
-	usage := "store URL (default $HOLDFAST_STORE, or this user's embedded store)"
+	usage := "store URL (default $HOLDFAST_STORE, or this user's SQLite store)"
 	if f.ForMachines {
 		usage = "store URL (default $HOLDFAST_STORE); sqlite: for one machine"
 	}
 	flags.Var(cmdline.String(&f.Given, "URL"), "store", usage)
-	flags.BoolVar(&f.System, "system", false, "use the embedded store shared by all users of this machine")
+	flags.BoolVar(&f.System, "system", false, "use the SQLite store shared by all users of this machine")
 }
 
 // Resolve applies the environment and validates the flags.

@@ -13,7 +13,7 @@ a redis://, postgres://, mysql://, mongodb://, zookeeper:// or etcd:// URL,
 kubernetes://NAMESPACE or s3://BUCKET/PREFIX. The manual lists each store's
 parameters in docs/stores, which packages install in /usr/share/doc/holdfast.
 
-The default store, sqlite:, is embedded and local to this user and machine. In a
+The default store, sqlite:, is local to this user and machine. In a
 container it prints a warning, unless you select it. You must select a store for
 cron, elect, agent and run --schedule. So you must for any command if another
 store seems to be meant: if HOLDFAST_STORE is empty, if a variable such as

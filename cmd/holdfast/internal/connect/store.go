@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -20,7 +21,7 @@ const CloseTimeout = 3 * time.Second
 // Store is an open store and its description for messages.
 type Store struct {
 	Client *holdfast.Client
-	Scope  string // the user and directory of an embedded store, or ""
+	Scope  string // the user and directory of a SQLite store, or ""
 
 	displayURL string // without secrets
 	namesPlace bool   // the URL leaves nothing to defaults
@@ -84,7 +85,7 @@ func (s *Store) Close() {
 
 // Location identifies the store in output.
 func (s *Store) Location() string {
-	if place := s.Client.Place(); place != "" && !s.namesPlace {
+	if place := admin.Of(s.Client).Place(); place != "" && !s.namesPlace {
 		return s.Address() + ", " + place
 	}
 	return s.Address()
@@ -99,7 +100,7 @@ func (s *Store) LocationSuffix() string { return " [" + s.Location() + "]" }
 // ListsPartially reports whether a listing can miss holds.
 func (s *Store) ListsPartially() bool { return storeurl.Lookup(s.displayURL).PartialList }
 
-// embeddedScope describes the user and directory of an embedded store. It returns ""
+// embeddedScope describes the user and directory of a SQLite store. It returns ""
 // for other stores.
 func embeddedScope(url string) string {
 	if !storeurl.Lookup(url).Embedded {

@@ -13,7 +13,7 @@ func (f *Flags) Warnings() (list []string) {
 		if machine.InPod() {
 			remedy = "kubernetes:// to lock across the namespace"
 		}
-		list = append(list, "the embedded store does not exclude processes outside this container; use --store "+remedy)
+		list = append(list, "the SQLite store does not exclude processes outside this container; use --store "+remedy)
 	}
 	if storeurl.Lookup(f.URL()).InProcess { // See Flags.Private.
 		list = append(list, "the memory: store does not exclude other processes; use the URL sqlite: instead")

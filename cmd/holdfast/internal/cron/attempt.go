@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/connlimit"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -151,7 +152,7 @@ func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
 	if err != nil {
 		return driver.Connections{}, err
 	}
-	return c.Connections(ctx)
+	return admin.Of(c).Connections(ctx)
 }
 
 // takeTurn keeps the replicas from each taking the same last connections. Without the group's

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
@@ -85,8 +86,8 @@ func (f *follower) reportUnstarted() {
 }
 
 // reportSilentRuns reports the overlapping runs whose replicas have died. No follower waits for those.
-func (f *follower) reportSilentRuns(state *holdfast.JobState) {
-	if changed, _ := f.store.Outage(); state == nil || time.Since(changed) < 2*holdfast.JobReportInterval {
+func (f *follower) reportSilentRuns(state *admin.JobState) {
+	if changed, _ := f.store.Outage(); state == nil || time.Since(changed) < 2*admin.JobReportInterval {
 		return // Their reports may still be on the way.
 	}
 	for _, run := range state.Runs {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -153,14 +154,14 @@ func (f *fleet) wantAlerts(want ...string) {
 }
 
 // job returns the job "g/a" and its record, through a client without faults.
-func (f *fleet) job() (*holdfast.Job, holdfast.Record) {
+func (f *fleet) job() (*admin.Job, admin.Record) {
 	c, err := holdfast.New(f.server.Store(), nil)
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { c.Close(context.Background()) })
-	r, _ := c.Record(f.Context(), "g/a")
-	return c.Job("g/a"), r
+	r, _ := admin.Of(c).Record(f.Context(), "g/a")
+	return admin.Of(c).Job("g/a"), r
 }
 
 // after checks the ticks that run during d, and the beginnings of the distinct lines that are logged.

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -205,9 +206,9 @@ func TestOperatorOutranksAReplicaThatHasMissedTheChange(t *testing.T) {
 }
 
 func TestEndOfAPauseSurvivesACrash(t *testing.T) {
-	for name, end := range map[string]func(*fleet, *holdfast.Job){
-		"resume": func(f *fleet, job *holdfast.Job) { f.must(job.Resume(f.Context(), holdfast.Tick{})) },
-		"reset":  func(f *fleet, _ *holdfast.Job) { f.reset("g/a") },
+	for name, end := range map[string]func(*fleet, *admin.Job){
+		"resume": func(f *fleet, job *admin.Job) { f.must(job.Resume(f.Context(), holdfast.Tick{})) },
+		"reset":  func(f *fleet, _ *admin.Job) { f.reset("g/a") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inStep(t, func(f *fleet) {
@@ -292,7 +293,7 @@ func TestDaemonsKeepPausesAndTicksThroughLossesAndRestarts(t *testing.T) {
 			replicas := []*replica{f.start(text), f.start(text), f.start(text)}
 			crash, operator := f.snapshot(), f.newRequester().client
 			for i := 0; i < jobs; i += 2 {
-				f.must(operator.Job(fmt.Sprint("g/", i)).Pause(context.Background()))
+				f.must(admin.Of(operator).Job(fmt.Sprint("g/", i)).Pause(context.Background()))
 			}
 			for range 10 {
 				time.Sleep(10 * time.Second)

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -50,12 +51,12 @@ func (d *Daemon) runManual(ctx context.Context, s Start) Result {
 
 // recordBefore returns the job's record, and logs what the operator should know before the run. The
 // record is zero if the store fails, which the attempt reports.
-func (d *Daemon) recordBefore(ctx context.Context, s Start) holdfast.Record {
+func (d *Daemon) recordBefore(ctx context.Context, s Start) admin.Record {
 	c, err := d.Client()
 	if err != nil {
-		return holdfast.Record{}
+		return admin.Record{}
 	}
-	r, err := c.Record(ctx, s.Job.Name)
+	r, err := admin.Of(c).Record(ctx, s.Job.Name)
 	unscheduled := err == nil && r.Schedule == ""
 	switch last := r.LastRun; {
 	case errors.Is(err, holdfast.ErrNotHeld) || unscheduled:
@@ -73,7 +74,7 @@ func (d *Daemon) recordBefore(ctx context.Context, s Start) holdfast.Record {
 // needsRepair reports whether the latest tick has failed, was reported or is overdue, and would run
 // again or keep an alert firing. Any other tick keeps its own run, because the operator may know
 // nothing of it.
-func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bool {
+func (d *Daemon) needsRepair(ctx context.Context, r admin.Record, s Start) bool {
 	tick := s.Tick.Time
 	switch last := r.LastRun; {
 	case r.State.Skips(tick) || last.Tick.After(tick):
@@ -97,7 +98,7 @@ func (d *Daemon) needsRepair(ctx context.Context, r holdfast.Record, s Start) bo
 
 // hasRegisteredSchedule reports whether an overdue job has the same ticks here as on its replicas.
 // A tick of another schedule would make it due at the wrong time.
-func hasRegisteredSchedule(job *crontab.Job, r holdfast.Record) bool {
+func hasRegisteredSchedule(job *crontab.Job, r admin.Record) bool {
 	if !timeline.IsRegistered(r) {
 		return false
 	}
@@ -106,12 +107,12 @@ func hasRegisteredSchedule(job *crontab.Job, r holdfast.Record) bool {
 }
 
 // hasEarlierDueTick reports whether the job has missed the ticks from r.Due to the one before s.Tick.
-func hasEarlierDueTick(r holdfast.Record, s Start) bool {
+func hasEarlierDueTick(r admin.Record, s Start) bool {
 	return !r.Due.IsZero() && r.Due.Before(s.Tick.Time) && hasRegisteredSchedule(s.Job, r)
 }
 
 // logGapBeforePause names the ticks that a paused job had missed, because its resumption excuses them.
-func (d *Daemon) logGapBeforePause(r holdfast.Record, job *crontab.Job) {
+func (d *Daemon) logGapBeforePause(r admin.Record, job *crontab.Job) {
 	r.Due = r.State.Due
 	if tick := r.LastRun.Tick; !tick.Before(r.Due) {
 		r.Due = job.Schedule.Next(tick)
@@ -123,7 +124,7 @@ func (d *Daemon) logGapBeforePause(r holdfast.Record, job *crontab.Job) {
 }
 
 // whyOpen says why a manual run does not count for the tick of an overdue job.
-func whyOpen(r holdfast.Record, s Start) string {
+func whyOpen(r admin.Record, s Start) string {
 	switch {
 	case s.Job.Overlap:
 		return "a manual run never counts for a tick of a job with --overlap"

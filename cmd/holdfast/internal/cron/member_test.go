@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -121,7 +122,7 @@ func TestWithdrawnDeploymentLeavesNothingOverdue(t *testing.T) {
 		f.start(jobA + "30 12 * * * ./ok\n# holdfast: --name new\n30 12 * * * ./ok").stop()
 		time.Sleep(time.Hour)
 		c, _ := f.newReplica().Client()
-		records, err := c.Records(f.Context())
+		records, err := admin.Of(c).Records(f.Context())
 		f.must(err)
 		if len(records) != 2 {
 			f.Fatalf("the records are %+v", records)
@@ -180,7 +181,7 @@ func TestJobsAreListedAgainAfterALoss(t *testing.T) {
 			lose(f, r)
 			time.Sleep(record.BeatInterval)
 			c, _ := f.newReplica().Client()
-			if records, _ := c.Records(f.Context()); len(records) != 51 {
+			if records, _ := admin.Of(c).Records(f.Context()); len(records) != 51 {
 				f.Errorf("after the loss of %s, %d jobs are listed", name, len(records))
 			}
 		})

@@ -3,8 +3,8 @@ package cron
 import (
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -12,7 +12,7 @@ import (
 // This file has the rules of the simulation that an operator relies on, who sees only the alerts.
 
 // A job that stops running is never silent.
-func (s *simulation) checkNotSilent(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkNotSilent(job *crontab.Job, r admin.Record) {
 	tick := s.firstOwedTick(job)
 	stopped := time.Since(tick) > record.MaxLateness
 	intended := job.Name == "g/c" && s.dropped || s.hadSince("pause", time.Now())
@@ -24,7 +24,7 @@ func (s *simulation) checkNotSilent(job *crontab.Job, r holdfast.Record) {
 }
 
 // An alert ends once its cause is repaired.
-func (s *simulation) checkAlertEnds(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkAlertEnds(job *crontab.Job, r admin.Record) {
 	now, since := time.Now(), s.lastActivity(job)
 	if job.Name == "g/c" && since.Equal(s.returned) {
 		since = since.Add(-job.CatchUp)

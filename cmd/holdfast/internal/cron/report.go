@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -105,7 +106,7 @@ func (f *follower) reportCrash() {
 }
 
 // reportOvertaken reports what became of the tick, given a record with a later one.
-func (f *follower) reportOvertaken(r holdfast.Record) {
+func (f *follower) reportOvertaken(r admin.Record) {
 	runs := r.Runs()
 	i := slices.IndexFunc(runs, func(run holdfast.RunInfo) bool { return run.Tick.Equal(f.tick.Time) })
 	switch last := r.LastRun; {
@@ -133,7 +134,7 @@ func (f *follower) reportOtherJob(run holdfast.RunInfo) {
 
 // reportPassed reports, once, the ticks that this replica has passed over and that come after the
 // last run. That run has reported any before it, unless it was manual.
-func (f *follower) reportPassed(r holdfast.Record) {
+func (f *follower) reportPassed(r admin.Record) {
 	last, passed := r.LastRun, f.passed
 	f.passed = time.Time{}
 	if passed.IsZero() {

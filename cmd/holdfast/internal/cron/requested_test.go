@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -168,7 +169,7 @@ func TestPausedJobRunsOnRequest(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		f.start(rareJob + "./ok")
 		q := f.newRequester()
-		f.must(q.client.Job("g/a").Pause(f.Context()))
+		f.must(admin.Of(q.client).Job("g/a").Pause(f.Context()))
 		q.wantEnd(q.ask(), jobrequest.Succeeded)
 	})
 }

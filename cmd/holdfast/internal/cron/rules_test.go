@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 const sampleInterval = 20 * time.Second
@@ -49,9 +50,9 @@ func (s *simulation) lasts(name string, condition bool, limit time.Duration) boo
 
 // checkNow checks the rules that need the store's present state.
 func (s *simulation) checkNow() {
-	list, err := s.operator.Records(s.Context())
+	list, err := admin.Of(s.operator).Records(s.Context())
 	s.must(err)
-	records := map[string]holdfast.Record{}
+	records := map[string]admin.Record{}
 	for _, r := range list {
 		records[r.Name] = r
 	}
@@ -70,7 +71,7 @@ func (s *simulation) checkNow() {
 }
 
 // A tick that nothing keeps from running starts, also if the replica on which it waited is gone.
-func (s *simulation) checkStart(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkStart(job *crontab.Job, r admin.Record) {
 	now, tick := time.Now(), latestTick(job, s.Now()).Time
 	s.history.mu.Lock()
 	waitedAt, waited := s.history.logged(job.Name, tick, "waiting unstarted")
@@ -90,7 +91,7 @@ func (s *simulation) checkStart(job *crontab.Job, r holdfast.Record) {
 }
 
 // While a replica has the job, the hook is told within a minute of its becoming overdue.
-func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkOverdue(job *crontab.Job, r admin.Record) {
 	now := time.Now()
 	applies := r.Overdue && job.Schedule.Next(r.Due).Sub(r.Due) > 5*time.Minute && s.served(job, r.Due.Add(5*time.Minute), now)
 	s.history.mu.Lock()
@@ -110,7 +111,7 @@ func (s *simulation) checkOverdue(job *crontab.Job, r holdfast.Record) {
 }
 
 // A job that a replica has is listed with its schedule within two minutes.
-func (s *simulation) checkListed(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkListed(job *crontab.Job, r admin.Record) {
 	now := time.Now()
 	calm := s.served(job, now, now) && !s.hadSince("outage canary loss change", now.Add(-sampleInterval))
 	if s.lasts("the listing of "+job.Name, calm && r.Schedule != job.Schedule.String(), time.Minute) {
@@ -122,7 +123,7 @@ func (s *simulation) checkListed(job *crontab.Job, r holdfast.Record) {
 }
 
 // A job that has left the crontab on purpose is removed.
-func (s *simulation) checkRemoved(r holdfast.Record, gone bool) {
+func (s *simulation) checkRemoved(r admin.Record, gone bool) {
 	if r.Kind == "" {
 		return
 	}
@@ -151,7 +152,7 @@ func (s *simulation) ranByHand(name string) bool {
 }
 
 // A job's status agrees with its latest run, unless a fault has come between.
-func (s *simulation) checkStatus(job *crontab.Job, r holdfast.Record) {
+func (s *simulation) checkStatus(job *crontab.Job, r admin.Record) {
 	s.history.mu.Lock()
 	defer s.history.mu.Unlock()
 	var last *pastRun

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
@@ -211,7 +211,7 @@ func (s *simulation) strike() {
 // toggleLastJob takes that job out of the file, or puts it back.
 func (s *simulation) toggleLastJob() {
 	s.dropped = !s.dropped
-	records, err := record.StoreOf(s.operator, "g/c")
+	records, err := admin.Of(s.operator).JobRecords("g/c")
 	s.must(err)
 	state, err := records.GetJob(s.Context(), "g/c", 0)
 	s.must(err)
@@ -300,9 +300,9 @@ func (s *simulation) cutOff(lives []*life) {
 }
 
 func (s *simulation) pause(job *crontab.Job) {
-	s.must(s.operator.Job(job.Name).Pause(s.Context()))
+	s.must(admin.Of(s.operator).Job(job.Name).Pause(s.Context()))
 	s.pass(s.duration(10 * time.Minute))
-	s.must(s.operator.Job(job.Name).Resume(s.Context(), job.Schedule.Tick(job.Schedule.Next(s.Now()))))
+	s.must(admin.Of(s.operator).Job(job.Name).Resume(s.Context(), job.Schedule.Tick(job.Schedule.Next(s.Now()))))
 	s.owedFrom[job.Name] = time.Now()
 }
 
@@ -311,7 +311,7 @@ func (s *simulation) runByHand(job *crontab.Job) {
 		return
 	}
 	r, begin := s.newReplica(), time.Now()
-	before, _ := s.operator.Record(s.Context(), job.Name) // A job without a record is not overdue.
+	before, _ := admin.Of(s.operator).Record(s.Context(), job.Name) // A job without a record is not overdue.
 	registered := before.State != nil && before.State.Schedule == job.Schedule.String()
 	s.manual.Go(func() {
 		if r.RunNow(s.Context(), job).Outcome == holdfast.RunSucceeded && before.Overdue && registered {

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // statePatience is how long a tick waits for a state that is unavailable, and how long a write may take.
 const statePatience = 15 * time.Second
 
 // readState returns the job's state. During an outage, it returns the last one that this replica has read.
-func (f *follower) readState(ctx context.Context) (*holdfast.JobState, error) {
+func (f *follower) readState(ctx context.Context) (*admin.JobState, error) {
 	state, err := f.store.JobState(ctx, f.name)
 	switch {
 	case err == nil:
@@ -50,7 +51,7 @@ func (f *follower) checkState() verdict {
 }
 
 // reportSkipped reports whether a pause covers the tick.
-func (f *follower) reportSkipped(state *holdfast.JobState) bool {
+func (f *follower) reportSkipped(state *admin.JobState) bool {
 	if !state.Skips(f.tick.Time) {
 		return false
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -29,7 +30,7 @@ func (f *fleet) must(err error) {
 	}
 }
 
-func (f *fleet) wantFailed(want bool) holdfast.Record {
+func (f *fleet) wantFailed(want bool) admin.Record {
 	f.Helper()
 	_, r := f.job()
 	if r.Kind == "" || r.Failed != want {

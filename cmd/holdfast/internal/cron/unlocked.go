@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -47,7 +48,7 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 	r, run := f.track(f.daemonCtx, s, func() {
 		started()
 		f.tasks.Go(func() {
-			_ = claim.Overlap() // Without that record, the tick is reported as interrupted.
+			_ = admin.Overlap(claim) // Without that record, the tick is reported as interrupted.
 			run := f.newRun(s, s.Token)
 			run.Outcome = holdfast.RunStarted
 			f.noteOwnRun(run)
@@ -75,8 +76,8 @@ func (d *Daemon) track(ctx context.Context, s Start, started func()) (Result, ho
 		}
 		progress := run
 		reports.Go(func() {
-			for tick := time.Tick(holdfast.JobReportInterval); ; {
-				_ = d.store.Write(ctx, s.Job.Name, statePatience, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, progress) })
+			for tick := time.Tick(admin.JobReportInterval); ; {
+				_ = d.store.Write(ctx, s.Job.Name, statePatience, func(ctx context.Context, j *admin.Job) error { return j.Report(ctx, progress) })
 				select {
 				case <-tick:
 				case <-ended:

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -35,7 +35,7 @@ func TestHookIsToldOnceOfEachTickBehindAHungRun(t *testing.T) {
 		time.Sleep(time.Hour)
 		f.wantAlerts("13:01 missed", "14:01 overdue")
 		time.Sleep(30 * time.Minute)
-		if _, r := f.job(); r.Overdue || r.Waiting != (holdfast.WaitingTick{}) {
+		if _, r := f.job(); r.Overdue || r.Waiting != (admin.WaitingTick{}) {
 			f.Errorf("once the tick runs, the record is %+v", r)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // run calls f with a demo in virtual time. The bubble fails if Close leaves a goroutine.
@@ -60,7 +61,7 @@ func TestQueuesAndLeader(t *testing.T) {
 				t.Errorf("waiters for %s = %+v, %v; want %d, each with its own label", name, ws, err, want)
 			}
 		}
-		if r, err := c.Record(t.Context(), "scheduler"); r.Kind != "election" {
+		if r, err := admin.Of(c).Record(t.Context(), "scheduler"); r.Kind != "election" {
 			t.Errorf("the record of scheduler = %+v, %v; want an election", r, err)
 		}
 	})
@@ -73,7 +74,7 @@ func TestHealthyFailingAndOverdueJobs(t *testing.T) {
 			for name, want := range map[string]string{
 				"prices:refresh": "succeeded, overdue: false", "orders:export": "failed, overdue: false", "carts:expire": "succeeded, overdue: true",
 			} {
-				r, err := c.Record(t.Context(), name)
+				r, err := admin.Of(c).Record(t.Context(), name)
 				if got := fmt.Sprintf("%s, overdue: %t", r.LastRun.Outcome, r.Overdue); got != want {
 					t.Errorf("%s: %s (%v), want %s", name, got, err, want)
 				}
@@ -87,7 +88,7 @@ func TestWorkersReturnAfterRevoke(t *testing.T) {
 		if got := watch(t, c); !slices.Equal(got, allLocks) {
 			t.Errorf("locks = %q, want %q", got, allLocks)
 		}
-		if _, err := c.RevokeAll(t.Context(), holders(t, c), nil); err != nil {
+		if _, err := admin.Of(c).RevokeAll(t.Context(), holders(t, c), nil); err != nil {
 			t.Log(err) // A hold of the deadlock may have ended with the one before it.
 		}
 		if got := watch(t, c); !slices.Equal(got, allLocks) {

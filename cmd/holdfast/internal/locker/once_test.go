@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
@@ -81,7 +82,7 @@ func TestRetriesKeepTheTick(t *testing.T) {
 		l, _ := newParsedLocker(t, clitest.NewBusyStore(5*time.Minute, 0), everyMinute)
 		g, err := l.Acquire(t.Context())
 		defer UnlockAll(g.Leases)
-		r, _ := l.Store.Client.Record(t.Context(), l.Name)
+		r, _ := admin.Of(l.Store.Client).Record(t.Context(), l.Name)
 		if tick := r.LastRun.Tick; err != nil || !tick.Equal(start) {
 			t.Errorf("Acquire = %v with tick %v, want %v", err, tick, start)
 		}
@@ -268,7 +269,7 @@ func TestOnlyTicksAfterAPauseCountAsMissed(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			server := memstore.NewServer()
 			endRun(t, startRun(t, server.Store(), everyMinute), holdfast.RunSucceeded)
-			job := clitest.OpenWith(t, server.Store(), nil).Client.Job("k")
+			job := admin.Of(clitest.OpenWith(t, server.Store(), nil).Client).Job("k")
 			paused := job.Pause(t.Context())
 			time.Sleep(5 * time.Minute)
 			next := holdfast.Tick{Time: time.Now().Add(time.Minute), Next: time.Now().Add(2 * time.Minute)}

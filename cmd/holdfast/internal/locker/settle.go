@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -14,7 +15,7 @@ import (
 // before the release, or a daemon could start the tick first. It retries until ctx ends, and reports
 // false if the tick no longer needed a run.
 func SettleTick(ctx context.Context, c *holdfast.Client, l *holdfast.Lease, tick holdfast.Tick, program string, started time.Time) (bool, error) {
-	records, err := record.StoreOf(c, l.Name())
+	records, err := admin.Of(c).JobRecords(l.Name())
 	if err != nil {
 		return false, err
 	}

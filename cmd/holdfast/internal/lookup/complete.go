@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 const completeTimeout = 2 * time.Second // Shell completion is interactive.
@@ -24,8 +25,8 @@ func (in *Command) Complete(c *cobra.Command, args []string, prefix string) (nam
 	ctx, cancel := context.WithTimeout(context.Background(), completeTimeout)
 	defer cancel()
 	err := in.WithStore(ctx, func() error {
-		list, err := in.Store.Client.List(ctx)
-		records, _ := in.Store.Client.Records(ctx) // The locks are still useful.
+		list, err := admin.Of(in.Store.Client).List(ctx)
+		records, _ := admin.Of(in.Store.Client).Records(ctx) // The locks are still useful.
 		for _, e := range output.NewEntries(list.Holders, records) {
 			fits := c.Annotations[cmdline.Operands] != cmdline.LatchName || e.Record.Kind == output.KindLatch
 			if name := e.Name(); fits && strings.HasPrefix(name, prefix) && !strings.ContainsFunc(name, output.Unprintable) {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // Interval is the time between two lookups of a lock that may be changing hands.
@@ -38,8 +39,8 @@ func (in *Command) Holders(ctx context.Context, name string) ([]holdfast.Holder,
 }
 
 // Record returns the leader, last run or latch of a name, or the zero Record.
-func (in *Command) Record(ctx context.Context, name string) (holdfast.Record, error) {
-	r, err := in.Store.Client.Record(ctx, name)
+func (in *Command) Record(ctx context.Context, name string) (admin.Record, error) {
+	r, err := admin.Of(in.Store.Client).Record(ctx, name)
 	if errors.Is(err, holdfast.ErrNotHeld) {
 		err = nil
 	}

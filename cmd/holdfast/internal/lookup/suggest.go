@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 const maxSuggestions = 3
@@ -13,7 +14,7 @@ const maxSuggestions = 3
 // SuggestJob returns the end of an error about an unknown job if a group has a job of that name,
 // and otherwise "".
 func (in *Command) SuggestJob(ctx context.Context, name string) string {
-	records, _ := in.Store.Client.Records(ctx) // The error is complete without a suggestion.
+	records, _ := admin.Of(in.Store.Client).Records(ctx) // The error is complete without a suggestion.
 	var names []string
 	for _, r := range records {
 		if r.Kind == output.KindOnce && strings.HasSuffix(r.Name, "/"+name) && len(names) < maxSuggestions {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
@@ -25,7 +26,7 @@ func Details(e Entry, store string, sanitize func(string) string) string {
 }
 
 // holdDetails formats one hold and its record, one field per line.
-func holdDetails(h holdfast.Holder, r holdfast.Record, store string, sanitize func(string) string) string {
+func holdDetails(h holdfast.Holder, r admin.Record, store string, sanitize func(string) string) string {
 	fields := [][2]string{
 		{"name", quoteField(h.Name)},
 		{"key", describeKey(h)},

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
@@ -25,8 +26,8 @@ func TestHostileHolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := hostile.Label
-	leader := holdfast.Record{Name: hostile.Name, Kind: KindElection, Leader: holdfast.Leader{Value: text, Host: text, Token: 7}}
-	run := holdfast.Record{Name: text, Kind: KindOnce, LastRun: holdfast.RunInfo{Host: text, Outcome: holdfast.Outcome(text), Details: text}}
+	leader := admin.Record{Name: hostile.Name, Kind: KindElection, Leader: holdfast.Leader{Value: text, Host: text, Token: 7}}
+	run := admin.Record{Name: text, Kind: KindOnce, LastRun: holdfast.RunInfo{Host: text, Outcome: holdfast.Outcome(text), Details: text}}
 	entries := []Entry{{Holds: []holdfast.Holder{hostile}, Record: leader}, {Record: leader}, {Record: run}}
 	for format, shown := range map[string]string{
 		"ls":      table(listRows(entries, time.Now()), 0),

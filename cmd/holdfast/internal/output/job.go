@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -22,12 +23,12 @@ const (
 
 // A job is the record of a [holdfast.Once], with what is needed to print its times.
 type job struct {
-	holdfast.Record
+	admin.Record
 	timeline timeline.Timeline
 	zone     *time.Location // that of the schedule, or else the machine's
 }
 
-func newJob(r holdfast.Record) job {
+func newJob(r admin.Record) job {
 	s, _ := schedule.Parse(r.Schedule) // a program may describe its ticks in any way
 	j := job{Record: r, timeline: timeline.New(r, s, time.Now()), zone: time.Local}
 	if j.timeline.Schedule != nil {
@@ -135,7 +136,7 @@ func (j job) describeRepeat() string {
 }
 
 // DescribeWait returns a sentence about a job that has a waiting tick.
-func DescribeWait(r holdfast.Record) string {
+func DescribeWait(r admin.Record) string {
 	return fmt.Sprintf("job %q: %s", r.Name, newJob(r).describeWait())
 }
 
@@ -215,7 +216,7 @@ func (j job) describeOverdue() string {
 }
 
 // DescribeOrphan returns a sentence about a job that is overdue and orphaned.
-func DescribeOrphan(r holdfast.Record) string {
+func DescribeOrphan(r admin.Record) string {
 	return fmt.Sprintf("job %q is overdue, and %s", r.Name, describeOrphan(r.Name))
 }
 
@@ -224,7 +225,7 @@ func describeOrphan(name string) string {
 }
 
 // DescribeOverdueRun returns a sentence about a job that is overdue while its last run holds the lock.
-func DescribeOverdueRun(r holdfast.Record) string {
+func DescribeOverdueRun(r admin.Record) string {
 	return fmt.Sprintf("job %q is overdue: its last run started %s ago and still holds the lock",
 		r.Name, duration.Brief(time.Since(timeline.Current(r).Started)))
 }
@@ -260,7 +261,7 @@ func (j job) describeTime(t time.Time) string {
 func (j job) formatTime(t time.Time) string { return t.In(j.zone).Format(time.DateTime + " MST") }
 
 // jobState fills the column STATE of a job without a hold.
-func jobState(r holdfast.Record) string {
+func jobState(r admin.Record) string {
 	flags, run := jobFlags(r), timeline.Current(r)
 	if r.Removed && run.Outcome != holdfast.RunInProgress { // Its last outcome no longer matters.
 		return "removed"
@@ -275,7 +276,7 @@ func jobState(r holdfast.Record) string {
 }
 
 // jobFlags returns the words for why a job's ticks do not run.
-func jobFlags(r holdfast.Record) (flags []string) {
+func jobFlags(r admin.Record) (flags []string) {
 	if !r.SilentSince.IsZero() {
 		flags = append(flags, "silent")
 	}
@@ -295,7 +296,7 @@ func jobFlags(r holdfast.Record) (flags []string) {
 }
 
 // jobDue returns when the job's next tick or period is due, or the zero time if none is.
-func jobDue(r holdfast.Record) time.Time {
+func jobDue(r admin.Record) time.Time {
 	if timeline.IsPeriodic(r) {
 		return r.LastRun.Due
 	}
@@ -303,7 +304,7 @@ func jobDue(r holdfast.Record) time.Time {
 }
 
 // jobTiming returns a job's period, or its schedule without the zone, as one field.
-func jobTiming(r holdfast.Record) string {
+func jobTiming(r admin.Record) string {
 	switch zone, expression, _ := strings.Cut(r.Schedule, " "); {
 	case timeline.IsPeriodic(r):
 		return "every:" + duration.Format(r.LastRun.Period)

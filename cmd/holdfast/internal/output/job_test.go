@@ -12,12 +12,13 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
 // storedJob returns r as a client reads it from a store.
-func storedJob(t *testing.T, r record.Record) holdfast.Record {
+func storedJob(t *testing.T, r record.Record) admin.Record {
 	t.Helper()
 	check := func(_ any, err error) {
 		t.Helper()
@@ -33,7 +34,7 @@ func storedJob(t *testing.T, r record.Record) holdfast.Record {
 	data, err := json.Marshal(r)
 	check(data, err)
 	check(s.(driver.ValueStore).Put(t.Context(), driver.Put{Name: "k", Version: 1, Data: data}))
-	found, err := c.Record(t.Context(), "k")
+	found, err := admin.Of(c).Record(t.Context(), "k")
 	check(found, err)
 	return found
 }

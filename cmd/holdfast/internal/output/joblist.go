@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // JobList returns a table with a row for each job.
-func JobList(records []holdfast.Record, width int) string {
+func JobList(records []admin.Record, width int) string {
 	rows := [][]string{{"NAME", "STATE", "LAST", "NEXT", "SCHEDULE", "HOST"}}
 	for _, r := range records {
 		t, run := newJob(r).timeline, timeline.Current(r)
@@ -29,7 +29,7 @@ func JobList(records []holdfast.Record, width int) string {
 }
 
 // PauseList returns a table with the age of each job's pause.
-func PauseList(records []holdfast.Record) string {
+func PauseList(records []admin.Record) string {
 	rows := [][]string{{"NAME", "STATE", "PAUSED FOR", "FROM"}}
 	for _, r := range records {
 		pause := r.State.Pauses[0]
@@ -46,7 +46,7 @@ type JobObject struct {
 }
 
 // JobsJSON converts the records of jobs.
-func JobsJSON(records []holdfast.Record, groups []timeline.Group, withRuns bool) (objects []JobObject) {
+func JobsJSON(records []admin.Record, groups []timeline.Group, withRuns bool) (objects []JobObject) {
 	for _, r := range records {
 		o := JobObject{lockjson.NewUnheld(r), newJob(r).timeline.NextTicks(), timeline.GroupOf(r, groups).IsAbandoned()}
 		if withRuns {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -68,7 +69,7 @@ func TestListJSON(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := holdEveryKind(t)
 		holders, err1 := c.Holders(t.Context())
-		records, err2 := c.Records(t.Context())
+		records, err2 := admin.Of(c).Records(t.Context())
 		cycles, err3 := c.Deadlocks(t.Context())
 		entries := NewEntries(holders, records)
 		for i := range entries {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
@@ -16,7 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
-// The kinds of a [holdfast.Record].
+// The kinds of a [admin.Record].
 const (
 	KindElection = "election"
 	KindOnce     = "once"
@@ -24,22 +25,22 @@ const (
 )
 
 // recordToken returns the token of the leader or of the job's current run, or 0.
-func recordToken(r holdfast.Record) int64 {
+func recordToken(r admin.Record) int64 {
 	return cmp.Or(epoch.Strip(r.Leader.Token), timeline.Current(r).Token)
 }
 
 // describes reports whether h is the hold of the leader or the run in r.
-func describes(r holdfast.Record, h holdfast.Holder) bool {
+func describes(r admin.Record, h holdfast.Holder) bool {
 	return r.Name == h.Name && h.Token != 0 && (h.Token == epoch.Strip(r.Leader.Token) || timeline.HasToken(r, h.Token))
 }
 
 // shownKind returns the kind of a hold for people. A mutex with a record is a leader or a job.
-func shownKind(h holdfast.Holder, r holdfast.Record) string {
+func shownKind(h holdfast.Holder, r admin.Record) string {
 	return listing.Kind(cmp.Or(r.Kind, h.Kind))
 }
 
 // recordState is like [lockjson.RecordState], but a job's other runs count too.
-func recordState(r holdfast.Record) string {
+func recordState(r admin.Record) string {
 	if r.Removed {
 		return "removed"
 	}
@@ -50,7 +51,7 @@ func recordState(r holdfast.Record) string {
 }
 
 // recordRow formats a record without a hold as a row of "holdfast ls".
-func recordRow(r holdfast.Record, now time.Time) []string {
+func recordRow(r admin.Record, now time.Time) []string {
 	var process holdfast.Holder
 	state, what, left, note := recordState(r), "-", "-", ""
 	switch run := timeline.Current(r); r.Kind {
@@ -78,7 +79,7 @@ func recordRow(r holdfast.Record, now time.Time) []string {
 }
 
 // recordNote summarizes r in one field. It returns "" for the zero Record.
-func recordNote(r holdfast.Record) string {
+func recordNote(r admin.Record) string {
 	switch {
 	case r.Kind == KindElection && r.Leader.Value == "":
 		return "leader"
@@ -95,7 +96,7 @@ func recordNote(r holdfast.Record) string {
 }
 
 // recordDetails formats a record without a hold for "holdfast show".
-func recordDetails(r holdfast.Record, store string, sanitize func(string) string) string {
+func recordDetails(r admin.Record, store string, sanitize func(string) string) string {
 	state := quoteCell(recordState(r))
 	if r.Kind == KindOnce {
 		state = jobState(r)
@@ -108,7 +109,7 @@ func recordDetails(r holdfast.Record, store string, sanitize func(string) string
 }
 
 // recordFields returns the fields of r that a hold lacks.
-func recordFields(r holdfast.Record) [][2]string {
+func recordFields(r admin.Record) [][2]string {
 	switch r.Kind {
 	case KindElection:
 		return [][2]string{{"leader", quoteField(r.Leader.Value)}}
@@ -121,7 +122,7 @@ func recordFields(r holdfast.Record) [][2]string {
 }
 
 // DescribeRecord returns a sentence about a closed latch or a last run.
-func DescribeRecord(r holdfast.Record) string {
+func DescribeRecord(r admin.Record) string {
 	if r.Kind == KindLatch {
 		return fmt.Sprintf("latch %q is closed with a count of %d", r.Name, r.Count)
 	}

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // An Entry is one row of "holdfast ls". It has holds, a record, or both.
 type Entry struct {
 	Holds  []holdfast.Holder // a group from [GroupShared]
-	Record holdfast.Record
+	Record admin.Record
 
 	Deadlocks Deadlocks // may include those of other entries
 }
@@ -36,11 +37,11 @@ func (e Entry) Summary() string {
 }
 
 // NewEntries joins each hold with its record. The arguments and the result are sorted by name.
-func NewEntries(hs []holdfast.Holder, rs []holdfast.Record) (entries []Entry) {
+func NewEntries(hs []holdfast.Holder, rs []admin.Record) (entries []Entry) {
 	joined := make([]bool, len(rs))
 	for _, group := range GroupShared(hs) {
 		e := Entry{Holds: group}
-		i, found := slices.BinarySearchFunc(rs, e.Name(), func(r holdfast.Record, name string) int { return strings.Compare(r.Name, name) })
+		i, found := slices.BinarySearchFunc(rs, e.Name(), func(r admin.Record, name string) int { return strings.Compare(r.Name, name) })
 		if found && describes(rs[i], group[0]) {
 			e.Record, joined[i] = rs[i], true
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 func TestSilentHolderIsShownWithItsSilence(t *testing.T) {
@@ -19,12 +20,12 @@ func TestSilentHolderIsShownWithItsSilence(t *testing.T) {
 		readers.Holds[0].Kind, readers.Holds[1].Kind = KindRead, KindRead
 		revoked := silent
 		revoked.Revoked = true
-		job := holdfast.Record{Name: "k", Kind: "once", LastRun: holdfast.RunInfo{Outcome: holdfast.RunInProgress}, SilentSince: silent.SilentSince}
+		job := admin.Record{Name: "k", Kind: "once", LastRun: holdfast.RunInfo{Outcome: holdfast.RunInProgress}, SilentSince: silent.SilentSince}
 		object, _ := json.Marshal(ListJSON([]Entry{mutex}))
 		for want, got := range map[string]string{
 			"state        held: silent for 43s, so": Details(mutex, "", verbatim),
 			"revoked: silent for 43s; a dead":       Details(Entry{Holds: []holdfast.Holder{revoked}}, "", verbatim),
-			" running,silent ":                      JobList([]holdfast.Record{job}, 0),
+			" running,silent ":                      JobList([]admin.Record{job}, 0),
 			"2       silent for 43s  web":           Details(readers, "", verbatim),
 			"  silent for 43s\n":                    List([]Entry{mutex}, 0),
 			"  1 silent for up to 43s\n":            List([]Entry{readers}, 0),

@@ -45,5 +45,5 @@ always on Redlock, they show the agent's pid, with the name of COMMAND or
 Exit codes, apart from those of the command:
     0  a signal stopped an agent with --listen
    64  no store, or an invalid flag, value, token or TLS file
-   69  the address is in use, or the embedded store cannot be opened
+   69  the address is in use, or the SQLite store cannot be opened
    77  the store refused the agent`

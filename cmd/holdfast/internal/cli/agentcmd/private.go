@@ -21,6 +21,8 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/serve"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 )
@@ -143,9 +145,9 @@ func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, er
 	options := holdfast.Options{
 		Label:    o.Label,
 		Monitors: []holdfast.Monitor{s.agent.Monitor(nil)},
-		Agent:    &holdfast.AgentOptions{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls},
 	}
-	if err := s.open(ctx, options); err != nil {
+	program := deadlock.Agent{Program: record.Cut(o.Program, record.MaxProgram), PID: o.PID, Calls: s.agent.Calls}
+	if err := s.open(ctx, *admin.AsAgent(options, program)); err != nil {
 		server.Close()
 		return "", err
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/daemon"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/monitor/prommonitor"
 )
@@ -23,11 +25,11 @@ func (s *agentServer) start(ctx context.Context) (http.Handler, error) {
 	s.newAgent()
 	registry := prometheus.NewRegistry()
 	metrics := prommonitor.New(&prommonitor.Options{Registerer: registry})
-	o := holdfast.Options{Monitors: []holdfast.Monitor{s.agent.Monitor(metrics)}, Agent: &holdfast.AgentOptions{Calls: s.agent.Calls}}
+	o := holdfast.Options{Monitors: []holdfast.Monitor{s.agent.Monitor(metrics)}}
 	if s.program.Args != nil {
 		o.Label = locker.ProgramName(s.program.Args)
 	}
-	if err := s.open(ctx, o); err != nil {
+	if err := s.open(ctx, *admin.AsAgent(o, deadlock.Agent{Calls: s.agent.Calls})); err != nil {
 		return nil, err
 	}
 	for _, text := range s.warnings() {
@@ -74,7 +76,7 @@ func (s *agentServer) open(ctx context.Context, o holdfast.Options) (err error) 
 		open = connect.Open
 	}
 	s.store = daemon.Open(ctx, func() (*connect.Store, error) { return open(ctx, &s.Flags, s.Out, o) })
-	// A command can inherit the files of an embedded store only if that is open.
+	// A command can inherit the files of a SQLite store only if that is open.
 	if s.Store, err = s.store.Opened(); err != nil && wait.IsOutage(err) && !storeurl.Lookup(s.URL()).Embedded {
 		s.Out.Warnf("%v; calls fail until the store replies", err)
 		return nil

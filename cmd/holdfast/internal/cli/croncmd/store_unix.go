@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/daemon"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // A store reads the jobs' records with the daemon's one client.
@@ -21,7 +22,7 @@ func (cmd *command) openStore(ctx context.Context, fail func(error)) store {
 		opened, err := daemon.Connect(ctx, &cmd.storeFlags, cmd.out, holdfast.Options{Observer: func(context.Context, holdfast.Event) {}})
 		if err == nil {
 			opened.PrintWarnings(cmd.out)
-			_, _ = opened.Client.Connections(ctx) // On a small server, the client then keeps to one.
+			_, _ = admin.Of(opened.Client).Connections(ctx) // On a small server, the client then keeps to one.
 		} else if !wait.IsOutage(err) {
 			fail(err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // detacher implements "holdfast acquire". It waits as a run does, but has no command.
@@ -92,7 +93,7 @@ func (d *detacher) acquireAndDetach(ctx context.Context) (holdfast.Handle, error
 		if err := d.Open(ctx, timeout); err != nil {
 			return err
 		}
-		if client := d.Store.Client; !client.CanDetach() {
+		if client := d.Store.Client; !admin.Of(client).CanDetach() {
 			return exit.Usagef("the %s store cannot keep a lock after acquire exits; use holdfast run or another store", client.Store())
 		}
 		g, err = d.Attempt(ctx, timeout)

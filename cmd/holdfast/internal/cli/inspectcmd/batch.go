@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -62,7 +62,7 @@ func (in *inspector) checkName(ctx context.Context, name string) error {
 }
 
 // confirm lists the jobs and asks, unless --yes has answered.
-func (in *jobsCommand) confirm(action jobbatch.Action, jobs []holdfast.Record) error {
+func (in *jobsCommand) confirm(action jobbatch.Action, jobs []admin.Record) error {
 	if in.yes {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (in *jobsCommand) confirm(action jobbatch.Action, jobs []holdfast.Record) e
 	if !canConfirm {
 		return exit.Usagef("this would %s %s, and confirmation needs a terminal; use --yes", action, count)
 	}
-	inUse := filter(jobs, func(r holdfast.Record) bool { return !r.Removed })
+	inUse := filter(jobs, func(r admin.Record) bool { return !r.Removed })
 	if action == jobbatch.Forget && len(inUse) > 0 {
 		in.Out.Printf("warning", "%s may still be in use; its pause would end, and its last tick could run again", nameFirst(inUse))
 	}
@@ -89,7 +89,7 @@ func (in *jobsCommand) confirm(action jobbatch.Action, jobs []holdfast.Record) e
 }
 
 // changeAll reports each job that fails, and returns the exit code of the last.
-func (in *jobsCommand) changeAll(ctx context.Context, action jobbatch.Action, jobs []holdfast.Record) error {
+func (in *jobsCommand) changeAll(ctx context.Context, action jobbatch.Action, jobs []admin.Record) error {
 	var targets []jobbatch.Target
 	for _, r := range jobs {
 		targets = append(targets, jobbatch.NewTarget(r))
@@ -108,7 +108,7 @@ func (in *jobsCommand) changeAll(ctx context.Context, action jobbatch.Action, jo
 			in.Out.Printf("error", "cannot %s job %q: %v", action, name, err)
 		}
 	}
-	done := filter(jobs, func(r holdfast.Record) bool { return changed[r.Name] })
+	done := filter(jobs, func(r admin.Record) bool { return changed[r.Name] })
 	var err error
 	if len(done) < len(jobs) {
 		err = exit.Errorf(cmp.Or(code, exit.Unavailable), "%s: %d of %s; failed: %d; not tried: %d",
@@ -128,7 +128,7 @@ func failureCode(err error) int {
 }
 
 // printChanged prints forgotten jobs as they were, like unlock --reset, and others as they are now.
-func (in *jobsCommand) printChanged(ctx context.Context, action jobbatch.Action, jobs []holdfast.Record) error {
+func (in *jobsCommand) printChanged(ctx context.Context, action jobbatch.Action, jobs []admin.Record) error {
 	if action == jobbatch.Forget {
 		objects := output.JobsJSON(jobs, nil, false)
 		for i := range objects {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -71,7 +72,7 @@ func TestWindowPointsOutAnEarlierPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, stderr := newTestInspector(t, memstore.NewServer().Store())
 		fakereplica.New(t, in.Store.Client, "shop", "web-1").Load("broken", "sync")
-		must(t, in.Store.Client.Job("shop/broken").Pause(t.Context()))
+		must(t, admin.Of(in.Store.Client).Job("shop/broken").Pause(t.Context()))
 		time.Sleep(5 * time.Hour)
 		_, err := runChange(t, jobsCommand{inspector: *in, pause: true, yes: true}, "shop/*")
 		must(t, err)

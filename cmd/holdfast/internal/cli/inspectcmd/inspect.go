@@ -13,22 +13,23 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 )
 
 // inspector has the lookups that ls and show share.
 type inspector struct{ lookup.Command }
 
 // recordList returns a list of r, or none for the zero Record.
-func recordList(r holdfast.Record) []holdfast.Record {
+func recordList(r admin.Record) []admin.Record {
 	if r.Kind == "" {
 		return nil
 	}
-	return []holdfast.Record{r}
+	return []admin.Record{r}
 }
 
 // optionalRecord is like Record, but only warns about a failure, which must not hide the
 // state of the lock.
-func (in *inspector) optionalRecord(ctx context.Context, name string) holdfast.Record {
+func (in *inspector) optionalRecord(ctx context.Context, name string) admin.Record {
 	r, err := in.Record(ctx, name)
 	if err != nil {
 		in.Out.Warnf("a leader, last run or latch may be missing: %v", err)

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
@@ -33,7 +33,7 @@ func NewJobs(out *output.Printer) *cobra.Command {
 	in := &jobsCommand{inspector: inspector{lookup.New(out)}}
 	c := &cobra.Command{
 		Use:     "jobs [flags] [NAME | PATTERN]",
-		Short:   "List scheduled jobs and their replicas, or run, pause or forget jobs",
+		Short:   "List, run, pause or forget scheduled jobs",
 		Long:    jobsHelp,
 		Example: jobsExamples,
 		Annotations: map[string]string{
@@ -143,7 +143,7 @@ func (in *jobsCommand) printJobs(ctx context.Context, args []string) error {
 func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
 	matches := nameMatcher(args)
 	s, err := in.readJobs(ctx, nameMatcher(nil))
-	s.jobs = slices.DeleteFunc(s.jobs, func(r holdfast.Record) bool { return !matches(r.Name) && !matches(timeline.GroupName(r)) })
+	s.jobs = slices.DeleteFunc(s.jobs, func(r admin.Record) bool { return !matches(r.Name) && !matches(timeline.GroupName(r)) })
 	groups := s.inState(in.state).groups
 	switch {
 	case err != nil:
@@ -161,7 +161,7 @@ func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
 // maxNotes limits the sentences of one sort below a list.
 const maxNotes = 10
 
-func (in *inspector) explainWaits(jobs []holdfast.Record) {
+func (in *inspector) explainWaits(jobs []admin.Record) {
 	waiting := filter(jobs, timeline.IsWaiting)
 	for _, r := range waiting[:min(len(waiting), maxNotes)] {
 		in.Out.Warnf("%s", output.DescribeWait(r))
@@ -171,8 +171,8 @@ func (in *inspector) explainWaits(jobs []holdfast.Record) {
 	}
 }
 
-func (in *inspector) explainOrphans(jobs []holdfast.Record) {
-	orphans := filter(jobs, func(r holdfast.Record) bool { return r.Overdue && r.Orphaned })
+func (in *inspector) explainOrphans(jobs []admin.Record) {
+	orphans := filter(jobs, func(r admin.Record) bool { return r.Overdue && r.Orphaned })
 	for _, r := range orphans[:min(len(orphans), maxNotes)] {
 		in.Out.Warnf("%s", output.DescribeOrphan(r))
 	}

@@ -10,14 +10,15 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
 // register does what holdfast cron does when it loads an hourly job.
-func register(t *testing.T, in *inspector, name string) *holdfast.Job {
+func register(t *testing.T, in *inspector, name string) *admin.Job {
 	t.Helper()
-	job := in.Store.Client.Job(name)
+	job := admin.Of(in.Store.Client).Job(name)
 	must(t, job.Register(t.Context(), hourly.Tick(hourly.Next(time.Now()))))
 	return job
 }
@@ -111,7 +112,7 @@ func TestOverlappingRunDoesNotHideAFailure(t *testing.T) {
 		for _, outcome := range []holdfast.Outcome{holdfast.RunFailed, holdfast.RunInProgress} {
 			time.Sleep(time.Hour)
 			run := startTick(t, in, "k")
-			must(t, run.Overlap())
+			must(t, admin.Overlap(run))
 			must(t, job.Report(t.Context(), holdfast.RunInfo{Overlapping: true, Token: run.Token(), Tick: run.Tick(), Attempt: 1, Started: time.Now(), Outcome: outcome}))
 		}
 		wantLines(t, runJobs(t, in), `k running,failed _ _ "0 * * * *" _`)

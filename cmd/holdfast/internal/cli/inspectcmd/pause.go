@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // changePause implements --pause and --resume for one job, which need no confirmation.
-func (in *jobsCommand) changePause(ctx context.Context, action jobbatch.Action, r holdfast.Record) (err error) {
+func (in *jobsCommand) changePause(ctx context.Context, action jobbatch.Action, r admin.Record) (err error) {
 	if action == jobbatch.Pause {
 		err = in.pauseJob(ctx, r)
 	} else {
@@ -28,8 +28,8 @@ func (in *jobsCommand) changePause(ctx context.Context, action jobbatch.Action, 
 	return output.WriteRecords(output.JobsJSON(s.jobs, s.groups, false)...)
 }
 
-func (in *jobsCommand) pauseJob(ctx context.Context, r holdfast.Record) error {
-	if err := in.Store.Client.Job(r.Name).Pause(ctx); err != nil {
+func (in *jobsCommand) pauseJob(ctx context.Context, r admin.Record) error {
+	if err := admin.Of(in.Store.Client).Job(r.Name).Pause(ctx); err != nil {
 		return err
 	}
 	in.Out.Infof("paused", "job %q is paused until holdfast jobs --resume; a run in progress finishes", r.Name)
@@ -37,16 +37,16 @@ func (in *jobsCommand) pauseJob(ctx context.Context, r holdfast.Record) error {
 }
 
 // nameFirst returns the subject of a sentence that is true of each of the jobs.
-func nameFirst(jobs []holdfast.Record) string {
+func nameFirst(jobs []admin.Record) string {
 	if len(jobs) == 1 {
 		return fmt.Sprintf("job %q", jobs[0].Name)
 	}
 	return fmt.Sprintf("job %q, like %s,", jobs[0].Name, output.Count(len(jobs)-1, "other"))
 }
 
-func (in *jobsCommand) resumeJob(ctx context.Context, r holdfast.Record) error {
+func (in *jobsCommand) resumeJob(ctx context.Context, r admin.Record) error {
 	next := timeline.ResumeTick(r, time.Local, time.Now())
-	switch err := in.Store.Client.Job(r.Name).Resume(ctx, next); {
+	switch err := admin.Of(in.Store.Client).Job(r.Name).Resume(ctx, next); {
 	case err != nil:
 		return err
 	case !r.State.Paused():

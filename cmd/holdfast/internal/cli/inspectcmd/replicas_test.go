@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/testutil/fakereplica"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -76,7 +77,7 @@ func TestRemovedJobRaisesNoAlarmAndWaitingOneNamesItsObstacle(t *testing.T) {
 		replica.Schedule = hourly
 		replica.Load("old", "slow", "well")
 		runTick(t, in, "g/old", holdfast.RunFailed, "exit code 1")
-		must(t, in.Store.Client.Job("g/old").Pause(t.Context()))
+		must(t, admin.Of(in.Store.Client).Job("g/old").Pause(t.Context()))
 		replica.Load("slow", "well")
 		time.Sleep(time.Hour + 10*time.Minute)
 		replica.Beat()
@@ -151,7 +152,7 @@ func TestGroupIsNotAbandonedWhileAllItsJobsArePaused(t *testing.T) {
 			pause     string
 			abandoned bool
 		}{{"shop/report", true}, {"shop/sync", false}} {
-			must(t, in.Store.Client.Job(step.pause).Pause(t.Context()))
+			must(t, admin.Of(in.Store.Client).Job(step.pause).Pause(t.Context()))
 			for _, name := range []string{"shop/report", "shop/*"} {
 				if text := runJobs(t, in, name); strings.Contains(text, "abandoned") != step.abandoned {
 					t.Errorf("after the pause of %s, jobs %s prints %s", step.pause, name, text)

@@ -9,13 +9,14 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // A selection is the jobs that the arguments select, and their groups.
 type selection struct {
-	jobs   []holdfast.Record
+	jobs   []admin.Record
 	groups []timeline.Group
 }
 
@@ -34,9 +35,9 @@ func (in *jobsCommand) selectJobs(ctx context.Context, args []string) (s selecti
 }
 
 func (in *inspector) readJobs(ctx context.Context, matches func(name string) bool) (selection, error) {
-	all, err := in.Store.Client.Records(ctx)
+	all, err := admin.Of(in.Store.Client).Records(ctx)
 	groups := timeline.Groups(all)
-	jobs := slices.DeleteFunc(all, func(r holdfast.Record) bool { return r.Kind != output.KindOnce || !matches(r.Name) })
+	jobs := slices.DeleteFunc(all, func(r admin.Record) bool { return r.Kind != output.KindOnce || !matches(r.Name) })
 	return selection{jobs, groups}, err
 }
 
@@ -49,10 +50,10 @@ func (in *inspector) readJob(ctx context.Context, name string) (selection, error
 	if err != nil || r.Kind != output.KindOnce {
 		return selection{}, err
 	}
-	s := selection{jobs: []holdfast.Record{r}}
+	s := selection{jobs: []admin.Record{r}}
 	s.groups = timeline.Groups(s.jobs)
 	if g := timeline.GroupOf(r, s.groups); g != nil && g.Live == 0 {
-		if all, err := in.Store.Client.Records(ctx); err == nil { // A client may lack the right to list.
+		if all, err := admin.Of(in.Store.Client).Records(ctx); err == nil { // A client may lack the right to list.
 			s.groups = timeline.Groups(all)
 		}
 	}
@@ -77,6 +78,6 @@ func (in *inspector) unknownJobError(ctx context.Context, name string) error {
 	return exit.Errorf(exit.NotHeld, "job %s is not on record%s%s", lockerr.QuoteName(name, nil), in.Store.LocationSuffix(), in.SuggestJob(ctx, name))
 }
 
-func filter(jobs []holdfast.Record, keep func(holdfast.Record) bool) []holdfast.Record {
-	return slices.DeleteFunc(slices.Clone(jobs), func(r holdfast.Record) bool { return !keep(r) })
+func filter(jobs []admin.Record, keep func(admin.Record) bool) []admin.Record {
+	return slices.DeleteFunc(slices.Clone(jobs), func(r admin.Record) bool { return !keep(r) })
 }

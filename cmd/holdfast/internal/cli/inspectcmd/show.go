@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/shardgroup"
 )
@@ -70,7 +71,7 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 	return in.showText(hs, r, ws, in.shardGroup(ctx, hs))
 }
 
-func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, group *shardgroup.Group) error {
+func (in *inspector) showText(hs []holdfast.Holder, r admin.Record, ws []holdfast.Waiter, group *shardgroup.Group) error {
 	store := in.Store.Client.Store() + ": " + in.Store.Location()
 	var parts []string
 	for _, e := range output.NewEntries(hs, recordList(r)) {
@@ -90,10 +91,10 @@ func (in *inspector) showText(hs []holdfast.Holder, r holdfast.Record, ws []hold
 }
 
 // showJSON prints the queue only once, because both lists can be long.
-func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks, group *shardgroup.Group) error {
+func (in *inspector) showJSON(hs []holdfast.Holder, r admin.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks, group *shardgroup.Group) error {
 	records := output.NewHolds(hs)
 	for i := range records {
-		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), in.Store.Client.Place()
+		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), admin.Of(in.Store.Client).Place()
 		deadlocks.Annotate(&records[i])
 	}
 	records[0].Queue, records[0].Stored = lockjson.NewQueue(ws), lockjson.NewStoredInFull(r)
@@ -103,7 +104,7 @@ func (in *inspector) showJSON(hs []holdfast.Holder, r holdfast.Record, ws []hold
 
 // showNotHeld prints the record and the waiters of a lock without holders. In JSON they are
 // part of the error, because each line of standard output stands for a hold.
-func (in *inspector) showNotHeld(name string, r holdfast.Record, ws []holdfast.Waiter) error {
+func (in *inspector) showNotHeld(name string, r admin.Record, ws []holdfast.Waiter) error {
 	notHeld := in.NotHeldError(name, ws)
 	if r.Kind == output.KindLatch {
 		notHeld = exit.Errorf(exit.NotHeld, "%q is a closed latch, not a held lock%s", name, in.Store.LocationSuffix())

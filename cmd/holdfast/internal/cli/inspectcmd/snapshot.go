@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 )
 
@@ -72,23 +73,23 @@ func (in *lister) explainTable(s *output.Snapshot, args []string, unlisted int) 
 }
 
 // find returns the locks that match the optional PATTERN argument.
-func (in *inspector) find(ctx context.Context, args []string) (holdfast.Listing, error) {
+func (in *inspector) find(ctx context.Context, args []string) (admin.Listing, error) {
 	if isLiteral(args) {
 		// A lookup also finds locks that are not listed. It fails for a pattern that
 		// cannot name a lock, which is not an error for ls.
 		hs, err := in.Holders(ctx, args[0])
 		if err == nil || exit.Code(err) == exit.Unavailable {
-			return holdfast.Listing{Holders: hs}, err
+			return admin.Listing{Holders: hs}, err
 		}
 	}
-	list, err := in.Store.Client.List(ctx)
+	list, err := admin.Of(in.Store.Client).List(ctx)
 	matches := nameMatcher(args)
 	list.Holders = slices.DeleteFunc(list.Holders, func(h holdfast.Holder) bool { return !matches(h.Name) })
 	return list, err
 }
 
 // findRecords returns the records that match the optional PATTERN argument.
-func (in *inspector) findRecords(ctx context.Context, args []string) ([]holdfast.Record, error) {
+func (in *inspector) findRecords(ctx context.Context, args []string) ([]admin.Record, error) {
 	if isLiteral(args) {
 		r, err := in.Record(ctx, args[0])
 		if errors.Is(err, holdfast.ErrInvalid) { // as in find
@@ -96,9 +97,9 @@ func (in *inspector) findRecords(ctx context.Context, args []string) ([]holdfast
 		}
 		return recordList(r), err
 	}
-	records, err := in.Store.Client.Records(ctx)
+	records, err := admin.Of(in.Store.Client).Records(ctx)
 	matches := nameMatcher(args)
-	return slices.DeleteFunc(records, func(r holdfast.Record) bool { return !matches(r.Name) }), err
+	return slices.DeleteFunc(records, func(r admin.Record) bool { return !matches(r.Name) }), err
 }
 
 // isLiteral reports whether there is a PATTERN argument, and it has no wildcards.

@@ -84,7 +84,7 @@ With --watch, each line is a whole list: {time, locks, warnings, error}. If
 there is an error, locks is incomplete or absent.
 
 Show --json prints the same objects as ls, with two more fields: store (the
-kind of store) and scope (its URL, or an embedded store's user and directory).
+kind of store) and scope (its URL, or a SQLite store's user and directory).
 If there are waiters, the first object has queue, a list of {kind, client,
 foreign, permits}, where client is like holder. A job has runs, a list of up to
 20 objects like last_run, the latest first. Its manual runs and failures to

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
@@ -166,7 +167,7 @@ func (l *latcher) report(count int) error {
 	if !l.Out.JSON {
 		return nil
 	}
-	return output.WriteRecords(lockjson.NewUnheld(holdfast.Record{Name: l.name, Kind: output.KindLatch, Count: count}))
+	return output.WriteRecords(lockjson.NewUnheld(admin.Record{Name: l.name, Kind: output.KindLatch, Count: count}))
 }
 
 func (l *latcher) wait(ctx context.Context) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -89,7 +90,7 @@ func TestCommandThatDidNotStartLeavesNoRun(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := startRun(t)
 			abandon(t, r)
-			if got, err := r.Store.Client.Record(t.Context(), "k"); !errors.Is(err, holdfast.ErrNotHeld) {
+			if got, err := admin.Of(r.Store.Client).Record(t.Context(), "k"); !errors.Is(err, holdfast.ErrNotHeld) {
 				t.Errorf("%s: Record = %+v, %v; want none", name, got, err)
 			}
 		})

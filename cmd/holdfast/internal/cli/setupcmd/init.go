@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/store/k8sstore"
@@ -92,7 +93,7 @@ func (in *initializer) run(c *cobra.Command, args []string) error {
 
 func (in *initializer) reportReady() error {
 	if in.JSON {
-		return output.Write(output.ReadyJSON(in.Store.Client.Store(), in.Out.Sanitize(in.Store.Address()), in.Store.Client.Place()))
+		return output.Write(output.ReadyJSON(in.Store.Client.Store(), in.Out.Sanitize(in.Store.Address()), admin.Of(in.Store.Client).Place()))
 	}
 	in.Out.Infof("ready", "the store is ready%s", in.Store.LocationSuffix())
 	return nil

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
@@ -39,7 +40,7 @@ func (u *unlocker) unlockUnheld(ctx context.Context, name string) error {
 	return err
 }
 
-func (u *unlocker) openLatch(ctx context.Context, r holdfast.Record) error {
+func (u *unlocker) openLatch(ctx context.Context, r admin.Record) error {
 	if err := u.confirmRecord(ctx, r, "--yes", "open it, so that its waiters proceed?"); err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 }
 
 // describeReset returns the flags that confirm the reset of a job, the question, and the result.
-func describeReset(r holdfast.Record) (flags, question, result string) {
+func describeReset(r admin.Record) (flags, question, result string) {
 	flags = fmt.Sprintf("--yes, or --token %d for this run only", r.LastRun.Token)
 	switch {
 	case !timeline.HasRun(r):
@@ -100,7 +101,7 @@ func describeReset(r holdfast.Record) (flags, question, result string) {
 
 // confirmRecord asks the question unless a flag has answered it. The record must be the same
 // afterwards.
-func (u *unlocker) confirmRecord(ctx context.Context, r holdfast.Record, flags, question string) error {
+func (u *unlocker) confirmRecord(ctx context.Context, r admin.Record, flags, question string) error {
 	switch {
 	case u.yes || u.selected:
 		return nil
@@ -122,12 +123,12 @@ func (u *unlocker) confirmRecord(ctx context.Context, r holdfast.Record, flags, 
 	return nil
 }
 
-func recordChangedError(now holdfast.Record) error {
+func recordChangedError(now admin.Record) error {
 	return exit.Errorf(exit.Held, "%q has changed and was left as it is: %s", now.Name, output.DescribeRecord(now))
 }
 
 // reportRecord prints the new state of r. JSON also has what r contained.
-func (u *unlocker) reportRecord(r holdfast.Record, state, text string) error {
+func (u *unlocker) reportRecord(r admin.Record, state, text string) error {
 	if !u.JSON {
 		u.Out.Infof(state, "%s", text)
 		return nil

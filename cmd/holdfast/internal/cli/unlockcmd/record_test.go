@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -57,7 +58,7 @@ func TestResetForgetsATickInTheFuture(t *testing.T) {
 func TestResetForgetsAPausedJobWithoutARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		u, stderr := newTestUnlocker(t, memstore.NewServer().Store())
-		job, daily := u.Store.Client.Job("shop/k"), schedule.MustParse("CRON_TZ=UTC @daily")
+		job, daily := admin.Of(u.Store.Client).Job("shop/k"), schedule.MustParse("CRON_TZ=UTC @daily")
 		want := func(err error, parts ...string) {
 			t.Helper()
 			for _, part := range parts {
@@ -75,7 +76,7 @@ func TestResetForgetsAPausedJobWithoutARun(t *testing.T) {
 		u.reset, u.yes = true, true
 		want(u.unlock(t.Context(), "k"), `did you mean "shop/k"?`)
 		want(u.unlock(t.Context(), "shop/k"), `job "shop/k" was forgotten; the job's pause has ended`, "waits for the next tick", "cron --run")
-		if _, err := u.Store.Client.Record(t.Context(), "shop/k"); !errors.Is(err, holdfast.ErrNotHeld) {
+		if _, err := admin.Of(u.Store.Client).Record(t.Context(), "shop/k"); !errors.Is(err, holdfast.ErrNotHeld) {
 			t.Errorf("after the reset, Record = %v, want ErrNotHeld", err)
 		}
 	})

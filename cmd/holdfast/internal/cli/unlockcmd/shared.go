@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
@@ -28,7 +29,7 @@ func (u *unlocker) unlockShared(ctx context.Context, hs []holdfast.Holder) error
 	case !u.yes && !u.selected && !u.confirmShared(hs):
 		return exit.Errorf(exit.Held, "lock %q was not revoked", name)
 	}
-	revoked, err := u.Store.Client.RevokeAll(ctx, hs, u.options())
+	revoked, err := admin.Of(u.Store.Client).RevokeAll(ctx, hs, u.options())
 	switch {
 	case err != nil && len(revoked) > 0:
 		return fmt.Errorf("revoked only %d of %s: %w", len(revoked), countHolders(hs), err)

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
 
@@ -112,7 +113,7 @@ func (r *Reporter) claim(key string, limit time.Duration) (first bool, err error
 	if r.job().Each {
 		return true, nil
 	}
-	err = r.Store.Write(r.daemonCtx, r.name, limit, func(ctx context.Context, j *holdfast.Job) (err error) {
+	err = r.Store.Write(r.daemonCtx, r.name, limit, func(ctx context.Context, j *admin.Job) (err error) {
 		first, err = j.ClaimAlert(ctx, key)
 		return err
 	})

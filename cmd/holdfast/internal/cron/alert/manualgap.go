@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -26,7 +27,7 @@ func IsSettledByHand(run holdfast.RunInfo) bool {
 
 // ReportManualGaps reports the ticks that were missed before the job's latest manual runs. It must come
 // before the follower reports later ticks, which would put the gaps in doubt.
-func (r *Reporter) ReportManualGaps(ticks holdfast.Record) {
+func (r *Reporter) ReportManualGaps(ticks admin.Record) {
 	if r.OnFailure == nil || !IsSettledByHand(ticks.LastRun) {
 		return
 	}
@@ -48,7 +49,7 @@ func (r *Reporter) ReportManualGaps(ticks holdfast.Record) {
 }
 
 // manualGaps returns the gaps since a replica last ran the job, the oldest first.
-func (r *Reporter) manualGaps(ticks holdfast.Record, state *record.JobState) (gaps []manualGap) {
+func (r *Reporter) manualGaps(ticks admin.Record, state *record.JobState) (gaps []manualGap) {
 	schedule := r.job().Schedule
 	sameTicks := state.Schedule == schedule.String() && schedule.Disagreement(ticks.LastRun) == ""
 	if !sameTicks || state.Paused() || state.Due.IsZero() {

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -51,15 +52,15 @@ func New(client func() (*holdfast.Client, error), log func(output.Event), onLoss
 }
 
 // Ticks returns the record of a job's ticks, which is zero if none has run.
-func (s *Store) Ticks(ctx context.Context, name string) (holdfast.Record, error) {
-	return read(ctx, s, func(c *holdfast.Client) (holdfast.Record, error) {
+func (s *Store) Ticks(ctx context.Context, name string) (admin.Record, error) {
+	return read(ctx, s, func(c *holdfast.Client) (admin.Record, error) {
 		known := s.memory.get(name)
-		r, err := c.Job(name).Ticks(ctx)
+		r, err := admin.Of(c).Job(name).Ticks(ctx)
 		if err == nil && known.isAheadOf(r.LastRun) {
 			if _, err := s.restore(ctx, name); err != nil {
-				return holdfast.Record{}, err
+				return admin.Record{}, err
 			}
-			r, err = c.Job(name).Ticks(ctx)
+			r, err = admin.Of(c).Job(name).Ticks(ctx)
 		}
 		s.NoteRun(name, r.LastRun)
 		return r, err
@@ -67,9 +68,9 @@ func (s *Store) Ticks(ctx context.Context, name string) (holdfast.Record, error)
 }
 
 // JobState does not count a failure as an outage, because the jobs can run without their states.
-func (s *Store) JobState(ctx context.Context, name string) (holdfast.JobState, error) {
-	return read(ctx, s, func(c *holdfast.Client) (holdfast.JobState, error) {
-		state, err := c.Job(name).State(ctx)
+func (s *Store) JobState(ctx context.Context, name string) (admin.JobState, error) {
+	return read(ctx, s, func(c *holdfast.Client) (admin.JobState, error) {
+		state, err := admin.Of(c).Job(name).State(ctx)
 		if err != nil || samePauses(&state, s.KnownPauses(name)) {
 			return state, err
 		}
@@ -77,17 +78,17 @@ func (s *Store) JobState(ctx context.Context, name string) (holdfast.JobState, e
 		if _, err := s.restore(ctx, name); err != nil {
 			return state, lockerr.Matching(err, holdfast.ErrUnavailable)
 		}
-		return c.Job(name).State(ctx)
+		return admin.Of(c).Job(name).State(ctx)
 	}, false)
 }
 
 // List returns all records of the store. A client may lack the right to list them.
-func (s *Store) List(ctx context.Context) ([]holdfast.Record, error) {
+func (s *Store) List(ctx context.Context) ([]admin.Record, error) {
 	c, err := s.client()
 	if err != nil {
 		return nil, err
 	}
-	return c.Records(ctx)
+	return admin.Of(c).Records(ctx)
 }
 
 // Group returns the named group, or nil if it has no record.

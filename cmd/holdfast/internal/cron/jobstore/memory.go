@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -107,18 +108,13 @@ func (s *Store) NoteRun(name string, run holdfast.RunInfo) {
 }
 
 // KnownPauses returns a state that has only the pauses, as the replica last read them.
-func (s *Store) KnownPauses(name string) *holdfast.JobState {
-	state := new(holdfast.JobState)
-	for _, p := range s.memory.get(name).state.Pauses {
-		if !record.InFuture(p.Until, time.Now()) { // as in Job.State
-			state.Pauses = append(state.Pauses, holdfast.Pause(p))
-		}
-	}
-	return state
+func (s *Store) KnownPauses(name string) *admin.JobState {
+	known := s.memory.get(name).state
+	return &admin.JobState{Pauses: known.PausesAt(time.Now())}
 }
 
-func samePauses(a, b *holdfast.JobState) bool {
-	return slices.EqualFunc(a.Pauses, b.Pauses, func(p, q holdfast.Pause) bool {
+func samePauses(a, b *admin.JobState) bool {
+	return slices.EqualFunc(a.Pauses, b.Pauses, func(p, q record.Pause) bool {
 		return p.Since.Equal(q.Since) && p.Until.Equal(q.Until)
 	})
 }

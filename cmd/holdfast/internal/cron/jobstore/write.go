@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -30,7 +31,7 @@ func (s *Store) records(name string) (*record.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return record.StoreOf(c, name)
+	return admin.Of(c).JobRecords(name)
 }
 
 // UpdateState changes a job's state, and does not retry in an outage.
@@ -44,12 +45,12 @@ func (s *Store) UpdateState(ctx context.Context, name string, change func(state 
 
 // Report stores a run in the job's state. It outlasts an outage for as long as the run's last report does.
 func (s *Store) Report(ctx context.Context, name string, run holdfast.RunInfo) error {
-	return s.Write(ctx, name, 4*holdfast.JobReportInterval, func(ctx context.Context, j *holdfast.Job) error { return j.Report(ctx, run) })
+	return s.Write(ctx, name, 4*admin.JobReportInterval, func(ctx context.Context, j *admin.Job) error { return j.Report(ctx, run) })
 }
 
 // Write repeats a change of a job's state while the store is unavailable, until the limit or shortly
 // after the end of running.
-func (s *Store) Write(running context.Context, name string, limit time.Duration, change func(context.Context, *holdfast.Job) error) error {
+func (s *Store) Write(running context.Context, name string, limit time.Duration, change func(context.Context, *admin.Job) error) error {
 	ctx, release := Outlast(running)
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -61,7 +62,7 @@ func (s *Store) Write(running context.Context, name string, limit time.Duration,
 	for {
 		c, err := s.client()
 		if err == nil {
-			err = asOutage(change(ctx, c.Job(name)))
+			err = asOutage(change(ctx, admin.Of(c).Job(name)))
 		}
 		switch {
 		case err == nil || ctx.Err() != nil:

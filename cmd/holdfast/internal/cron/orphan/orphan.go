@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -125,7 +126,7 @@ func (r *Reporter) report(ctx context.Context, run holdfast.RunInfo, code int) (
 			return err
 		}
 	}
-	if err := r.store.Client.Job(r.Job).Report(ctx, run); err != nil || r.Request == "" {
+	if err := admin.Of(r.store.Client).Job(r.Job).Report(ctx, run); err != nil || r.Request == "" {
 		return err
 	}
 	progress := jobrequest.Progress{State: jobrequest.State(run.Outcome), Code: code, Took: run.Took, Details: run.Details, Output: run.Output}

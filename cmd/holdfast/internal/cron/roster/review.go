@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/argtext"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -48,7 +49,7 @@ func (r *registrar) restateSchedule(ctx context.Context, t *table, group *record
 }
 
 // reviewOther looks at a job that this replica lacks. It forgets none, because other replicas may still have it.
-func (r *registrar) reviewOther(ctx context.Context, t *table, group *record.GroupState, job holdfast.Record, first bool) {
+func (r *registrar) reviewOther(ctx context.Context, t *table, group *record.GroupState, job admin.Record, first bool) {
 	canRemove := job.Removed && group != nil
 	justRemoved := canRemove && r.noteRemoval(ctx, job.Name, group)
 	dropped, text := t.previous[job.Name] != nil, ""

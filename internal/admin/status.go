@@ -1,10 +1,11 @@
-package holdfast
+package admin
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
@@ -20,14 +21,14 @@ import (
 //   - It is overdue if that tick is too old, or if the last one lies in the future.
 //   - A tick waits if a replica has said so, nothing has happened to it since, and the group is not dead.
 //   - A removed job is none of these.
-func (found *Record) describeJob(r record.Record, state *record.JobState, now time.Time) {
+func (found *Record) describeJob(r record.Record, last holdfast.RunInfo, state *record.JobState, now time.Time) {
 	if state == nil {
 		state = new(record.JobState)
 	} else {
 		found.State = new(newJobState(state, now))
 	}
 	if r.Token != 0 {
-		found.LastRun = found.State.resolve(newRunInfo(r))
+		found.LastRun = found.State.resolve(last)
 		if len(r.Earlier) > 0 {
 			found.earlier = &r.Earlier
 		}
@@ -76,7 +77,7 @@ func (found *Record) stillWaits(w record.Wait, now time.Time) bool {
 	case found.group != nil && !found.group.HasLiveReplica(now):
 		return false
 	case last.Tick.Equal(w.Tick):
-		return last.Attempt == w.Attempts && (last.Outcome == RunFailed || last.Outcome == RunInterrupted)
+		return last.Attempt == w.Attempts && (last.Outcome == holdfast.RunFailed || last.Outcome == holdfast.RunInterrupted)
 	default:
 		return last.Tick.Before(w.Tick)
 	}
@@ -102,19 +103,19 @@ func lastRunTime(r record.Record, state *record.JobState, now time.Time) time.Ti
 func (found *Record) describeOutcomes(r record.Record, state *record.JobState, now time.Time) {
 	var latest, failedAt time.Time
 	for i, run := range slices.Backward(found.Runs()) {
-		if run.Overlapping || run.Outcome == RunInProgress {
+		if run.Overlapping || run.Outcome == holdfast.RunInProgress {
 			continue
 		}
 		if latest = run.Started.Add(run.Took); i == 0 {
 			latest = r.StartTime(now).Add(run.Took)
 		}
-		if found.Failed = run.Outcome == RunFailed || run.Outcome == RunInterrupted; found.Failed {
+		if found.Failed = run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted; found.Failed {
 			found.LastFailure, failedAt = run, latest
 		}
 	}
 	for _, run := range append(slices.Clip(state.Runs), state.Failure) {
 		info := newJobRun(run, now)
-		if run.Started.IsZero() || info.Outcome != RunFailed && info.Outcome != RunInterrupted {
+		if run.Started.IsZero() || info.Outcome != holdfast.RunFailed && info.Outcome != holdfast.RunInterrupted {
 			continue
 		}
 		end := record.Rank(run.End(), now)
@@ -141,11 +142,11 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 // followTokens corrects Failed and LastFailure if the runs that ended around the latest time have all
 // held the job's lock. A manual run on a replica whose clock is behind would otherwise not count.
 func (found *Record) followTokens(latest time.Time) {
-	var last RunInfo
+	var last holdfast.RunInfo
 	for _, run := range slices.Concat(found.Runs(), found.State.Runs) {
 		recent := run.Started.Add(run.Took).Sub(latest).Abs() <= 2*record.MaxLead
 		switch {
-		case !recent || run.Outcome == RunInProgress:
+		case !recent || run.Outcome == holdfast.RunInProgress:
 		case run.Token == 0 || run.Overlapping:
 			return
 		case run.Token > last.Token:
@@ -155,7 +156,7 @@ func (found *Record) followTokens(latest time.Time) {
 	if last.Token == 0 {
 		return
 	}
-	found.Failed = last.Outcome != RunSucceeded
+	found.Failed = last.Outcome != holdfast.RunSucceeded
 	if found.Failed && found.LastFailure.Token != last.Token {
 		found.LastFailure = last
 	}

@@ -1,26 +1,10 @@
-package holdfast
+package admin
 
 import (
-	"context"
-	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
-
-func init() {
-	record.StoreOf = func(client any, name string) (*record.Store, error) {
-		c := client.(*Client)
-		if err := c.checkName(name); err != nil {
-			return nil, err
-		}
-		if err := c.checkRecordCall(name, record.Once); err != nil {
-			return nil, lockerr.Matching(err, record.ErrNoRuns)
-		}
-		return c.records, nil
-	}
-}
 
 // A Replica is one "holdfast cron" of a group.
 // Anyone who can write to the store controls its strings.
@@ -71,34 +55,4 @@ func newJobGroup(g *record.GroupState, now time.Time) *jobGroup {
 		})
 	}
 	return group
-}
-
-// findGroup returns the group of a job whose state may be nil. A client may lack the right to read it.
-func (c *Client) findGroup(ctx context.Context, state *record.JobState) (*jobGroup, error) {
-	if state == nil || state.Group == "" || c.checkName(record.GroupPrefix+state.Group) != nil {
-		return nil, nil
-	}
-	switch g, err := c.records.GetGroup(ctx, state.Group); {
-	case err == nil:
-		return newJobGroup(g, time.Now()), nil
-	case ctx.Err() != nil || isPassing(err):
-		return nil, err
-	}
-	return nil, nil
-}
-
-// notifyGroup makes the replicas read their jobs' states again. Without it they do so at the next
-// tick, so a failure does not matter.
-func (c *Client) notifyGroup(ctx context.Context, name string) {
-	if name == "" || c.checkName(record.GroupPrefix+name) != nil {
-		return
-	}
-	// The replicas read their inbox far more often, and a pause is safe from a loss once they know it.
-	var inbox sync.WaitGroup
-	defer inbox.Wait()
-	inbox.Go(func() { _ = c.records.AskForRecheck(ctx, name, false) })
-	_ = c.records.UpdateGroup(ctx, name, func(g *record.GroupState, now time.Time) bool {
-		g.Changes++
-		return g.HasLiveReplica(now)
-	})
 }

@@ -11,49 +11,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
-// AgentOptions lets operators see the processes for which a client acquires locks, instead of
-// the client's own. Set Program and PID, or Calls, or all three.
-type AgentOptions struct {
-	// Program and PID name the only process that the client serves. That process may outlive
-	// the client, so SQLite then keeps a dead client's locks until they expire.
-	Program string
-	PID     int
-
-	// Calls returns the current calls of a client that serves several processes. The client asks
-	// every two seconds, and records the oldest hundred in the store, unless that is a quorum.
-	// [Holder], [Waiter] and [DeadlockMember] then describe the caller of any call that has
-	// lasted for a few seconds. With a PID, the client records only the calls that wait for its
-	// own leases, because the store already shows all others.
-	Calls func() []AgentCall
-}
-
-// An AgentCall is a wait or a lease of another process.
-type AgentCall struct {
-	Host    string // empty for the client's own
-	PID     int
-	Program string
-	Label   string // as in Options
-
-	Name  string
-	Kind  string // as in Lease.Kind
-	Fair  bool
-	Since time.Time
-	Lease *Lease // nil while the call waits
-}
-
 // agentSuffix ends the program name of a client that serves several processes.
 const agentSuffix = " agent"
 
-func (a *AgentOptions) hasCalls() bool { return a != nil && a.Calls != nil }
-
-// agentCalls returns the client's own calls in their stored form.
-func (c *Client) agentCalls() (calls []deadlock.Call) {
-	for _, a := range c.opts.Agent.Calls() {
-		calls = append(calls, deadlock.Call{
-			Host: a.Host, PID: a.PID, Program: a.Program, Label: a.Label, Name: a.Name, Kind: a.Kind,
-			Ticket: a.Fair || a.Kind != "mutex", Since: a.Since.UnixMilli(), Hold: a.Lease.Fingerprint(),
-		})
-	}
+// agentCalls returns those of the client's own calls that it records.
+func (c *Client) agentCalls() []deadlock.Call {
+	calls := c.agent.Calls()
 	if c.isProxy() {
 		return hiddenWaits(calls)
 	}
@@ -85,7 +48,7 @@ func (c *Client) newCallerFinder() *callerFinder {
 
 // addOwnCalls spares a request, and also knows the calls that have no room in the client's record.
 func (f *callerFinder) addOwnCalls() {
-	if c := f.client; c.opts.Agent.hasCalls() {
+	if c := f.client; c.agent.Calls != nil {
 		f.calls[c.id[:8]] = c.agentCalls()
 	}
 }

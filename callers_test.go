@@ -8,15 +8,17 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
 func TestPrivateAgentRecordsOnlyLongWaitsForItsOwnLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var calls atomic.Pointer[func() []holdfast.AgentCall]
+		var calls atomic.Pointer[func() []deadlock.Call]
 		store := drivertest.NewFaulty(memstore.NewServer().Store())
-		agent := &holdfast.AgentOptions{PID: 42, Calls: func() []holdfast.AgentCall { return (*calls.Load())() }}
-		locks, err := holdfast.New(store, &holdfast.Options{Agent: agent})
+		agent := deadlock.Agent{PID: 42, Calls: func() []deadlock.Call { return (*calls.Load())() }}
+		locks, err := holdfast.New(store, admin.AsAgent(holdfast.Options{}, agent))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,10 +38,10 @@ func TestPrivateAgentRecordsOnlyLongWaitsForItsOwnLeases(t *testing.T) {
 			{"another's", func() time.Time { return start }, false},
 			{"own", func() time.Time { return start }, true},
 		} {
-			calls.Store(new(func() []holdfast.AgentCall {
-				return []holdfast.AgentCall{
-					{Name: "own", Kind: "mutex", Since: start, Lease: lease},
-					{Name: c.name, Kind: "mutex", Since: c.since()},
+			calls.Store(new(func() []deadlock.Call {
+				return []deadlock.Call{
+					{Name: "own", Kind: "mutex", Since: start.UnixMilli(), Hold: lease.Fingerprint()},
+					{Name: c.name, Kind: "mutex", Since: c.since().UnixMilli()},
 				}
 			}))
 			time.Sleep(time.Minute)
