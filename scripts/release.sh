@@ -31,7 +31,7 @@ documents() {
   mkdir -p "$dir"/{man,completions} && cp --parents LICENSE {README,README.zh-CN,CHANGELOG,ARCHITECTURE,CONTRIBUTING,RELEASING,SECURITY}.md "$dir" &&
     cp --parents monitor/prommonitor/alerts.yml examples/haproxy/haproxy.cfg scripts/sentinel-failover.sh "$dir" &&
     find docs -type f \( -name '*.md' -o -name '*.png' -o -name '*.svg' \) -exec cp --parents -t "$dir" {} + &&
-    find bench clients cmd console driver examples internal scheduler store test -name node_modules -prune -o \( -name README.md -o -name FORMATS.md -o -name openapi.yaml \) -exec cp --parents -t "$dir" {} + &&
+    find bench clients cmd console driver examples internal monitor scheduler store test -name node_modules -prune -o \( -name README.md -o -name FORMATS.md -o -name openapi.yaml \) -exec cp --parents -t "$dir" {} + &&
     go run -trimpath ./cmd/holdfast/internal/manpages "$dir/man" "${VERSION%%+*}" && gzip -9n "$dir"/man/*.1 &&
     go build -trimpath -o "$work/holdfast" ./cmd/holdfast &&
     "$work/holdfast" completion bash >"$dir/completions/holdfast.bash" &&

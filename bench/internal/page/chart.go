@@ -35,7 +35,7 @@ text { font: 13px system-ui, "Segoe UI", Helvetica, Arial, sans-serif; fill: #1f
 `
 
 // ChartOf draws the chart of the performance page from its tables. It leaves out the holds
-// without work, whose rates no real program gets, and the longest waits.
+// without work, whose rates no real program gets.
 func ChartOf(file string) (string, error) {
 	var tables []string
 	for _, name := range []string{"turns", "singles", "sale", "libraries"} {
@@ -48,7 +48,7 @@ func ChartOf(file string) (string, error) {
 	return chart(tables...), nil
 }
 
-var omittedLines = regexp.MustCompile(`(?m)^\|[^|]*(1 µs|longest wait).*\n`)
+var omittedLines = regexp.MustCompile(`(?m)^\|[^|]*1 µs.*\n`)
 
 // chart draws Markdown tables as SVG, with a panel of bars for each line. A header has the
 // caption and the libraries, and a line begins with "title (unit)". A cell without a number

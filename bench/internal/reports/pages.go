@@ -102,7 +102,7 @@ func turnsSection(s workloads.Store, turns ...workloads.Workload) func(Report, [
 		names := contestants.NamesOf(withID(benchmarks, s.Name+"/"+turns[0].Name).Contestants)
 		t := table{append([]string{r.network(s)}, names...)}
 		for _, w := range turns {
-			for _, row := range [][2]string{{"rate", " (" + w.Columns[0].Title + ")"}, {"p99", ", p99 wait (ms)"}, {"longest", ", longest wait (ms)"}} {
+			for _, row := range [][2]string{{"rate", " (" + w.Columns[0].Title + ")"}, {"p99", ", p99 wait (ms)"}} {
 				t = append(t, r.line(w.Title+row[1], s.Name+"/"+w.Name, names, row[0]))
 			}
 		}

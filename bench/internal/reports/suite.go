@@ -16,10 +16,10 @@ func LibrarySuite(s workloads.Sizes) Suite {
 		[]section{
 			{page: performancePage, name: "libraries", render: librariesSection(workloads.RedisNear)},
 			{page: benchPage, name: "distant", render: librariesSection(workloads.RedisFar)},
-			{page: performancePage, name: "loopback", render: librariesSection(workloads.RedisStore)},
+			{page: benchPage, name: "loopback", render: librariesSection(workloads.RedisStore)},
 			{page: performancePage, name: "multi", render: listsSection},
 			{page: benchPage, name: "shared", render: sharedSection},
-			{page: performancePage, name: "renewal", render: renewalSection},
+			{page: benchPage, name: "renewal", render: renewalSection},
 			{page: benchPage, name: "targets", render: targetsSection},
 		},
 	}
@@ -29,7 +29,7 @@ func LibrarySuite(s workloads.Sizes) Suite {
 func TurnSuite() Suite {
 	return Suite{workloads.TurnBenchmarks(), []section{
 		{page: performancePage, name: "turns", render: turnsSection(workloads.RedisFar, workloads.Turns...)},
-		{page: performancePage, name: "loopback turns", render: turnsSection(workloads.RedisStore, workloads.Turns...)},
+		{page: benchPage, name: "loopback turns", render: turnsSection(workloads.RedisStore, workloads.Turns...)},
 		{page: performancePage, name: "singles", render: singlesSection},
 		{page: performancePage, name: "sale", render: turnsSection(workloads.RedisNear, workloads.Sale)},
 		{page: benchPage, name: "work", render: workSection},

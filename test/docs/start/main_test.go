@@ -3,9 +3,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log"
 
+	"github.com/redis/go-redis/v9"
+
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/fence/redisfence"
 	_ "github.com/holdfast-go/holdfast/store/redisstore" // registers redis://
 )
 
@@ -16,11 +20,16 @@ func main() {
 		log.Fatal(err)
 	}
 	defer locks.Close(context.WithoutCancel(ctx))
+	rdb := redis.NewClient(&redis.Options{Addr: "localhost:6379"})
 
-	err = locks.Do(ctx, "lock:invoice:42", func(ctx context.Context, lease *holdfast.Lease) error {
-		// Do the work here. ctx is canceled if the lock is lost.
-		log.Print("fencing token: ", lease.Token())
-		return ctx.Err()
+	err = locks.Do(ctx, "lock:item:42", func(ctx context.Context, lease *holdfast.Lease) error {
+		sold, err := redisfence.Do(ctx, rdb, lease, "GET", "sold:42").Int()
+		if err != nil && !errors.Is(err, redis.Nil) {
+			return err
+		}
+		log.Print("selling item ", sold+1)
+		// If a later holder has read meanwhile, Redis rejects this write.
+		return redisfence.Do(ctx, rdb, lease, "SET", "sold:42", sold+1).Err()
 	})
 	if err != nil {
 		log.Print(err)

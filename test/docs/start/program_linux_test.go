@@ -4,7 +4,6 @@ import (
 	"io"
 	"log"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -26,11 +25,15 @@ func TestProgram(t *testing.T) {
 	log.SetFlags(0)
 
 	main()
+	main()
 
-	if !regexp.MustCompile(`^fencing token: [1-9]\d*\n$`).MatchString(logged.String()) {
-		t.Errorf("the program logged %q, want only a fencing token", &logged)
+	if got, want := logged.String(), "selling item 1\nselling item 2\n"; got != want {
+		t.Errorf("two runs logged %q, want %q", got, want)
 	}
-	if n := server.Do("EXISTS", "lock:invoice:42"); n != int64(0) {
+	if n := server.Do("EXISTS", "{sold:42}:hf:fence"); n != int64(1) {
+		t.Error("the program has not fenced its key")
+	}
+	if n := server.Do("EXISTS", "lock:item:42"); n != int64(0) {
 		t.Errorf("EXISTS returned %v, want 0 for a released lock", n)
 	}
 }
