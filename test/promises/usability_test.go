@@ -61,9 +61,8 @@ func TestB161LossSignal(t *testing.T) {
 		e.NoErr(ctx.Err())
 		late := l.Bind(context.Background())
 		e.WantErr(context.Cause(late), holdfast.ErrLost)
-		if n := a.Events.Count(holdfast.Lost); n != 1 {
-			e.Errorf("got %d Lost events, want 1", n)
-		}
+		// The contexts end first, so that a slow observer does not delay the holder's stop.
+		e.Eventually(e.Sec(1), "there is one Lost event", func() bool { return a.Events.Count(holdfast.Lost) == 1 })
 	})
 }
 
