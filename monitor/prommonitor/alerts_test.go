@@ -57,10 +57,10 @@ func TestAlertRulesUseExistingSeries(t *testing.T) {
 func TestMetricsAndAlertsAreDocumented(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	prommonitor.New(&prommonitor.Options{Registerer: registry})
-	doc := read(t, "README.md")
+	doc := read(t, "../../docs/guides/monitoring.md") + read(t, "README.md")
 	for _, m := range regexp.MustCompile(`(?:# TYPE|alert:) (\w+)`).FindAllStringSubmatch(scrape(t, registry)+read(t, "alerts.yml"), -1) {
 		if !strings.Contains(doc, "`"+m[1]+"`") {
-			t.Errorf("README.md does not list %s", m[1])
+			t.Errorf("neither the guide nor README.md lists %s", m[1])
 		}
 	}
 }

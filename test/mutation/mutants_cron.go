@@ -89,7 +89,7 @@ var cronMutants = []mutant{
 		{cron + "jobstore/jobstore.go", "s.noted[name] = true", ""},
 	}},
 	{"an overlapping run keeps the lock", test{cron, "TestOverlapStartsEachTickOnceAndOnTime"}, []edit{
-		{"run.go", "_ = r.Unlock() // a failed", "// a failed"},
+		{"internal/admin/job.go", "_ = r.Unlock() // a failed", "// a failed"},
 	}},
 	{"the claim of a tick counts as a success", test{"internal/record/", "TestOverlappingRunHasOnlyItsReportedOutcome"}, []edit{
 		{"internal/record/run.go", " && r.Text != OverlapText", ""},

@@ -232,7 +232,7 @@ var engineMutants = []mutant{
 		{engine + "queue.go", " && !q.acquiring && q.backlogOf", " && q.backlogOf"},
 	}},
 	{"names are not validated", test{engine, "TestNames"}, []edit{
-		{"options.go", "driver.CheckName(name)", `driver.CheckName("k")`},
+		{"internal/engine/check.go", "driver.CheckName(name)", `driver.CheckName("k")`},
 	}},
 	{"an inline request ignores cancellation", test{engine, "TestCancelInlineRequest"}, []edit{
 		{engine + "requester.go", "r.last.NotAfter, &r.caller)", "r.last.NotAfter, nil)"},

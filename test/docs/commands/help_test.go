@@ -31,6 +31,11 @@ func examplesInHelp(t *testing.T, subject ...string) map[string]string {
 	if m := helpExamples.FindStringSubmatch(string(out)); m != nil {
 		examples[strings.Join(append([]string{"help"}, subject...), " ")] = m[1]
 	}
+	if len(subject) == 0 { // The topics are one level below the root too.
+		topics, err := exec.Command(servertest.Command(t), "help", "topics").Output()
+		servertest.Check(t, err)
+		out = slices.Concat(out, []byte("\n"), topics)
+	}
 	for _, list := range helpList.FindAllStringSubmatch(string(out), -1) {
 		if len(subject) > 0 && list[1] != "Commands" {
 			continue
