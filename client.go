@@ -41,6 +41,7 @@ type Client struct {
 	loggedDeadlocks deadlock.Repeats
 	lookups         holderLookups
 
+	//lint:ignore U1000 access.Of reaches it through a promoted method.
 	insideField
 }
 

@@ -60,6 +60,7 @@ type Options struct {
 	// A token with one does not fit a float64, so put it in JSON as a string.
 	Epoch uint8
 
+	//lint:ignore U1000 access.Of reaches it through a promoted method.
 	agentField
 }
 
