@@ -73,7 +73,8 @@ type WaitingTick struct {
 // Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200
 // bytes, and their Started is on the clock of their own machine.
 func (r Record) Runs() []holdfast.RunInfo {
-	if r.Kind != string(record.Once) || r.State != nil && r.LastRun.Token == 0 {
+	neverRan := r.State != nil && r.LastRun.Token == 0
+	if r.Kind != string(record.Once) || neverRan {
 		return nil
 	}
 	runs := []holdfast.RunInfo{r.LastRun}
@@ -168,7 +169,8 @@ func (c Client) describeRecord(ctx context.Context, r record.Record, state *reco
 		found.describeJob(r, access.Of(c.Client).RunInfo(r), state, time.Now())
 		found.SilentSince = access.Of(c.Client).Holder(hold).SilentSince
 	}
-	if err != nil || r.Token == 0 && r.Count == 0 && found.State == nil {
+	isEmpty := r.Token == 0 && r.Count == 0 && found.State == nil
+	if err != nil || isEmpty {
 		return Record{}, err
 	}
 	return found, nil

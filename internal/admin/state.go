@@ -54,7 +54,8 @@ func newJobRun(r record.JobRun, now time.Time) holdfast.RunInfo {
 		Started: r.Started, Took: r.Ran, Outcome: holdfast.Outcome(r.Outcome), Details: r.Text, Output: r.Output,
 	}
 	if r.Outcome == "" {
-		if run.Outcome = holdfast.RunInProgress; now.After(r.Expires) {
+		run.Outcome = holdfast.RunInProgress
+		if now.After(r.Expires) {
 			run.Outcome = holdfast.RunInterrupted
 		}
 	}

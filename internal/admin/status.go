@@ -109,7 +109,8 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		if latest = run.Started.Add(run.Took); i == 0 {
 			latest = r.StartTime(now).Add(run.Took)
 		}
-		if found.Failed = run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted; found.Failed {
+		found.Failed = run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted
+		if found.Failed {
 			found.LastFailure, failedAt = run, latest
 		}
 	}
