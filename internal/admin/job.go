@@ -141,10 +141,13 @@ func (j *Job) checkClock(ctx context.Context) error {
 		return err
 	}
 	now, err := j.client.records().Now(ctx, j.name, patience)
-	if lead := time.Until(now); err == nil && !now.IsZero() && -lead > record.MaxLead {
-		return lockerr.Matching(fmt.Errorf("this machine's clock is %v ahead of the store's; correct the wrong one", -lead.Round(time.Second)), holdfast.ErrRefused)
+	if err != nil || now.IsZero() {
+		return err
 	}
-	return err
+	if lead := time.Since(now); lead > record.MaxLead {
+		return lockerr.Matching(fmt.Errorf("this machine's clock is %v ahead of the store's; correct the wrong one", lead.Round(time.Second)), holdfast.ErrRefused)
+	}
+	return nil
 }
 
 func (j *Job) update(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {

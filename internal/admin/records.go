@@ -108,7 +108,8 @@ func (c Client) findRecord(ctx context.Context, name string) (Record, error) {
 	}
 	r, err := c.records().Find(ctx, name)
 	var state *record.JobState
-	if err == nil && (r.Kind == "" || r.Kind == record.Once) {
+	mayBeJob := r.Kind == "" || r.Kind == record.Once
+	if err == nil && mayBeJob {
 		r.Name = name
 		state, err = c.records().FindJob(ctx, name, 0)
 	}

@@ -77,10 +77,14 @@ func (found *Record) stillWaits(w record.Wait, now time.Time) bool {
 	case found.group != nil && !found.group.HasLiveReplica(now):
 		return false
 	case last.Tick.Equal(w.Tick):
-		return last.Attempt == w.Attempts && (last.Outcome == holdfast.RunFailed || last.Outcome == holdfast.RunInterrupted)
+		return last.Attempt == w.Attempts && hasFailed(last)
 	default:
 		return last.Tick.Before(w.Tick)
 	}
+}
+
+func hasFailed(run holdfast.RunInfo) bool {
+	return run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted
 }
 
 // lastRunTime returns when the job was last known to be in use, or the zero time. For a tick that is
@@ -109,14 +113,14 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		if latest = run.Started.Add(run.Took); i == 0 {
 			latest = r.StartTime(now).Add(run.Took)
 		}
-		found.Failed = run.Outcome == holdfast.RunFailed || run.Outcome == holdfast.RunInterrupted
+		found.Failed = hasFailed(run)
 		if found.Failed {
 			found.LastFailure, failedAt = run, latest
 		}
 	}
 	for _, run := range append(slices.Clip(state.Runs), state.Failure) {
 		info := newJobRun(run, now)
-		if run.Started.IsZero() || info.Outcome != holdfast.RunFailed && info.Outcome != holdfast.RunInterrupted {
+		if run.Started.IsZero() || !hasFailed(info) {
 			continue
 		}
 		end := record.Rank(run.End(), now)
@@ -126,7 +130,8 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 			found.LastFailure, failedAt = info, end
 		}
 		startedAfterAll := run.Attempt == 0 && !r.Tick.Before(run.Tick)
-		if !run.IsTickRun() && !startedAfterAll && !end.Before(latest) {
+		decides := !run.IsTickRun() && !startedAfterAll
+		if decides && !end.Before(latest) {
 			found.Failed, latest = true, end
 		}
 	}
