@@ -63,7 +63,7 @@ func Topics() []help.Topic {
 
 // readable returns what "holdfast help" can print besides the help of a command.
 func readable() []help.Topic {
-	index := help.Topic{Name: "topics", Short: "The topics of holdfast help TOPIC", Text: help.TopicList(Topics(), topicGroups)}
+	index := help.Topic{Name: "topics", Short: "Read one of these with holdfast help TOPIC", Text: help.TopicList(Topics(), topicGroups)}
 	return append(Topics(), index)
 }
 
