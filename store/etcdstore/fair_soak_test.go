@@ -20,7 +20,8 @@ func TestManyFairCalls(t *testing.T) {
 	if testutil.Race { // each call reads the whole queue, which is slow under the detector
 		calls = 250
 	}
-	f := newFixture(t).withRealTickets()
+	// The queue takes ten seconds of processor time, so beside other tests its calls would time out.
+	f := fixtureOn(t, etcdtest.Shared(t)).withRealTickets()
 	c := must(holdfast.New(f.s, nil))(t)
 	defer c.Close(t.Context())
 	storetest.ManyFairCalls(t, c, calls, func() int {
