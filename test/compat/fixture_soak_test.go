@@ -426,7 +426,7 @@ func (w *fixtureWriter) agents(program string) {
 	agent.start(w.T, "shared shared-agent").event(w.T, "acquired")
 	w.holds["shared-agent held"]++
 	w.Queues["shared-agent"] = make([]listedWaiter, 1)
-	pollCommand(w.T, "the calls are recorded", func() bool { return w.cli.listed(w.T, "shared-agent")["holder"].(object)["label"] == "billing" })
+	pollCommand(w.T, "the calls are recorded", func() bool { return w.cli.listed(w.T, "shared-agent")["holder"].(object)["program"] == "caller" })
 }
 
 func (w *fixtureWriter) detachedLocks() {
