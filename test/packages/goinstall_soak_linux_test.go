@@ -114,18 +114,20 @@ func TestReleasedModulesRiseTogether(t *testing.T) {
 	o := newOrigin(t)
 	o.release(first)
 	o.release(second)
-	for name, step := range map[string]string{
-		"the root alone is raised":     "go get $0@" + second,
-		"a further module is imported": `echo "package main; import _ \"$0/monitor/otelmonitor\"" >monitor.go; go mod tidy`,
+	const importMonitor = `echo "package main; import _ \"$0/monitor/otelmonitor\"" >monitor.go; `
+	for _, tt := range []struct{ name, step, want string }{
+		{"the root alone is raised", "go get $0@" + second, second},
+		{"a further module is imported", importMonitor + "go mod tidy", first}, // The root has selected its version.
+		{"a further module is fetched", importMonitor + "go get $0/monitor/otelmonitor@latest", second},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(tt.name, func(t *testing.T) {
 			app := postgresProgram(t)
 			run(t, app, o.env, "sh", "-ec", "go get $0; go mod tidy", module+"/store/postgresstore@"+first)
-			if got := run(t, app, o.env, "sh", "-ec", step+"; go run . 2>&1", module); !strings.Contains(got, "fencing token: ") {
+			if got := run(t, app, o.env, "sh", "-ec", tt.step+"; go run . 2>&1", module); !strings.Contains(got, "fencing token: ") {
 				t.Errorf("the program printed %q, want a token", got)
 			}
-			if got := run(t, app, o.env, "go", "list", "-m", "-f", "{{.Version}}", module+"/store/postgresstore"); got != second {
-				t.Errorf("the store has %s, want %s", got, second)
+			if got := run(t, app, o.env, "go", "list", "-m", "-f", "{{.Version}}", module+"/store/postgresstore"); got != tt.want {
+				t.Errorf("the store has %s, want %s", got, tt.want)
 			}
 		})
 	}
@@ -159,7 +161,7 @@ func TestLibraryFromSeveralCommitsRefusesUntilItsAdviceIsFollowed(t *testing.T) 
 // postgresProgram returns a new module with a program that locks on PostgreSQL.
 func postgresProgram(t *testing.T) string {
 	dir := t.TempDir()
-	toPostgres := strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).URL(t))
+	toPostgres := strings.NewReplacer("redisstore", "postgresstore", "redis://localhost:6379", pgtest.Shared(t).DatabaseURL(t))
 	servertest.WriteFile(t, dir, "main.go", toPostgres.Replace(readFile(t, checkout+"/test/modules/testdata/main.go")))
 	run(t, dir, nil, "go", "mod", "init", "app")
 	return dir
