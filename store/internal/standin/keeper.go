@@ -38,7 +38,7 @@ type Config struct {
 
 // A Keeper watches the servers on which a client has holds, and places their stand-ins.
 type Keeper struct {
-	Paused atomic.Bool // only in tests: no round starts with time
+	Paused atomic.Bool // only in tests: no round starts with time, and only a forced one calls BeforeRound
 
 	config Config
 	timer  *time.Timer
@@ -119,7 +119,8 @@ func (k *Keeper) run() {
 		k.due, k.forced = false, false
 		k.expireLocked(time.Now())
 		k.mu.Unlock()
-		if k.config.BeforeRound != nil {
+		paused := k.Paused.Load() && !forced
+		if k.config.BeforeRound != nil && !paused {
 			k.config.BeforeRound()
 		}
 		if k.config.Locate != nil && (forced || k.locate(sampleSize)) {
