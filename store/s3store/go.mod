@@ -3,10 +3,10 @@ module github.com/holdfast-go/holdfast/store/s3store
 go 1.27.0
 
 require (
-	github.com/aws/aws-sdk-go-v2 v1.51.6
+	github.com/aws/aws-sdk-go-v2 v1.52.2
 	github.com/aws/aws-sdk-go-v2/config v1.34.7
 	github.com/aws/aws-sdk-go-v2/credentials v1.22.7
-	github.com/aws/smithy-go v1.34.0
+	github.com/aws/smithy-go v1.35.1
 	github.com/holdfast-go/holdfast v0.0.0-00010101000000-000000000000
 )
 
