@@ -30,6 +30,9 @@ var (
 	ErrLost = lockerr.ErrLost
 	// ErrMaxHold means that the lease reached MaxHold.
 	ErrMaxHold = lockerr.ErrMaxHold
+	// ErrNoProgress means that a leader did not call [Lease.Progress] within
+	// ElectionOptions.ProgressTimeout.
+	ErrNoProgress = lockerr.ErrNoProgress
 	// ErrRevoked means that an operator revoked the lock.
 	ErrRevoked = driver.ErrRevoked
 	// ErrNotHeld means that the lock was never acquired or is already released. From a Latch,
@@ -73,6 +76,8 @@ var (
 	// ErrClosed means that the client is closed.
 	ErrClosed = driver.ErrClosed
 )
+
+const backgroundRemedy = "or start background work with holdfast.WithoutLeases"
 
 // sentinels lists the errors that callers can match.
 var sentinels = []error{

@@ -223,8 +223,6 @@ func (m *Mutex) checkNesting(outer *Lease) error {
 	return m.opts.checkReentry(outer.handle.Config())
 }
 
-const backgroundRemedy = "or start background work with holdfast.WithoutLeases"
-
 // selfDeadlock returns the error of a call that would wait for a lease of its own context.
 func selfDeadlock(outer *Lease, reason string) error {
 	held := wrap("", outer.Name(), outer.handle.HeldError(ErrDeadlock)).(*HeldError)

@@ -8,10 +8,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/stall"
 )
 
-// ErrNoProgress means that a leader did not call [Lease.Progress] within
-// ElectionOptions.ProgressTimeout.
-var ErrNoProgress = lockerr.ErrNoProgress
-
 // Progress reports that a leader's work has advanced, which restarts its
 // ElectionOptions.ProgressTimeout. Like [Lease.Check], it returns the reason if the lease has
 // ended, and a late call does not revive it. It sends no request, so even a hot loop can call it.

@@ -25,6 +25,27 @@ const (
 	passwordEnv           = "HOLDFAST_ZOOKEEPER_PASSWORD"
 )
 
+// Options configures a Store. A nil *Options selects the defaults.
+type Options struct {
+	// Path is the node whose children are the locks. The default is "/holdfast". It is
+	// created on first use, and the nodes below it get its ACL.
+	Path string
+
+	// SessionTimeout is how long the locks of a crashed client stay held. The default
+	// is 30 s. The servers change a value that is outside their limits, which
+	// Client.Diagnose reports.
+	SessionTimeout time.Duration
+
+	// User and Password are the credentials for digest authentication.
+	User, Password string
+
+	// TLS, if not nil, enables TLS.
+	TLS *tls.Config
+
+	// Client configures the client that New returns.
+	Client holdfast.Options
+}
+
 // config holds the settings of a Store, from a URL or from Options.
 type config struct {
 	servers        []string // in random order, to spread clients over the ensemble
