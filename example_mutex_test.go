@@ -35,8 +35,7 @@ func ExampleMutex_TryLock() {
 	defer lease.Unlock()
 
 	_, err = second.Mutex("import", nil).TryLock(context.Background())
-	var held *holdfast.HeldError
-	if errors.As(err, &held) {
+	if held, ok := errors.AsType[*holdfast.HeldError](err); ok {
 		fmt.Println("held as a", held.Kind, "for at most 30 s:", time.Until(held.Until) <= 30*time.Second)
 	}
 	holder, err := second.Holder(context.Background(), "import")

@@ -83,7 +83,7 @@ func (m *Mutex) checkPermits(ctx context.Context) error {
 	if outer := m.client.leaseFrom(ctx, m.name); outer == nil || outlasts(ctx, outer) || namesWithoutCancel(ctx) {
 		return nil
 	}
-	own := &permitsKey{leaseKey: leaseKey{client: m.client, name: m.name}}
+	own := &permitsKey{client: m.client, name: m.name}
 	ctx.Value(own)
 	held := 0
 	for _, l := range own.leases {

@@ -76,10 +76,5 @@ func (p Profile) Supports(k Kind) bool { return k == Mutex || slices.Contains(p.
 
 // Has reports whether the store declares w.
 func (p Profile) Has(w Weakness) bool {
-	for _, x := range p.Weak {
-		if x == w {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(p.Weak, w)
 }

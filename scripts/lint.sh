@@ -9,6 +9,12 @@ formatted() {
   [ -z "$files" ] || die "not formatted; run: go run $GOFUMPT -w ." "$files"
 }
 
+modern() {
+  local changes
+  changes=$(go fix -diff -tags soak work) || [ -n "$changes" ] || return
+  [ -z "$changes" ] || die "outdated code; run: go fix -tags soak work" "$changes"
+}
+
 # analyze FOLDER ARGUMENT... type-checks and analyzes packages of a module, tests included.
 analyze() (
   cd "$1" && shift && go vet "$@" && go run "$STATICCHECK" "$@"
@@ -18,6 +24,7 @@ analyze() (
 gate_only=$(git grep -lE '^//go:build.*!soak' -- '*.go' | sed -E 's|^|./|; s|/[^/]*$||' | sort -u)
 
 stage gofumpt formatted
+stage "go fix" modern
 stage "go mod tidy" scripts/tidy.sh --check
 stage "vet and staticcheck" analyze . -tags soak work
 # shellcheck disable=SC2086 # one word for each package

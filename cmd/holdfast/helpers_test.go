@@ -99,7 +99,7 @@ func (e *testEnv) awaitPID(name string) int {
 // timestamps returns the numeric lines of a file.
 func (e *testEnv) timestamps(name string) (list []int64) {
 	e.t.Helper()
-	for _, line := range strings.Fields(e.read(name)) {
+	for line := range strings.FieldsSeq(e.read(name)) {
 		if n, err := strconv.ParseInt(line, 10, 64); err == nil {
 			list = append(list, n)
 		}

@@ -26,8 +26,7 @@ var votingDefects = map[string]defect{
 	"Busy omits the latest token": {"voting/busy", func(s *hookedStore) {
 		s.propose = func(ctx context.Context, p driver.Proposal) (driver.Grant, error) {
 			g, err := s.fullStore.Propose(ctx, p)
-			var b *driver.Busy
-			if errors.As(err, &b) {
+			if b, ok := errors.AsType[*driver.Busy](err); ok {
 				b.Token = 0
 			}
 			return g, err

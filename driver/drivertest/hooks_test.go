@@ -249,8 +249,7 @@ func (s *hookedStore) alterGrant(alter func(r driver.Request, g *driver.Grant)) 
 func (s *hookedStore) alterBusy(alter func(b *driver.Busy)) {
 	s.try = func(ctx context.Context, r driver.Request) (driver.Grant, error) {
 		g, err := s.fullStore.Try(ctx, r)
-		var b *driver.Busy
-		if errors.As(err, &b) {
+		if b, ok := errors.AsType[*driver.Busy](err); ok {
 			alter(b)
 		}
 		return g, err

@@ -110,8 +110,7 @@ func (e *env) hold(l lock) {
 // outcome lets time pass, and returns the deadlocks, the events and the errors.
 func (e *env) outcome(after time.Duration) ([]holdfast.Deadlock, []holdfast.Event, []error) {
 	e.Helper()
-	time.Sleep(after)
-	synctest.Wait()
+	synctest.Sleep(after)
 	found, err := e.open("operator", holdfast.IgnoreDeadlocks).Deadlocks(e.ctx)
 	if err != nil {
 		e.Fatal(err)

@@ -103,8 +103,7 @@ func cancelAt(e *env, network func(*rand.Rand) drivertest.Fault, held bool, at t
 			returned <- what
 		}()
 	}
-	time.Sleep(at)
-	synctest.Wait()
+	synctest.Sleep(at)
 	cancel()
 	canceledAt := time.Now()
 	for range calls {
@@ -113,8 +112,7 @@ func cancelAt(e *env, network func(*rand.Rand) drivertest.Fault, held bool, at t
 			e.Errorf("%s returned %v after its context ended", what, late)
 		}
 	}
-	time.Sleep(3*cancelTTL + time.Second) // covers NotAfter + TTL and the last duplicates
-	synctest.Wait()
+	synctest.Sleep(3*cancelTTL + time.Second) // covers NotAfter + TTL and the last duplicates
 	if n := engineOf(a.Client).Holds(); n > 0 {
 		e.Errorf("%d holds are left", n)
 	}
@@ -156,8 +154,7 @@ func TestCancelDo(t *testing.T) {
 				if want := at > 80*time.Millisecond; ran != want && at != 80*time.Millisecond {
 					e.Errorf("ran = %v, want %v", ran, want)
 				}
-				time.Sleep(10 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(10 * time.Second)
 				if !e.free("k") || engineOf(a.Client).PendingReleases() > 0 {
 					e.Error("lock is still held")
 				}
@@ -197,8 +194,7 @@ func TestAbandonedGrantIsReleased(t *testing.T) {
 					go lock(a.Mutex("k", &holdfast.MutexOptions{TTL: time.Hour}), ctx)
 					synctest.Wait()
 					cancel()
-					time.Sleep(time.Until(start.Add(test.free + 50*time.Millisecond)))
-					synctest.Wait()
+					synctest.Sleep(time.Until(start.Add(test.free + 50*time.Millisecond)))
 					if !e.free("k") {
 						t.Errorf("lock is still held %v after the call", time.Since(start))
 					}
@@ -401,8 +397,7 @@ func TestGrantRacesWithCancel(t *testing.T) {
 					}
 				}()
 			}
-			time.Sleep(2 * time.Second)
-			synctest.Wait()
+			synctest.Sleep(2 * time.Second)
 			if !e.free("k") {
 				t.Fatalf("round %d: the hold was orphaned", i)
 			}

@@ -202,8 +202,7 @@ func TestDoErrors(t *testing.T) {
 					t.Errorf("Do = %v, want the lock name in the error", err)
 				}
 				a.net.Heal()
-				time.Sleep(2 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(2 * time.Second)
 				if !e.free("k") {
 					t.Error("lock is still held after Do")
 				}

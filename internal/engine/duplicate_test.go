@@ -247,8 +247,7 @@ func TestReleaseInBackground(t *testing.T) {
 		l = e.lock(a, "k", nil)
 		a.net.Partition(driver.ErrUnavailable)
 		e.wantErr(l.Unlock(), holdfast.ErrUnavailable)
-		time.Sleep(31 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(31 * time.Second)
 		if n := engineOf(a.Client).PendingReleases(); n > 0 {
 			t.Errorf("%d background releases are left after the TTL", n)
 		}

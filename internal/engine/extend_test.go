@@ -228,8 +228,7 @@ func TestExtendEnds(t *testing.T) {
 		if took := time.Since(calledAt); took != time.Second {
 			t.Errorf("Extend took %v, want 1s", took)
 		}
-		time.Sleep(time.Second) // the late reply still extends the lease
-		synctest.Wait()
+		synctest.Sleep(time.Second) // the late reply still extends the lease
 		if got := l.Deadline().Sub(calledAt); got < time.Minute {
 			t.Errorf("the lease lasts %v, want a minute", got)
 		}

@@ -54,8 +54,7 @@ func (e *env) warmUp(c *client) {
 
 // sleepTo sleeps until d after start and then waits for all goroutines to block.
 func (e *env) sleepTo(start time.Time, d time.Duration) {
-	time.Sleep(time.Until(start.Add(d)))
-	synctest.Wait()
+	synctest.Sleep(time.Until(start.Add(d)))
 }
 
 // dropHold deletes c's hold on name from the store without notifying c.

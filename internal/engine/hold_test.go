@@ -102,8 +102,7 @@ func TestAtLeastAbandonedGrant(t *testing.T) {
 		defer cancel()
 		_, err := a.Mutex("k", &holdfast.MutexOptions{AtLeast: time.Minute}).Lock(ctx)
 		e.wantErr(err, context.DeadlineExceeded)
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if !e.free("k") {
 			t.Error("the abandoned grant is still held")
 		}
@@ -253,8 +252,7 @@ func TestStoppedProcess(t *testing.T) {
 		child, cancel := context.WithCancel(l.Context())
 		defer cancel()
 		<-stopped // the renewer is now blocked in the observer
-		time.Sleep(ttl)
-		synctest.Wait()
+		synctest.Sleep(ttl)
 		select {
 		case <-l.Context().Done():
 			t.Fatal("test is ineffective: the renewer was not blocked")

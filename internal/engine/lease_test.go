@@ -57,8 +57,7 @@ func TestRenewal(t *testing.T) {
 		a := e.open(nil)
 		start := time.Now()
 		l := e.lock(a, "k", &holdfast.MutexOptions{TTL: 30 * time.Second})
-		time.Sleep(time.Hour)
-		synctest.Wait()
+		synctest.Sleep(time.Hour)
 		if err := l.Check(); err != nil {
 			t.Fatal(err)
 		}

@@ -83,8 +83,7 @@ func (m *multiModel) apply(s multiStep) (err error) {
 }
 
 func (m *multiModel) check() error {
-	time.Sleep(time.Second) // waiters may pause to give each other a turn
-	synctest.Wait()
+	synctest.Sleep(time.Second) // waiters may pause to give each other a turn
 	var holders, wanted string
 	for _, c := range m.callers {
 		if wanted += c.names; !c.returned() {

@@ -129,8 +129,7 @@ func TestObserverContext(t *testing.T) {
 		}
 		cancel()
 		s.Partition(driver.ErrUnavailable)
-		time.Sleep(ttl)
-		synctest.Wait()
+		synctest.Sleep(ttl)
 		l.Unlock()
 		for _, kind := range []holdfast.EventKind{holdfast.Acquired, holdfast.RenewalFailed, holdfast.Lost, holdfast.Released} {
 			if values[kind] != "v" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -199,8 +200,8 @@ func (m *model) unlock(client int) error {
 }
 
 func (m *model) latest(client int) *trackedLease {
-	for i := len(m.leases) - 1; i >= 0; i-- {
-		if l := m.leases[i]; l.client == client && !l.unlocked {
+	for _, l := range slices.Backward(m.leases) {
+		if l.client == client && !l.unlocked {
 			return l
 		}
 	}
@@ -268,8 +269,7 @@ func (m *model) finish() error {
 			}
 		}
 	}
-	time.Sleep(time.Minute)
-	synctest.Wait()
+	synctest.Sleep(time.Minute)
 	return errors.Join(m.leftovers(m.clients[0]), m.leftovers(m.clients[1]))
 }
 

@@ -126,8 +126,7 @@ func TestSuspendDuringRequest(t *testing.T) {
 		slow := drivertest.Fault{After: 2 * time.Second}
 		a.net.Next(drivertest.Renew, slow, slow) // the second is due when the first returns
 		time.AfterFunc(renewInterval+time.Second, func() { m.suspend(slept) })
-		time.Sleep(renewInterval + 2*time.Second)
-		synctest.Wait()
+		synctest.Sleep(renewInterval + 2*time.Second)
 		sent := a.calls(drivertest.Renew)[0].At
 		if got := l.Deadline().Sub(sent); got != leaseDuration-slept {
 			t.Errorf("deadline %v after sending the renewal, want %v", got, leaseDuration-slept)

@@ -87,7 +87,7 @@ type Progress struct {
 func newRequest(job string, r record.RunRequest) Request {
 	return Request{
 		ID: r.ID, Job: job, By: r.By, Asked: r.Asked, Host: r.Host, PID: r.PID, Claimed: r.Claimed,
-		Progress: Progress{State: State(r.State), Code: r.Code, Took: r.Ran, Details: r.Text, Output: r.Output},
+		State: State(r.State), Code: r.Code, Took: r.Ran, Details: r.Text, Output: r.Output,
 	}
 }
 

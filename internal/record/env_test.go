@@ -108,8 +108,7 @@ func (c *call) wait() error {
 
 // settle gives notifications time to arrive, but is too short for a poll.
 func settle() {
-	time.Sleep(100 * time.Millisecond)
-	synctest.Wait()
+	synctest.Sleep(100 * time.Millisecond)
 }
 
 func errorOf[T any](_ T, err error) error { return err }

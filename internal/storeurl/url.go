@@ -42,8 +42,8 @@ func split(raw string) (p parts) {
 	if rest, p.slashes = strings.CutPrefix(rest, "//"); p.slashes {
 		end := strings.IndexByte(rest+"/", '/')
 		p.hosts, rest = rest[:end], rest[end:]
-		if at := strings.LastIndexByte(p.hosts, '@'); at >= 0 {
-			p.userinfo, p.hosts = p.hosts[:at], p.hosts[at+1:]
+		if userinfo, hosts, ok := strings.CutLast(p.hosts, "@"); ok {
+			p.userinfo, p.hosts = userinfo, hosts
 		}
 	}
 	p.path = rest

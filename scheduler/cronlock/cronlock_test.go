@@ -98,8 +98,7 @@ func (s *site) recordStart(lease *holdfast.Lease) {
 // expect checks all that has happened until the given second.
 func (s *site) expect(second int, starts []int, errs ...error) {
 	s.t.Helper()
-	time.Sleep(time.Until(s.began.Add(time.Duration(second) * time.Second)))
-	synctest.Wait()
+	synctest.Sleep(time.Until(s.began.Add(time.Duration(second) * time.Second)))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.Equal(s.starts, starts) || !slices.EqualFunc(s.errs, errs, errors.Is) {

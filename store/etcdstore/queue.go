@@ -84,8 +84,8 @@ func (q queue) blocks(r driver.Request) bool {
 // blockers returns the last entries of ahead that together have more than room permits, or
 // nil if all of them have no more.
 func blockers(ahead []entry, room int) []entry {
-	for i := len(ahead) - 1; i >= 0; i-- {
-		if room -= ahead[i].Permits; room < 0 {
+	for i, a := range slices.Backward(ahead) {
+		if room -= a.Permits; room < 0 {
 			return ahead[i:]
 		}
 	}

@@ -32,7 +32,7 @@ func decode(item Item) (r state.Record, err error) {
 	}
 	stamp := fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q %d", f.Owner, f.Stamp, f.TTL)))
 	if r.Foreign.Stamp != stamp {
-		r.Foreign = state.Entry{Owner: f.Owner, Kind: driver.Mutex, Since: state.TimeOf(f.Renewed), Term: state.Term{Stamp: stamp, TTL: f.TTL}}
+		r.Foreign = state.Entry{Owner: f.Owner, Kind: driver.Mutex, Since: state.TimeOf(f.Renewed), Stamp: stamp, TTL: f.TTL}
 	}
 	return r, nil
 }

@@ -22,7 +22,7 @@ type node struct {
 var runs atomic.Int64
 
 func newNode() node {
-	return node{Standing: driver.Standing{Run: strconv.FormatInt(runs.Add(1), 10), Voting: true, New: true, Unused: true}}
+	return node{Run: strconv.FormatInt(runs.Add(1), 10), Voting: true, New: true, Unused: true}
 }
 
 // Restart simulates a restart that keeps the data, for tests of quorums. The server

@@ -98,7 +98,7 @@ func openBackend(url string, timeout time.Duration) (*backend, error) {
 }
 
 func newBackend(db *sql.DB, t table, timeout time.Duration) *backend {
-	return &backend{pool: pool{db: db, statements: loadStatements(t)}, table: t, timeout: cmp.Or(timeout, defaultTimeout)}
+	return &backend{db: db, statements: loadStatements(t), table: t, timeout: cmp.Or(timeout, defaultTimeout)}
 }
 
 func (b *backend) store() *locks.Store {

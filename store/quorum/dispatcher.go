@@ -109,8 +109,8 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 		return reply
 	}
 	p := driver.Proposal{
-		Request: driver.Request{Name: d.name, Kind: driver.Mutex, Owner: owner, TTL: req.TTL, NotAfter: limit},
-		Token:   req.Token, Repair: req.Op == protocol.OpRepair,
+		Name: d.name, Kind: driver.Mutex, Owner: owner, TTL: req.TTL, NotAfter: limit,
+		Token: req.Token, Repair: req.Op == protocol.OpRepair,
 	}
 	if !p.Repair {
 		p.Claim = d.claim

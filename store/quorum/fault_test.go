@@ -278,7 +278,7 @@ func TestPermanentSplitVote(t *testing.T) {
 			c, links := q.client(nil)
 			q.unlock(q.lock(c, "first", nil))
 			for i, link := range links {
-				p := driver.Proposal{Token: 1, Request: driver.Request{Name: "n", Kind: driver.Mutex, Owner: "client:" + strconv.Itoa(i), TTL: time.Minute}}
+				p := driver.Proposal{Token: 1, Name: "n", Kind: driver.Mutex, Owner: "client:" + strconv.Itoa(i), TTL: time.Minute}
 				if _, err := q.node(i).Propose(t.Context(), p); err != nil {
 					t.Fatal(err)
 				}

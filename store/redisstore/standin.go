@@ -74,7 +74,7 @@ type server struct {
 }
 
 func lifeStatus(l *transport.Life) standin.Status {
-	return standin.Status{Life: standin.Life{ID: l.ID, Channel: l.Channel}, Opens: l.PauseEnd}
+	return standin.Status{ID: l.ID, Channel: l.Channel, Opens: l.PauseEnd}
 }
 
 func (s server) Patience() time.Duration { return 2 * s.node.Patience() }

@@ -74,8 +74,8 @@ func parseURL(raw string, getenv func(string) string) (*settings, error) {
 		return nil, lockerr.Invalid("parameter request_payer can only be requester")
 	}
 	s := &settings{
-		Options: Options{Prefix: u.Path, ObservedExpiry: expiry.Value == "observed", RequesterPays: payer.Value != ""},
-		bucket:  u.Hosts[0].Name, fromURL: true, region: region.Value, profile: profile.Value, accessKey: u.User, conn: conn,
+		Prefix: u.Path, ObservedExpiry: expiry.Value == "observed", RequesterPays: payer.Value != "",
+		bucket: u.Hosts[0].Name, fromURL: true, region: region.Value, profile: profile.Value, accessKey: u.User, conn: conn,
 	}
 	if s.endpoint, err = endpoint.Literal(); err != nil {
 		return nil, err

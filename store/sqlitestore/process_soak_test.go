@@ -98,8 +98,7 @@ func staysHeld(t *testing.T, s driver.Store, d time.Duration) bool {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); <-time.After(5 * time.Millisecond) {
 		_, err := s.Try(t.Context(), request("n", time.Minute))
-		var b *driver.Busy
-		if !errors.As(err, &b) {
+		if _, ok := errors.AsType[*driver.Busy](err); !ok {
 			return false
 		}
 	}

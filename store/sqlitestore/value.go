@@ -63,7 +63,7 @@ func (r *valueRow) at(now stamp) driver.Value {
 }
 
 func readValue(q *database.Queries, c bootclock.Clock, name string) (driver.Value, error) {
-	r := valueRow{Value: driver.Value{Name: name}}
+	r := valueRow{Name: name}
 	_, err := q.Row("get_value", []any{name}, r.columns()...)
 	return r.at(newStamp(c)), err
 }

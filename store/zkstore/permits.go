@@ -37,11 +37,12 @@ func semaphoreNodePrefix(owner string, permits, capacity int) string {
 func parseSemaphoreNode(parent, child string) ticket {
 	node := parent + "/" + child
 	name := strings.TrimSuffix(strings.TrimSuffix(unnumbered(child), mutexSuffix), permitSuffix)
-	if i := strings.LastIndexByte(name, '-'); i > 0 && strings.HasPrefix(name, nodePrefix) && strings.Contains(name, ":") {
-		first, second, _ := strings.Cut(name[i+1:], "of")
+	if strings.HasPrefix(name, nodePrefix) && strings.Contains(name, ":") {
+		owner, count, _ := strings.CutLast(name[len(nodePrefix):], "-")
+		first, second, _ := strings.Cut(count, "of")
 		permits, _ := strconv.Atoi(first)
 		if capacity, _ := strconv.Atoi(second); permits > 0 && capacity > 0 {
-			return ticket{owner: name[len(nodePrefix):i], node: node, permits: permits, capacity: capacity}
+			return ticket{owner: owner, node: node, permits: permits, capacity: capacity}
 		}
 	}
 	return ticket{owner: node, node: node, permits: 1}

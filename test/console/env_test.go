@@ -114,8 +114,7 @@ func (e *env) deadlock() {
 }
 
 func (e *env) pass(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 // request returns a request without credentials. A form is sent in the body.

@@ -34,7 +34,8 @@ type wine struct {
 func startWine(t *testing.T, programs string) *wine {
 	home := t.TempDir()
 	driveC := home + "/.wine/drive_c"
-	w := &wine{driveC: driveC, clockFile: home + "/clock", system: system{
+	w := &wine{
+		driveC: driveC, clockFile: home + "/clock",
 		programs: programs, suffix: ".exe",
 		// A heap at a random address may cover the page of Windows' shared user data.
 		// Wine then exits with 1 before it starts the program.
@@ -49,7 +50,7 @@ func startWine(t *testing.T, programs string) *wine {
 			}
 			return "Z:" + strings.ReplaceAll(path, "/", `\`)
 		},
-	}}
+	}
 	servertest.Check(t, os.Mkdir(home+"/.wine", 0o700))
 	servertest.Check(t, os.WriteFile(w.clockFile, []byte("+0"), 0o600))
 	t.Cleanup(w.shutDown)

@@ -86,8 +86,7 @@ func (f *fleet) work(machine int, d time.Duration) func(context.Context, *holdfa
 }
 
 func (f *fleet) runUntil(d time.Duration) {
-	time.Sleep(time.Until(f.start.Add(d)))
-	synctest.Wait()
+	synctest.Sleep(time.Until(f.start.Add(d)))
 }
 
 // wantStarts checks the second in which each run started.

@@ -31,7 +31,7 @@ func (r *recovery) roles() (clients [5][]role) {
 		rest, turn, sharedRest = 1200*ms, 200*ms, 1200*ms
 	}
 	// A real call has a little less than its Wait left, and so must one in virtual time.
-	lock, wait, try := role{}, role{kind: kind{wait: time.Second - 1}}, role{try: true}
+	lock, wait, try := role{}, role{wait: time.Second - 1}, role{try: true}
 	as := func(m mode, ro role) role { ro.mode = m; return ro }
 	next := 0
 	add := func(name string, work, rest time.Duration, roles ...role) {
@@ -65,7 +65,7 @@ func (r *recovery) addCallers(ttl time.Duration) {
 	for i, roles := range r.roles() {
 		r.callers = append(r.callers, r.newClient(fmt.Sprint("client ", i), ttl, roles...)...)
 	}
-	r.idle = append(r.idle, r.newClient("the idle client", ttl, role{kind: kind{name: "idle"}, try: true, distinct: true})...)
+	r.idle = append(r.idle, r.newClient("the idle client", ttl, role{name: "idle", try: true, distinct: true})...)
 }
 
 func (r *recovery) newClient(label string, ttl time.Duration, roles ...role) []*caller {

@@ -75,7 +75,7 @@ func NewHold(h holdfast.Holder, now time.Time) Hold {
 	hold := Hold{
 		Name: h.Name, Key: h.Key, Kind: h.Kind, State: HoldState(h), Token: h.Token, Holder: NewClient(h),
 		Fingerprint: h.Fingerprint, Foreign: h.Foreign, Until: Time(h.Until), Votes: h.Votes, Unsure: h.Unsure,
-		Session: h.Session, Permits: h.Permits, Usage: Usage{Limit: h.Limit}, Unrecognized: h.Unrecognized,
+		Session: h.Session, Permits: h.Permits, Limit: h.Limit, Unrecognized: h.Unrecognized,
 	}
 	if !h.Until.IsZero() {
 		hold.Left = Seconds(max(h.Until.Sub(now), 0))

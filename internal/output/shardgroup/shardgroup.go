@@ -31,12 +31,12 @@ func Name(group string, i int) string { return group + "/" + strconv.Itoa(i) }
 
 // Split is the inverse of Name.
 func Split(name string) (group string, i int, ok bool) {
-	slash := strings.LastIndexByte(name, '/')
-	i, err := strconv.Atoi(name[slash+1:])
-	if slash < 0 || err != nil || i < 0 {
+	group, number, _ := strings.CutLast(name, "/")
+	i, err := strconv.Atoi(number)
+	if err != nil || i < 0 {
 		return "", 0, false
 	}
-	return name[:slash], i, name == Name(name[:slash], i)
+	return group, i, name == Name(group, i)
 }
 
 // Size returns the number of shards if the holds of a lock could be those of workers, or else 0.

@@ -43,8 +43,8 @@ func (r *Replica) Load(jobs ...string) *Replica {
 	for i, name := range jobs {
 		r.update(name, func(s *record.JobState, now time.Time) {
 			s.Register(record.Registration{
-				Origin: record.Origin{Crontab: r.self.Crontab, File: "/etc/crontab", Line: i + 1},
-				Group:  r.group, Schedule: due.Schedule, Due: due.Time, Next: due.Next, First: true,
+				Crontab: r.self.Crontab, File: "/etc/crontab", Line: i + 1,
+				Group: r.group, Schedule: due.Schedule, Due: due.Time, Next: due.Next, First: true,
 			}, nil, now)
 		})
 	}

@@ -72,8 +72,7 @@ func (s *fakeServer) loseAll() {
 // want waits for d, and checks the number of holds on the server.
 func (s *fakeServer) want(t *testing.T, d time.Duration, holds int) {
 	t.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	if len(s.holds) != holds || s.late > 0 {
 		t.Errorf("the server has %d holds, of which %d came after the pause; want %d", len(s.holds), s.late, holds)
 	}

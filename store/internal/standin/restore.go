@@ -140,8 +140,9 @@ func (k *Keeper) beginStandIn(h *hold, r request) (StandIn, bool) {
 	}
 	pending := slices.DeleteFunc(h.standIn.requests, func(r request) bool { return time.Now().After(r.notAfter) })
 	h.standIn.requests = append(pending, r)
-	return StandIn{Lost: h.owner, Request: driver.Request{
+	return StandIn{
+		Lost: h.owner,
 		Name: h.name, Kind: h.kind, Owner: h.standIn.owner, TTL: ttl, NotAfter: r.notAfter,
 		Floor: h.token, Permits: int(h.permits), Capacity: int(h.capacity),
-	}}, true
+	}, true
 }

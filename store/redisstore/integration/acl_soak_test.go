@@ -219,8 +219,7 @@ func (r *aclRun) exerciseHold(ctx context.Context, name string) bool {
 	}
 	r.a.Renew(ctx, []driver.Hold{g.Hold}, func(_ int, _ driver.Validity, err error) { r.check(failRenew, err) })
 	_, err = r.b.Try(ctx, r.request(name))
-	var b *driver.Busy
-	if !errors.As(err, &b) {
+	if b, ok := errors.AsType[*driver.Busy](err); !ok {
 		r.check(failBusy, err)
 	} else {
 		r.exerciseWait(ctx, b, name)

@@ -106,7 +106,7 @@ func clusterACLStores(p aclProfile) func(testing.TB) func() driver.Store {
 		user, address := newClusterUser(tb, c, append(p.permissions(tb), clusterPermissions(tb)...))
 		tb.Cleanup(func() {
 			refused := clusterDenials(c, user)
-			for _, command := range strings.Fields("config|get slowlog|get cluster|info wait") { // optional, and used only by Diagnose
+			for command := range strings.FieldsSeq("config|get slowlog|get cluster|info wait") { // optional, and used only by Diagnose
 				delete(refused, command)
 			}
 			if len(refused) > 0 {

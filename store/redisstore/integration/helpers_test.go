@@ -18,7 +18,7 @@ import (
 
 // commandArgs splits a command into arguments for Do and replaces the word KEY with key.
 func commandArgs(command string, key ...any) (args []any) {
-	for _, word := range strings.Fields(command) {
+	for word := range strings.FieldsSeq(command) {
 		if word == "KEY" {
 			args = append(args, key...)
 		} else {

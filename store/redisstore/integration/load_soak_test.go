@@ -166,7 +166,7 @@ func TestHugeHash(t *testing.T) {
 	e.ResetCommands()
 	e.checkRejected(v, c, store)
 	counts := e.Commands()
-	for _, command := range strings.Fields("hkeys hvals hgetall hscan hset hdel del unlink") {
+	for command := range strings.FieldsSeq("hkeys hvals hgetall hscan hset hdel del unlink") {
 		if counts[command] > 0 {
 			t.Errorf("%s was used on a hash of a million fields", command)
 		}

@@ -34,7 +34,7 @@ func testSlotMigration(t *testing.T, parameters ...string) {
 		ce.prefix = "{" + ce.prefix + "}:"
 		a, b := ce.open(parameters...), ce.open(parameters...)
 		held := map[string]*holdfast.Lease{}
-		for _, name := range strings.Fields("kept started split moved finished") {
+		for name := range strings.FieldsSeq("kept started split moved finished") {
 			held[name] = ce.lock(a, name, longTTL)
 			held["resting "+name] = ce.lock(a, "resting "+name, &holdfast.MutexOptions{TTL: longTTL.TTL, AtLeast: time.Hour})
 			held["revoked "+name] = ce.lock(a, "revoked "+name, longTTL)

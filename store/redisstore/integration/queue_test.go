@@ -45,7 +45,7 @@ func (e *testEnv) serverTime() time.Time {
 
 func (e *testEnv) newWaiter(store *redisstore.Store, ttl time.Duration) *waiter {
 	owner := fmt.Sprint("00000000-0000-4000-8000-000000000000:", rand.Int64())
-	return &waiter{e: e, store: store, Request: driver.Request{Name: "k", Kind: driver.Mutex, Owner: owner, TTL: ttl, Queue: true}}
+	return &waiter{e: e, store: store, Name: "k", Kind: driver.Mutex, Owner: owner, TTL: ttl, Queue: true}
 }
 
 func (w *waiter) try() driver.Grant {

@@ -42,7 +42,7 @@ func TestMergedProposalsMatchSingleOnes(t *testing.T) {
 		s.Do("SET", "{corrupt}:hf:token", "text")
 	}
 	var requests []driver.Request
-	for _, name := range strings.Fields("a a b b c d e f list corrupt") {
+	for name := range strings.FieldsSeq("a a b b c d e f list corrupt") {
 		requests = append(requests, merged.request(name))
 	}
 	random, base := rand.New(rand.NewPCG(1, 2)), time.Now().UnixMicro()

@@ -29,7 +29,7 @@ func newVoter(t *testing.T, s *redistest.Server) (*redisstore.Store, func(token 
 	return store, func(token int64) driver.Proposal {
 		owners++
 		owner := "00000000-0000-4000-8000-000000000000:" + strings.Repeat("1", owners)
-		return driver.Proposal{Token: token, Request: driver.Request{Name: "n", Kind: driver.Mutex, Owner: owner, TTL: time.Minute}}
+		return driver.Proposal{Token: token, Name: "n", Kind: driver.Mutex, Owner: owner, TTL: time.Minute}
 	}
 }
 

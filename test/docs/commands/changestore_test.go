@@ -26,7 +26,7 @@ func runChangeStoreGuide(t *testing.T) (p *page, steps []string) {
 	p.program("./backup.sh", blockingJob)
 	p.run()
 	steps = []string{`holdfast run --store "$OLD" backup -- ./backup.sh`}
-	for _, line := range strings.Split(strings.Join(p.blocks("sh"), ""), "\n") {
+	for line := range strings.SplitSeq(strings.Join(p.blocks("sh"), ""), "\n") {
 		if strings.HasSuffix(line, "./backup.sh") {
 			steps = append(steps, line)
 		}

@@ -3,6 +3,7 @@
 package commands
 
 import (
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,9 +42,7 @@ func examplesInHelp(t *testing.T, subject ...string) map[string]string {
 			continue
 		}
 		for _, entry := range helpEntry.FindAllStringSubmatch(list[2], -1) {
-			for name, text := range examplesInHelp(t, append(slices.Clone(subject), entry[1])...) {
-				examples[name] = text
-			}
+			maps.Copy(examples, examplesInHelp(t, append(slices.Clone(subject), entry[1])...))
 		}
 	}
 	return examples
@@ -54,7 +53,7 @@ func examplesInHelp(t *testing.T, subject ...string) map[string]string {
 func pasteInto(t *testing.T, text string, shell ...string) (calls []string, output string) {
 	dir := t.TempDir()
 	const note = "#!/bin/sh\nprintf '%s\\n' \"${0##*/} $(printf '[%s]' \"$@\")\" >>calls\n"
-	for _, name := range strings.Fields("holdfast build-index cat curl import-shard jq kubectl switch-over upload") {
+	for name := range strings.FieldsSeq("holdfast build-index cat curl import-shard jq kubectl switch-over upload") {
 		servertest.Check(t, os.WriteFile(filepath.Join(dir, name), []byte(note), 0o755))
 	}
 	servertest.WriteFile(t, dir, "staging.handle")

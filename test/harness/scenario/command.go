@@ -21,7 +21,7 @@ func (e *Env) WaitPIDs(name string, n int) []int {
 	var ids []int
 	e.Eventually(e.Sec(20), fmt.Sprintf("%d processes run", n), func() bool {
 		ids = nil
-		for _, line := range strings.Fields(e.ReadFile(name)) {
+		for line := range strings.FieldsSeq(e.ReadFile(name)) {
 			id, err := strconv.Atoi(line)
 			if err != nil {
 				e.Fatal(err)

@@ -81,7 +81,7 @@ func rotateToken(tb testing.TB, store Store, f SecretFile) Trial {
 		servertest.WriteFile(tb, dir, "token", token)
 		return k8stest.WriteKubeconfig(tb, dir, s.Cluster(), strings.Replace(f.content, "SECRET", token, 1))
 	}
-	return Trial{Deployment: Deployment{Store: store, URL: s.URLFor(namespace, save("old"))}, Inject: func() {
+	return Trial{Store: store, URL: s.URLFor(namespace, save("old")), Inject: func() {
 		s.Kubectl(tb, "", "-n", namespace, "delete", "rolebindings", "--all")
 		save("new")
 	}}

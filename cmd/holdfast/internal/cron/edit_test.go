@@ -60,8 +60,7 @@ func (f *fleet) remedies(verdict error) (keep, fresh []string) {
 // wantRuns checks the ticks that have run since its last call, once the given time has passed.
 func (f *fleet) wantRuns(d time.Duration, want string) {
 	f.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if got := strings.Join(f.runs, " "); got != want {

@@ -167,8 +167,7 @@ func (f *fleet) job() (*admin.Job, admin.Record) {
 // after checks the ticks that run during d, and the beginnings of the distinct lines that are logged.
 func (f *fleet) after(d time.Duration, runs string, log ...string) {
 	f.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if got := strings.Join(f.runs, " "); got != runs || !slices.EqualFunc(slices.Compact(slices.Clone(f.log)), log, strings.HasPrefix) {

@@ -287,8 +287,7 @@ func TestDaemonsKeepPausesAndTicksThroughLossesAndRestarts(t *testing.T) {
 		inStep(t, func(f *fleet) {
 			random := rand.New(rand.NewPCG(uint64(seed), 0))
 			sleep := func(limit time.Duration) {
-				time.Sleep(time.Duration(random.Int64N(int64(limit))))
-				synctest.Wait()
+				synctest.Sleep(time.Duration(random.Int64N(int64(limit))))
 			}
 			replicas := []*replica{f.start(text), f.start(text), f.start(text)}
 			crash, operator := f.snapshot(), f.newRequester().client

@@ -130,8 +130,7 @@ func (s *simulation) during(kind string, f func()) {
 // pass lets time pass, and checks the rules meanwhile.
 func (s *simulation) pass(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); s.checkNow() {
-		time.Sleep(min(sampleInterval, time.Until(end)))
-		synctest.Wait()
+		synctest.Sleep(min(sampleInterval, time.Until(end)))
 	}
 }
 

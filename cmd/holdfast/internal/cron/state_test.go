@@ -93,8 +93,7 @@ func TestJobRunsWithoutAccessToItsState(t *testing.T) {
 			r.net.Plan(func(call drivertest.Call) drivertest.Fault {
 				return drivertest.Fault{LoseRequest: strings.HasPrefix(call.Name, record.JobPrefix), Err: fault}
 			})
-			time.Sleep(140 * time.Second)
-			synctest.Wait()
+			synctest.Sleep(140 * time.Second)
 			if got := strings.Join(f.log, "\n"); strings.Count(got, "jobs still run") != len(log)-2 || len(f.runs) != 2 {
 				f.Errorf("with %v, the ticks %q ran with the log %q", fault, f.runs, f.log)
 			}
@@ -160,8 +159,7 @@ func TestCrashAndMissedTickAreReportedByAnotherReplica(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		f.wantAlerts()
 		first.net.Partition(driver.ErrUnavailable)
-		time.Sleep(20 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(20 * time.Minute)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if alerts := strings.Join(f.alerts, ","); !strings.Contains(alerts, "12:10 ") || strings.Count(alerts, "12:30 missed") != 1 {

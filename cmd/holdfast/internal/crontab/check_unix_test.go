@@ -13,7 +13,7 @@ import (
 // onTestMachine changes to a directory with all that the tests' jobs use. The default shell is dash.
 func onTestMachine(t *testing.T) {
 	inDirectoryWith(t, "a", "app/b", "shells/dash", "shells/bash", "shells/zsh", "shells/fish", "shells/false")
-	for _, name := range strings.Fields("7z at curl date env flock holdfast mail make nice php python3 sh sleep tee timeout") {
+	for name := range strings.FieldsSeq("7z at curl date env flock holdfast mail make nice php python3 sh sleep tee timeout") {
 		writeFile(t, "bin/"+name, "", 0o755)
 	}
 	writeFile(t, "plain.sh", "", 0o644)

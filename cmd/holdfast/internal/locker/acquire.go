@@ -60,7 +60,7 @@ func (l *Locker) lock(ctx context.Context) ([]*holdfast.Lease, error) {
 	for _, lease := range leases {
 		l.Out.Emit(output.Event{
 			Event: "acquired", Name: lease.Name(), Token: lease.Token(), Kind: lease.Kind(), Waited: lockjson.Seconds(time.Since(l.Start)),
-			Permits: lease.Permits(), Usage: lockjson.Usage{Limit: l.Flags.Limit}, Tick: l.Flags.Tick.Time.UTC(), Attempt: l.Run.Attempt(),
+			Permits: lease.Permits(), Limit: l.Flags.Limit, Tick: l.Flags.Tick.Time.UTC(), Attempt: l.Run.Attempt(),
 			TTL: lockjson.Seconds(cmp.Or(lease.SessionTimeout(), l.Flags.EffectiveTTL())),
 		})
 	}

@@ -35,7 +35,7 @@ type Locker struct {
 }
 
 // New returns a Locker that prints its messages to out.
-func New(out *output.Printer) *Locker { return &Locker{Waiter: wait.Waiter{Out: out}} }
+func New(out *output.Printer) *Locker { return &Locker{Out: out} }
 
 // A Grant permits the command to run. Either Leases is set, or outer runs hold the same
 // locks. Both lists are in the order of [Locker.Names], without repetitions.

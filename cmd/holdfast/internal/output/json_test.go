@@ -59,8 +59,7 @@ func holdEveryKind(t *testing.T) *holdfast.Client {
 	go left.Mutex("right", nil).Lock(a.Bind(ctx))
 	time.Sleep(time.Second)
 	go right.Mutex("left", nil).Lock(b.Bind(ctx))
-	time.Sleep(20 * time.Second)
-	synctest.Wait()
+	synctest.Sleep(20 * time.Second)
 	return c
 }
 

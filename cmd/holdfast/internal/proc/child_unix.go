@@ -66,10 +66,8 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 		c.watchdog, err = watchdog.Start(Executable(), watchdog.Command{
 			Path: path, Args: args, Env: s.Env, Inherit: s.Inherit, Deadline: s.Deadline, WholeJob: !s.NoGroupSignals,
 			Stdout: s.Stdout, Stderr: s.Stderr,
-			Options: watchdog.Options{
-				OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup,
-				Server: s.Server, KeepFiles: s.Server && len(s.Inherit) > 0,
-			},
+			OwnGroup: !s.Nested, Foreground: foreground, SignalGroup: c.signalGroup,
+			Server: s.Server, KeepFiles: s.Server && len(s.Inherit) > 0,
 		})
 		return err
 	})

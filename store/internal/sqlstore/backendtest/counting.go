@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -93,9 +94,9 @@ func PermitBatch(t *testing.T, s driver.Store, b sqlstore.Backend) {
 	step := func(f func(context.Context, []*sqlstore.Op) error, ops []*sqlstore.Op, want string, counts ...int) []*sqlstore.Op {
 		t.Helper()
 		check(t, f(ctx, ops))
-		got := ""
+		var got strings.Builder
 		for _, op := range ops {
-			got += map[bool]string{true: "+", false: "-"}[op.Applied]
+			got.WriteString(map[bool]string{true: "+", false: "-"}[op.Applied])
 		}
 		usages, err := b.Usage(ctx, names)
 		check(t, err)
@@ -103,8 +104,8 @@ func PermitBatch(t *testing.T, s driver.Store, b sqlstore.Backend) {
 		for _, u := range usages {
 			gotCounts = append(gotCounts, u.Permits)
 		}
-		if got != want || !slices.Equal(gotCounts, counts) {
-			t.Fatalf("the results are %s with the counts %v, want %s with %v", got, gotCounts, want, counts)
+		if got.String() != want || !slices.Equal(gotCounts, counts) {
+			t.Fatalf("the results are %s with the counts %v, want %s with %v", got.String(), gotCounts, want, counts)
 		}
 		return ops
 	}

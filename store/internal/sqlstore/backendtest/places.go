@@ -3,6 +3,7 @@ package backendtest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,12 +45,12 @@ func Tickets(t *testing.T, q sqlstore.Queue) {
 		t.Helper()
 		listed, err := q.ListTickets(ctx, name)
 		check(t, err)
-		got := ""
+		var got strings.Builder
 		for _, ticket := range listed {
-			got += fmt.Sprintf("%s %v %.5s; ", ticket.Owner, ticket.Kind, ticket.Client)
+			fmt.Fprintf(&got, "%s %v %.5s; ", ticket.Owner, ticket.Kind, ticket.Client)
 		}
-		if counts, err := q.CountTickets(ctx, ""); got != want || counts["a"] != 1 || counts[name] != len(listed) {
-			t.Errorf("the line is %q with the counts %v, %v, want %q", got, counts, err, want)
+		if counts, err := q.CountTickets(ctx, ""); got.String() != want || counts["a"] != 1 || counts[name] != len(listed) {
+			t.Errorf("the line is %q with the counts %v, %v, want %q", got.String(), counts, err, want)
 		}
 	}
 	refresh := func(ttl time.Duration, want int, ids ...int64) {
@@ -93,8 +94,8 @@ func Places(t *testing.T, b sqlstore.Backend) {
 			{Ticket: tickets[4]},
 			{Ticket: tickets[5]},
 			{Ticket: tickets[last-1], Behind: true},
-			{Ticket: sqlstore.Ticket{ID: -1, Name: name, Kind: driver.Mutex}},
-			{Ticket: sqlstore.Ticket{ID: -2, Name: "none", Kind: driver.Mutex}},
+			{ID: -1, Name: name, Kind: driver.Mutex},
+			{ID: -2, Name: "none", Kind: driver.Mutex},
 		}
 		for batch := range slices.Chunk(places, size) {
 			check(t, b.Stand(ctx, "c", batch))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -116,12 +117,12 @@ func SharedBatch(t *testing.T, s driver.Store, b sqlstore.Sharing) {
 		t.Helper()
 		covers, err := b.Covers(ctx, []string{"read", odd})
 		check(t, err)
-		got := ""
+		var got strings.Builder
 		for _, c := range covers {
-			got += fmt.Sprintf("%s %.0f-%.0f %s,", c.State, max(c.Left, 0).Hours(), max(c.Excess, 0).Hours(), c.Reader)
+			fmt.Fprintf(&got, "%s %.0f-%.0f %s,", c.State, max(c.Left, 0).Hours(), max(c.Excess, 0).Hours(), c.Reader)
 		}
-		if got != want {
-			t.Fatalf("the covers are %q, want %q", got, want)
+		if got.String() != want {
+			t.Fatalf("the covers are %q, want %q", got.String(), want)
 		}
 		return covers
 	}

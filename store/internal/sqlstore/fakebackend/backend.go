@@ -53,8 +53,7 @@ func (f *Backend) Want(kind string, d time.Duration, want ...int) {
 
 // Drain waits for d, and then returns and forgets the sizes of all calls of a kind.
 func (f *Backend) Drain(kind string, d time.Duration) []int {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	defer delete(f.sizes, kind)

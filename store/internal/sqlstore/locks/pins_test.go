@@ -32,8 +32,7 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 		s.guard.Watch("a", &driver.Busy{Left: time.Second}, 0)
 		test(t, l, s, func() {
 			_ = s.guard.Look(t.Context(), "a")
-			time.Sleep(time.Second)
-			synctest.Wait()
+			synctest.Sleep(time.Second)
 		})
 	})
 }

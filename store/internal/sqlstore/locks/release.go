@@ -36,7 +36,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		released.Unqueued = released.Waiters
 	}
 	rowMayBeGone := !released.Freed && h.Token != 0 && released.Token == 0
-	if rowMayBeGone && s.guard.Vanished(ctx, []*send.Call{{Op: sqlstore.Op{Name: h.Name}}})[h.Name] {
+	if rowMayBeGone && s.guard.Vanished(ctx, []*send.Call{{Name: h.Name}})[h.Name] {
 		released.Cause = erasure.ErrVanished
 	}
 	if stored && !left {
@@ -53,7 +53,7 @@ func (s *Store) releaseHold(ctx context.Context, h driver.Hold, ticket int64) (_
 	if sqlstore.IsShared(h.Kind) {
 		return s.releaseShared(ctx, h, ticket)
 	}
-	c := &send.Call{Op: sqlstore.Op{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: sqlstore.RoundUp(max(h.Rest, 0)), Ticket: ticket}}
+	c := &send.Call{Name: h.Name, Owner: h.Owner, Token: h.Token, TTL: sqlstore.RoundUp(max(h.Rest, 0)), Ticket: ticket}
 	requests := s.releases
 	if h.Token == 0 {
 		requests = s.abandons

@@ -34,7 +34,7 @@ func run(t *testing.T, test func(*testing.T, *Batcher, *fakebackend.Backend)) {
 }
 
 func write(b *Batcher, name string) func(context.Context) error {
-	return func(ctx context.Context) error { return b.Do(ctx, &Call{Op: sqlstore.Op{Name: name}}) }
+	return func(ctx context.Context) error { return b.Do(ctx, &Call{Name: name}) }
 }
 
 func TestBatches(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/fakebackend"
 )
 
@@ -40,7 +39,7 @@ func TestSilentRenewalClosesOnlyTheStoresIdleConnections(t *testing.T) {
 			pool.Borrowed = !c.owned
 			s := newSender(t, pool)
 			renew := func(ctx context.Context) (err error) {
-				s.Send(ctx, s.Renewal(pool.Renew), []*Call{{Op: sqlstore.Op{Name: "silent"}}}, false, func(_ *Call, e error) { err = e })
+				s.Send(ctx, s.Renewal(pool.Renew), []*Call{{Name: "silent"}}, false, func(_ *Call, e error) { err = e })
 				return err
 			}
 			if c.patient {

@@ -137,7 +137,7 @@ func TestTurnOfAPlace(t *testing.T) {
 	}{
 		"first at a free lock":     {sqlstore.Place{Ticket: mutex}, Called},
 		"second at a free lock":    {sqlstore.Place{Ticket: mutex, Ahead: 1}, Wait},
-		"its grant was not heard":  {sqlstore.Place{Ticket: sqlstore.Ticket{Owner: "holder"}, Row: held, Behind: true}, Called},
+		"its grant was not heard":  {sqlstore.Place{Owner: "holder", Row: held, Behind: true}, Called},
 		"reader beside readers":    {sqlstore.Place{Ticket: reader, Row: cover(0, 0), Holder: held}, Called},
 		"reader behind a writer":   {sqlstore.Place{Ticket: reader, Row: cover(0, 0), Holder: held, Ahead: 1}, Wait},
 		"the last reader is gone":  {sqlstore.Place{Ticket: mutex, Row: cover(0, 0)}, Ask},

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/testutil"
@@ -169,8 +168,7 @@ func TestRereadingFollowsOnlyTheSameContextAndServer(t *testing.T) {
 			{twoContexts, "token-a"},
 		} {
 			servertest.WriteFile(t, dir, "config", c.text)
-			time.Sleep(rereadInterval)
-			synctest.Wait()
+			synctest.Sleep(rereadInterval)
 			if got := s.Current().Token; got != c.want {
 				t.Errorf("token = %s; want %s after\n%s", got, c.want, c.text)
 			}

@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/holdfast-go/holdfast/driver"
 )
 
 // A record lists all of its clients, and each write sends it to all that watch. If a crowd behaved
@@ -79,7 +77,7 @@ func (r *Record) admittedByOneRelease(place int) bool {
 
 // request returns what a ticket waits for.
 func (e Entry) request() Request {
-	return Request{Request: driver.Request{Kind: e.Kind, Permits: e.Permits, Capacity: e.Capacity}}
+	return Request{Kind: e.Kind, Permits: e.Permits, Capacity: e.Capacity}
 }
 
 // hasClients reports whether at least n clients have entries other than loose tickets.

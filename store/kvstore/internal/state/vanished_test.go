@@ -9,7 +9,7 @@ import (
 
 func TestRestoredHoldThatExpiresSoonerThanEstimatedHasVanished(t *testing.T) {
 	start := time.Now()
-	backup := Record{Serial: 1, Writes: []string{"grant"}, Holds: []Entry{{Owner: "holder", Term: Term{Stamp: "s", TTL: time.Minute}}}}
+	backup := Record{Serial: 1, Writes: []string{"grant"}, Holds: []Entry{{Owner: "holder", Stamp: "s", TTL: time.Minute}}}
 	var r Request
 	r.After = &driver.Busy{Seen: &Seen{serial: 2, writes: []string{"renewal", "grant"}}}
 	restored := Begin(backup, Deadlines{"s": start.Add(10 * time.Second)}, Now{Local: start}, "")

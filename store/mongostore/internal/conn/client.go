@@ -45,8 +45,7 @@ func Open(config mongourl.Config) *Client {
 
 // Borrow returns a client that uses the connections of db, but none of its settings.
 func Borrow(db *mongo.Database, collection string, timeout time.Duration) *Client {
-	config := mongourl.Config{Database: db.Name(), Collection: collection}
-	config.Timeout = timeout
+	config := mongourl.Config{Database: db.Name(), Collection: collection, Timeout: timeout}
 	c := Open(config)
 	c.login = &login{db: database(db.Client(), db.Name()), ready: make(chan struct{})}
 	close(c.login.ready)

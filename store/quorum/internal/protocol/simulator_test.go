@@ -360,8 +360,8 @@ func (node *simNode) serve(a *Attempt, req Request, notAfter time.Time) (reply R
 	switch req.Op {
 	case OpPropose, OpRepair:
 		_, reply.Err = node.store.(driver.Proposer).Propose(ctx, driver.Proposal{
-			Request: driver.Request{Name: "n", Kind: driver.Mutex, Owner: a.owner, TTL: req.TTL, NotAfter: notAfter},
-			Token:   req.Token, Repair: req.Op == OpRepair,
+			Name: "n", Kind: driver.Mutex, Owner: a.owner, TTL: req.TTL, NotAfter: notAfter,
+			Token: req.Token, Repair: req.Op == OpRepair,
 		})
 		reply.ValidFor = req.TTL
 	case OpRenew:

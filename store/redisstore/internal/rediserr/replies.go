@@ -77,8 +77,8 @@ var (
 func classifyReply(text string, src Source) error {
 	text = stripArgs(text)
 	message := text
-	if i := strings.LastIndex(text, " script: "); fromScript(text) && i >= 0 { // Redis 7 appends the SHA and line
-		message = text[:i]
+	if fromScript(text) { // Redis 7 appends the SHA and line
+		message, _, _ = strings.CutLast(text, " script: ")
 	}
 	cause := errors.New(strings.TrimRight(message, ". \r\n"))
 	for _, r := range slices.Concat(knownReplies, uncertainReplies) {

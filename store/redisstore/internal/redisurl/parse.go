@@ -27,7 +27,7 @@ func Parse(rawURL string, getenv func(string) string) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	p := parser{Config: Config{Redis: &redis.Options{Network: "tcp"}, scheme: scheme}, url: u, getenv: getenv, defaultPort: "6379"}
+	p := parser{Redis: &redis.Options{Network: "tcp"}, scheme: scheme, url: u, getenv: getenv, defaultPort: "6379"}
 	if scheme.topology == topologySentinel {
 		p.defaultPort = "26379"
 	}

@@ -115,8 +115,7 @@ func (t *Transport) RecordRedirect(err error) {
 // parseRedirect parses a reply such as "MOVED 3999 127.0.0.1:6381". It returns zero
 // values for other errors.
 func parseRedirect(err error) (kind string, slot uint16, addr string) {
-	var reply redis.Error
-	if errors.As(err, &reply) {
+	if reply, ok := errors.AsType[redis.Error](err); ok {
 		if _, err := fmt.Sscan(reply.Error(), &kind, &slot, &addr); err != nil {
 			return "", 0, ""
 		}

@@ -8,7 +8,7 @@ import (
 
 func TestDivideIntoSeries(t *testing.T) {
 	op := func(name, code string, notAfter, floor int64) *pendingCall {
-		s := &opState{Op: Op{Code: code, NotAfter: notAfter, Floor: floor}}
+		s := &opState{Code: code, NotAfter: notAfter, Floor: floor}
 		s.Counter = name
 		return &pendingCall{call: Call{op: s}}
 	}

@@ -109,7 +109,7 @@ func TestFirstSkewMeasurementIsRepeatedAfterATimeout(t *testing.T) {
 	defer rdb.Close()
 	rdb.AddHook(failingHook{os.ErrDeadlineExceeded})
 	tr := newTransport(t, rdb)
-	n, m := tr.single, &masterState{started: time.Now(), serverStatus: serverStatus{replicaAddrs: []string{"127.0.0.1:2"}}}
+	n, m := tr.single, &masterState{started: time.Now(), replicaAddrs: []string{"127.0.0.1:2"}}
 	n.master.Store(m)
 	for i, want := range []bool{true, false} {
 		n.skewCheckedAt.Store(time.Now().UnixNano())

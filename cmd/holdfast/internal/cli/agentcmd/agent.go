@@ -55,7 +55,7 @@ type agentServer struct {
 
 // NewAgent returns the subcommand agent.
 func NewAgent(out *output.Printer) *cobra.Command {
-	s := &agentServer{Command: connect.Command{Flags: connect.Flags{ForMachines: true}, Out: out}, started: make(chan struct{})}
+	s := &agentServer{ForMachines: true, Out: out, started: make(chan struct{})}
 	c := &cobra.Command{
 		Use:     "agent [flags] [-- COMMAND [ARG...]]",
 		Short:   "Keep locks for programs in Python, Node and other languages",

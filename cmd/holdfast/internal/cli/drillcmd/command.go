@@ -56,7 +56,7 @@ type command struct {
 
 // NewDrill returns the subcommand drill.
 func NewDrill(out *output.Printer) *cobra.Command {
-	d := &command{Command: connect.Command{Out: out}}
+	d := &command{Out: out}
 	c := &cobra.Command{
 		Use:     "drill [flags]",
 		Short:   "Measure what a restart or a failover does to locks",

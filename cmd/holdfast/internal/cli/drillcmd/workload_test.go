@@ -322,7 +322,7 @@ func TestAdviceNamesTheSettingThatCapsTheTTL(t *testing.T) {
 		newQuorum(s, time.Minute)
 		s.drill(defaultTTL, func() { s.outage(driver.ErrUnavailable, 33*time.Second) }).want(holdfast.Warning, "raise max_ttl")
 	})
-	r := result{ttl: 2 * time.Minute, interruptions: 1, longestPause: 33 * time.Second, tally: tally{session: 40 * time.Second, expired: 1}}
+	r := result{ttl: 2 * time.Minute, interruptions: 1, longestPause: 33 * time.Second, session: 40 * time.Second, expired: 1}
 	outcome{t: t, result: r}.want(holdfast.Warning, "--ttl 100s", "session timeout was 40s", "session_timeout", "maxSessionTimeout")
 }
 

@@ -64,7 +64,7 @@ var subcommands = []subcommand{
 }
 
 func (s subcommand) newCmd(out *output.Printer) *cobra.Command {
-	l := &latcher{Waiter: wait.Waiter{Out: out}}
+	l := &latcher{Out: out}
 	c := &cobra.Command{
 		Use:     s.use,
 		Short:   s.short,
@@ -252,6 +252,6 @@ func (l *latcher) pollCount(ctx context.Context, latch *holdfast.Latch) {
 
 func (l *latcher) event(event string, count int) output.Event {
 	return output.Event{
-		Event: event, Name: l.name, Kind: output.KindLatch, Stored: lockjson.Stored{Count: count}, Waited: lockjson.Seconds(time.Since(l.Start)),
+		Event: event, Name: l.name, Kind: output.KindLatch, Count: count, Waited: lockjson.Seconds(time.Since(l.Start)),
 	}
 }

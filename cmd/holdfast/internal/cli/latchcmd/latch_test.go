@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -32,7 +31,7 @@ func (s *failingPuts) Put(ctx context.Context, p driver.Put) (driver.Value, erro
 func TestWaitForLostLatchHasUnknownOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memstore.NewServer()
-		l := &latcher{Waiter: wait.Waiter{Out: output.NewPrinter(io.Discard), Store: clitest.Open(t, server.Store())}, name: "k", count: 2}
+		l := &latcher{Out: output.NewPrinter(io.Discard), Store: clitest.Open(t, server.Store()), name: "k", count: 2}
 		if err := l.set(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +48,7 @@ func TestLatchDownFailure(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &failingPuts{Store: memstore.NewServer().Store()}
 			s.ValueStore = s.Store.(driver.ValueStore)
-			l := &latcher{Waiter: wait.Waiter{Out: output.NewPrinter(io.Discard), Store: clitest.Open(t, s)}, name: "k", count: 2}
+			l := &latcher{Out: output.NewPrinter(io.Discard), Store: clitest.Open(t, s), name: "k", count: 2}
 			if err := l.set(t.Context()); err != nil {
 				t.Fatal(err)
 			}

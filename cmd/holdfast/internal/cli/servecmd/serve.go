@@ -39,7 +39,7 @@ type consoleServer struct {
 
 // NewServe returns the subcommand serve.
 func NewServe(out *output.Printer) *cobra.Command {
-	s := &consoleServer{Command: connect.Command{Out: out}}
+	s := &consoleServer{Out: out}
 	c := &cobra.Command{
 		Use:     "serve [flags]",
 		Short:   "Serve a web console that shows the locks",

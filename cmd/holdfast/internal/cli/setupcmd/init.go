@@ -43,7 +43,7 @@ type initializer struct {
 
 // NewInit returns the subcommand init.
 func NewInit(out *output.Printer) *cobra.Command {
-	in := &initializer{Command: connect.Command{Out: out}}
+	in := &initializer{Out: out}
 	c := &cobra.Command{
 		Use:     "init [flags]",
 		Short:   "Prepare a store for its first lock",

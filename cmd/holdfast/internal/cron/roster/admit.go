@@ -126,7 +126,7 @@ func (m *Member) admitReload(ctx context.Context, q *inquiry, file []*crontab.Jo
 // announce puts the file on record, unless the group has one that the finding lacks. Of two replicas
 // that load different files at the same moment, one therefore looks again and sees the other.
 func (m *Member) announce(ctx context.Context, file []*crontab.Job, f finding) error {
-	next := &table{Load: Load{Digest: crontab.Digest(file), Jobs: len(file)}}
+	next := &table{Digest: crontab.Digest(file), Jobs: len(file)}
 	for _, job := range file {
 		if !job.Each {
 			next.Shared = append(next.Shared, Job{Job: job})

@@ -123,8 +123,8 @@ func (r *registrar) register(ctx context.Context, v view, job Job, first bool) (
 		due = job.First
 	}
 	registration := record.Registration{
-		Origin: record.Origin{Crontab: v.table.Digest, File: r.config.File, Line: job.Line},
-		Group:  r.config.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
+		Crontab: v.table.Digest, File: r.config.File, Line: job.Line,
+		Group: r.config.Group, Schedule: job.Schedule.String(), Due: due, Next: job.Schedule.Next(due), First: first,
 	}
 	err = r.config.Store.UpdateState(ctx, job.Name, func(s *record.JobState, now time.Time) {
 		missing = missing || s.Schedule == ""

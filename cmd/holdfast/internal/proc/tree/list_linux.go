@@ -23,7 +23,7 @@ func ChildrenOf(pid int) (pids []int, known bool) {
 	}
 	id := strconv.Itoa(pid)
 	text, err := os.ReadFile("/proc/" + id + "/task/" + id + "/children")
-	for _, field := range bytes.Fields(text) {
+	for field := range bytes.FieldsSeq(text) {
 		pids = append(pids, number(field))
 	}
 	return pids, err == nil

@@ -13,7 +13,7 @@ func TestProtocolKeepsItsReleasedForm(t *testing.T) {
 	const want = "\x01\x00\x01" + "\x00\x00\x00\x00\x00\x00\x00\x00" +
 		"\x02\x00\x00\x00\x00\x00\x00\x00" + "\x09\x00\x00\x00\x00\x00\x00\x00" + "/a\x00a\x00\x00B=c" +
 		"\x04\x00\x00\x00\x00\x00\x00\x00" + "\xfe\xff\xff\xff\xff\xff\xff\xff"
-	c := Command{Path: "/a", Args: []string{"a", ""}, Env: []string{"B=c"}, Options: Options{OwnGroup: true, SignalGroup: true}}
+	c := Command{Path: "/a", Args: []string{"a", ""}, Env: []string{"B=c"}, OwnGroup: true, SignalGroup: true}
 	var b bytes.Buffer
 	sendCommand(&b, c)
 	send(&b, msgStatus, -2)
