@@ -174,8 +174,8 @@ func (m *Multi) newBatch(ctx context.Context, limits *engine.WaitLimits) *engine
 	}
 	// Two calls that try the same free list could each get a part, and both fail. So the first name
 	// goes alone, unless the call has time to wait for the other's part.
-	hurried := limits == nil || !limits.Deadline.IsZero() && time.Until(limits.Deadline) <= time.Second
-	if hurried && len(b.Keys) > 0 {
+	nearDeadline := limits == nil || !limits.Deadline.IsZero() && time.Until(limits.Deadline) <= time.Second
+	if nearDeadline && len(b.Keys) > 0 {
 		b.Keys = b.Keys[1:]
 	}
 	return b

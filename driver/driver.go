@@ -77,11 +77,11 @@
 // Other requests may pass its tickets. With Profile.LooseQueue, every caller that will wait sets
 // Request.Queue, but the rules for tickets still apply only to those that set Request.Fair.
 //
-// # Vanished holds
+// # Erased holds
 //
 // If a store's data is erased or replaced, a holder keeps its lease although the lock looks free.
 // Try may be able to tell that from Request.After. It then grants nothing, and returns a Busy with
-// Vanished set, whose Left is at least the holder's whole TTL. The engine releases
+// Erased set, whose Left is at least the holder's whole TTL. The engine releases
 // the owner, and keeps all of the client's calls out for that time. A release, an expiry and Break
 // must not have this effect, and neither must the store's own cleanup. If the lost hold was a
 // tombstone, the store may set Resting too. Nobody stays out then, unless the tombstone may have
@@ -89,7 +89,7 @@
 //
 // A store that can find evidence that staying out protects nobody also sets Recheck. The engine then
 // sends one of the client's requests for the name at that interval, with that Busy as After. A grant,
-// or a Busy without Vanished, lets all calls in again. A free lock is no such evidence, and a
+// or a Busy without Erased, lets all calls in again. A free lock is no such evidence, and a
 // request that has to stay out leaves no ticket.
 //
 // # Read-write locks
@@ -374,11 +374,11 @@ type Busy struct {
 	Left     time.Duration // time until the hold expires unless renewed; -1 if it has no TTL in the server
 	Resting  bool          // the lock was released, but its minimum hold (AtLeast) has not elapsed
 	Reserved bool          // nobody holds the lock; Owner is an earlier waiter, if it is known
-	Vanished bool          // the store has lost the hold that the owner was waiting for
+	Erased   bool          // the store has lost the hold that the owner was waiting for
 	Position int           // position in the queue, where 1 is next; 0 if not queued
 	Token    int64         // the lock's latest token; optional for Try, but required for Proposer.Propose
 	Seen     any           // the store's notification state from before the attempt, for Wait
-	Recheck  time.Duration // with Vanished, how often to ask whether staying out may end; 0 for never
+	Recheck  time.Duration // with Erased, how often to ask whether staying out may end; 0 for never
 }
 
 // Error omits the lock name, which the engine adds.

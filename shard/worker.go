@@ -48,7 +48,7 @@ type membership struct {
 // A view has the numbers whose change may mean that shards have become free.
 type view struct{ share, members int }
 
-var errVanished = errors.New("the store has lost the worker's permit")
+var errErased = errors.New("the store has lost the worker's permit")
 
 // join takes part in the group until the permit ends. It returns nil when it should be called again.
 func (w *worker) join(ctx context.Context) error {
@@ -69,7 +69,7 @@ func (w *worker) join(ctx context.Context) error {
 		return err
 	}
 	w.opts.Logger.Warn("the worker has lost its place in the shard group, and will join again", "error", loss)
-	if loss == errVanished {
+	if loss == errErased {
 		// The store may have lost the others' shards too, and they stop at their next read.
 		sleep(ctx, 2*w.opts.Interval)
 	} else {
@@ -104,7 +104,7 @@ func (m *membership) work(ctx context.Context) (loss, err error) {
 		return err
 	})
 	switch err = m.calls.Wait(); {
-	case err == errVanished:
+	case err == errErased:
 		// An operator may have freed the permit, which some stores tell only a renewal.
 		if m.renew(ctx); !errors.Is(m.permit.Check(), holdfast.ErrRevoked) {
 			return err, nil
@@ -126,7 +126,7 @@ func (w *worker) tolerate(ctx context.Context, err error) error {
 	switch {
 	case err == nil, errors.Is(err, holdfast.ErrHeld), ctx.Err() != nil:
 		w.failing = false
-	case err == errVanished, lockerr.IsPermanent(err):
+	case err == errErased, lockerr.IsPermanent(err):
 		return err
 	case !w.failing:
 		w.failing = true
@@ -143,7 +143,7 @@ func (m *membership) balance(ctx context.Context) error {
 	}
 	own := slices.IndexFunc(members, func(m member) bool { return m.own })
 	if own < 0 {
-		return errVanished
+		return errErased
 	}
 	m.warnOfCrashLoop(members)
 	defer m.prove(ctx, members[own])

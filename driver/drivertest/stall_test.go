@@ -121,7 +121,7 @@ func TestLossBeforeExpiryFailsDespiteAStall(t *testing.T) {
 	}
 }
 
-func TestStallExcusesNoMissingWakeUp(t *testing.T) {
+func TestStallHidesNoMissingWakeUp(t *testing.T) {
 	o := runWithFaults(t, "handoff/cancel", 0, func(n int64) Fault {
 		if n == 5 { // the first Wait
 			return Fault{Before: time.Hour}
@@ -133,7 +133,7 @@ func TestStallExcusesNoMissingWakeUp(t *testing.T) {
 	}
 }
 
-func TestCoarseClockExcusesNoPromptFailure(t *testing.T) {
+func TestCoarseClockHidesNoPromptFailure(t *testing.T) {
 	for _, id := range shortTTLCases {
 		o := runWithFaults(t, id, 2*time.Second, func(int64) Fault { return Fault{LoseRequest: true, Err: driver.ErrRefused} })
 		if o.failure == "" {

@@ -52,13 +52,13 @@ func (found *Record) describeDue(r record.Record, state *record.JobState, now ti
 	changed := differs && r.StartTime(now).Before(state.Since)
 	// A replica may have run the old schedule once more, before it too got the new one.
 	lagged := differs && !r.Tick.IsZero() && found.group != nil && found.group.AgreesOn(state, now)
-	excused := !r.Next.IsZero() && (found.State.Skips(r.Next) || r.Next.Before(state.Returned))
+	skipped := !r.Next.IsZero() && (found.State.Skips(r.Next) || r.Next.Before(state.Returned))
 	switch {
 	case r.Token == 0, changed, lagged && r.Tick.Before(state.Due):
 		found.Schedule, found.Due, gap = state.Schedule, state.Due, state.Next.Sub(state.Due)
 	case lagged && r.Tick.Before(state.Next):
 		found.Schedule, found.Due, gap = state.Schedule, state.Next, state.Next.Sub(state.Due)
-	case excused:
+	case skipped:
 		found.Due, gap = state.Due, state.Next.Sub(state.Due)
 	}
 	if state.Paused() {

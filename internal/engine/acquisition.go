@@ -134,13 +134,13 @@ func (a *acquisition) request(w *waiter) pause {
 		}
 	case isBusy:
 		a.failures = 0
-		if !busy.Vanished || busy.Left > 0 {
+		if !busy.Erased || busy.Left > 0 {
 			queues.recordBusy(q, busy)
 		}
-		if busy.Vanished {
+		if busy.Erased {
 			a.requester.abandon()
 			a.requester = nil
-			return holdOffPause(busy)
+			return stayOutPause(busy)
 		}
 		if busy.Kind == driver.Read && !a.requester.queue && !w.brief && a.engine.profile.Supports(driver.Read) {
 			a.requester.abandon()

@@ -16,7 +16,7 @@ func (a *acquisition) takeSlot(w *waiter) (inLine bool) {
 	line := pacer.NewLine
 	switch {
 	case q.overdue:
-		line = pacer.HurriedLine
+		line = pacer.PriorityLine
 	case a.requester != nil, q.sending && len(e.queues.fairGroups[q.key.Key].backlog) > 0:
 		line = pacer.ResumedLine
 	}
@@ -66,7 +66,7 @@ func (status *storeStatus) discountLineLocked() {
 // sendSoon is send for TryLock, which waits for a slot only within its one timeout.
 func (r *requester) sendSoon(ctx, caller context.Context) (*hold, error) {
 	if e := r.engine; e.pacer != nil {
-		s, inLine := e.pacer.Enter(r.key.Name, r.cfg.requestTimeout(e.timeout), r.due, pacer.HurriedLine)
+		s, inLine := e.pacer.Enter(r.key.Name, r.cfg.requestTimeout(e.timeout), r.due, pacer.PriorityLine)
 		if inLine && !s.Wait(ctx) {
 			return nil, lockerr.FromContext(ctx)
 		}

@@ -104,7 +104,7 @@ func TestMultiStopsAskingOnceANameIsHeld(t *testing.T) {
 }
 
 // Each call's requests are fast for the name that is slow for the other.
-func TestOneOfTwoHurriedCallsGetsAFreeList(t *testing.T) {
+func TestOneOfTwoCallsNearTheirDeadlineGetsAFreeList(t *testing.T) {
 	for _, wait := range []time.Duration{0, time.Millisecond} {
 		inBubble(t, func(e *env) {
 			results := make(chan error)

@@ -62,7 +62,7 @@ type Engine struct {
 	reportedRecovery atomic.Value // see reportRecovery
 
 	floors   tokenFloors
-	holdOffs holdOffs
+	stayOuts stayOuts
 	brief    briefWaits
 
 	reachable atomic.Pointer[time.Time] // see ReachableFor; nil while requests fail

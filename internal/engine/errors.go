@@ -29,8 +29,8 @@ func (e *HeldError) Error() string { return lockerr.ErrHeld.Error() }
 // busyError describes the holder in the reply to a request of the wanted kind. The reply
 // arrived at the given time.
 func busyError(wanted driver.Kind, b *driver.Busy, at time.Time, cause error) *HeldError {
-	e := &HeldError{Kind: b.Kind.String(), Owner: ownerid.Short(b.Owner), Resting: b.Resting, Reserved: b.Reserved, Erased: b.Vanished, Cause: cause}
-	e.WriterWaiting = wanted == driver.Read && b.Kind == driver.Read && !b.Reserved && !b.Vanished
+	e := &HeldError{Kind: b.Kind.String(), Owner: ownerid.Short(b.Owner), Resting: b.Resting, Reserved: b.Reserved, Erased: b.Erased, Cause: cause}
+	e.WriterWaiting = wanted == driver.Read && b.Kind == driver.Read && !b.Reserved && !b.Erased
 	if b.Left >= 0 {
 		e.Until = at.Add(b.Left)
 	}

@@ -106,7 +106,7 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits *WaitLimits) (*hol
 		deadline = deadlineTimer.Fired()
 		defer func() {
 			deadlineTimer.Stop()
-			e.queues.takeExcuse(w, &limits.Deadline)
+			e.queues.takeExtraWait(w, &limits.Deadline)
 		}()
 	}
 	// One timer serves the Patience and the WaitWatcher, so that short waits need no other.
@@ -137,7 +137,7 @@ func (e *Engine) await(ctx context.Context, w *waiter, limits *WaitLimits) (*hol
 		case <-ctx.Done():
 			err = e.queues.cancelError(w, lockerr.FromContext(ctx))
 		case <-deadline:
-			if e.queues.takeExcuse(w, &limits.Deadline) {
+			if e.queues.takeExtraWait(w, &limits.Deadline) {
 				deadlineTimer = e.timers.After(time.Until(limits.Deadline))
 				deadline = deadlineTimer.Fired()
 				continue

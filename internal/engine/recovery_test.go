@@ -97,14 +97,14 @@ func (s erasableStore) Try(ctx context.Context, r driver.Request) (driver.Grant,
 	defer s.crowd.mu.Unlock()
 	c, now := s.client, time.Now()
 	switch {
-	case r.After != nil && r.After.Vanished && now.Before(c.outUntil):
-	case r.After != nil && !r.After.Vanished && s.crowd.erased[r.After.Owner]:
+	case r.After != nil && r.After.Erased && now.Before(c.outUntil):
+	case r.After != nil && !r.After.Erased && s.crowd.erased[r.After.Owner]:
 		c.losses++
 		c.outFrom, c.outUntil = now, now.Add(crowdTTL-3*c.recheck) // A recheck ends it early.
 	default:
 		return s.Faulty.Try(ctx, r)
 	}
-	return driver.Grant{}, &driver.Busy{Vanished: true, Left: crowdTTL, Recheck: c.recheck, Token: c.losses}
+	return driver.Grant{}, &driver.Busy{Erased: true, Left: crowdTTL, Recheck: c.recheck, Token: c.losses}
 }
 
 func (m *crowd) apply(s crowdStep) {

@@ -103,7 +103,7 @@ func (r *requester) send(values, caller context.Context, handoff bool) (*hold, e
 			return nil, r.slot.Err
 		}
 	}
-	if err := r.checkHoldOff(); err != nil {
+	if err := r.checkStayOut(); err != nil {
 		return nil, err
 	}
 	g, err := r.try(values, caller, handoff && r.ticket && r.cfg.acceptsNotified())
@@ -248,9 +248,9 @@ func (r *requester) newHold(g driver.Grant) *hold {
 func (r *requester) recordError(err error) error {
 	busy, isBusy := errors.AsType[*driver.Busy](err)
 	switch {
-	case isBusy && busy.Vanished:
+	case isBusy && busy.Erased:
 		r.queued = r.queued || r.queue && !r.rechecks() // a refused recheck leaves no ticket
-		r.holdOff(busy)
+		r.stayOut(busy)
 		r.engine.MarkContacted()
 		return err
 	case isBusy:

@@ -117,7 +117,7 @@ func (s *queueSet) expire(w *waiter) {
 		s.maybeRemoveLocked(w.queue)
 	default:
 		w.overdue, w.queue.overdue = true, true
-		s.engine.pacer.Hurry(w.queue.key.Name, w.since)
+		s.engine.pacer.Prioritize(w.queue.key.Name, w.since)
 	}
 }
 

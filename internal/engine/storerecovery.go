@@ -29,7 +29,7 @@ func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	q.status = storeStatus{err: err, pendingSince: q.status.pendingSince, recovery: r}
 	q.forEachLocked(func(w *waiter) {
 		switch {
-		case w.excuseLocked(r):
+		case w.extendWaitLocked(r):
 			q.status.pendingSince = r.End
 		case w.overdue:
 			w.failLocked(w.obstacleLocked(context.DeadlineExceeded))
@@ -44,13 +44,13 @@ func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	g := s.fairGroups[q.key.Key]
 	g.busy, g.recovery = nil, r
 	for _, next := range g.backlog {
-		next.forEachLocked(func(w *waiter) { w.excuseLocked(r) })
+		next.forEachLocked(func(w *waiter) { w.extendWaitLocked(r) })
 	}
 }
 
-// excuseLocked moves the deadline of w by the rest of a recovery, and gives it an attempt after
+// extendWaitLocked moves the deadline of w by the rest of a recovery, and gives it an attempt after
 // that. It reports false if w has waited for an earlier recovery.
-func (w *waiter) excuseLocked(r *lockerr.Recovery) bool {
+func (w *waiter) extendWaitLocked(r *lockerr.Recovery) bool {
 	from := time.Now()
 	if w.recovery != nil {
 		if w.recovery.ID != r.ID {
@@ -58,31 +58,31 @@ func (w *waiter) excuseLocked(r *lockerr.Recovery) bool {
 		}
 		from = clock.Later(from, w.recovery.End)
 	}
-	w.recovery, w.excused = r, w.excused+max(r.End.Sub(from), 0)
+	w.recovery, w.extraWait = r, w.extraWait+max(r.End.Sub(from), 0)
 	w.firstOutcome = w.queue.outcomes + 1
 	return true
 }
 
-// joinRecoveryLocked excuses a new waiter if its queue is waiting for a recovery.
+// joinRecoveryLocked extends the wait of a new waiter if its queue is waiting for a recovery.
 func (w *waiter) joinRecoveryLocked() {
 	r := w.queue.status.recovery
 	if g := w.queue.backlogOf; g != nil {
 		r = g.recovery
 	}
 	if r != nil && r.End.After(w.since) {
-		w.excuseLocked(r)
+		w.extendWaitLocked(r)
 	}
 }
 
-// takeExcuse adds the time for which w was excused to a deadline. It does so only once, and
+// takeExtraWait adds the extra time of w to a deadline. It does so only once, and
 // reports whether it did.
-func (s *queueSet) takeExcuse(w *waiter, deadline *time.Time) bool {
+func (s *queueSet) takeExtraWait(w *waiter, deadline *time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	excused := w.excused
-	w.excused = 0
-	*deadline = deadline.Add(excused)
-	return excused > 0
+	extraWait := w.extraWait
+	w.extraWait = 0
+	*deadline = deadline.Add(extraWait)
+	return extraWait > 0
 }
 
 // afterRecovery repeats the request of a TryLock that a recovery has refused with err, unless it

@@ -29,8 +29,8 @@ type waiter struct {
 	overdue      bool   // its deadline has passed, so the next outcome ends its wait
 	blocked      func() // see WaitLimits; nil unless it is still to be called
 
-	recovery *lockerr.Recovery // its first, or nil; see excuseLocked
-	excused  time.Duration     // the time that is still to be added to its deadline
+	recovery  *lockerr.Recovery // its first, or nil; see extendWaitLocked
+	extraWait time.Duration     // the time that is still to be added to its deadline
 }
 
 type result struct {

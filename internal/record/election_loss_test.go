@@ -158,7 +158,7 @@ func TestOldVersionArrivesAfterTheCampaign(t *testing.T) {
 }
 
 // The candidate's lease is still valid, and its successor gets the same token.
-func TestCandidateWhoseHoldVanishesDoesNotLead(t *testing.T) {
+func TestCandidateWhoseHoldIsErasedDoesNotLead(t *testing.T) {
 	for _, slow := range []drivertest.Method{drivertest.Get, drivertest.Inspect, drivertest.Put} {
 		t.Run(string(slow), func(t *testing.T) {
 			inBubble(t, func(e *env) {

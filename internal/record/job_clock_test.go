@@ -66,7 +66,7 @@ func TestFailureByAWrongClockHidesNoLaterRun(t *testing.T) {
 	})
 }
 
-func TestRegistrationByAWrongClockExcusesNoTick(t *testing.T) {
+func TestRegistrationByAWrongClockSkipsNoTick(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
 		register := func(s *record.JobState, now time.Time) {

@@ -36,7 +36,7 @@ func (s *JobState) SetSchedule(schedule string, due, next, now time.Time) {
 		s.Schedule, s.Origin = schedule, Origin{}
 		s.SetDue(due, next, now)
 	}
-	if InFuture(s.Since, now) { // A wrong clock must not excuse the ticks until its time.
+	if InFuture(s.Since, now) { // A wrong clock must not skip the ticks until its time.
 		s.SetDue(due, next, now)
 		s.Returned = time.Time{}
 	}
@@ -61,7 +61,7 @@ func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
 		s.Crontabs = prepend(r.Crontab, others, maxJobCrontabs)
 	}
 	if !s.Removed.IsZero() && s.Schedule == r.Schedule {
-		s.noteReturn(r, now)
+		s.skipMissedTicks(r, now)
 	}
 	s.Group, s.Removed = r.Group, time.Time{}
 	if now.Sub(s.Registered) > registrationAge {
@@ -69,8 +69,8 @@ func (s *JobState) Register(r Registration, g *GroupState, now time.Time) {
 	}
 }
 
-// noteReturn excuses the ticks that a removed job does not catch up on.
-func (s *JobState) noteReturn(r Registration, now time.Time) {
+// skipMissedTicks skips the ticks that a removed job does not catch up on.
+func (s *JobState) skipMissedTicks(r Registration, now time.Time) {
 	due, next := r.Due, r.Next
 	if !r.CatchUp.IsZero() {
 		due, next = r.CatchUp, r.Due

@@ -32,7 +32,7 @@ func TestForeignHoldEndsOnlyAfterItWasSeenUnchanged(t *testing.T) {
 			}
 		}
 		if !free(t, s.Link(0)) || s.Item(lockKey).Foreign != nil {
-			t.Error("a new process cannot use an earlier one's sighting")
+			t.Error("a new process cannot use an earlier one's observation")
 		}
 	})
 }

@@ -80,7 +80,7 @@ func (c *cell) lookAhead(tx *state.Tx, r driver.Request, last *driver.Busy) outl
 		return o
 	}
 	busy, ok := errors.AsType[*driver.Busy](err)
-	if !ok || busy.Vanished || busy.Resting != last.Resting { // After a loss of data, the engine relies on Resting.
+	if !ok || busy.Erased || busy.Resting != last.Resting { // After a loss of data, the engine relies on Resting.
 		return outlook{ready: true}
 	}
 	before, _ := last.Seen.(*state.Seen)

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
 )
 
-func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
+func TestWaitersStayOutWhenTablesAreErased(t *testing.T) {
 	for name, reset := range map[string]string{
 		"dropped":   "DROP DATABASE @",
 		"recreated": "DROP DATABASE @; CREATE DATABASE @",
@@ -24,7 +24,7 @@ func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
 			if name == "dropped" { // Without its database, the plain URL cannot connect.
 				clientURL += "?table=" + database + ".holdfast_locks"
 			}
-			backendtest.VanishedTables(t, func() driver.Store { return open(t, clientURL).Store }, func() {
+			backendtest.ErasedTables(t, func() driver.Store { return open(t, clientURL).Store }, func() {
 				mysqltest.Exec(t, url, strings.ReplaceAll(reset, "@", database))
 			})
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/postgresstore/pgtest"
 )
 
-func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
+func TestWaitersStayOutWhenTablesAreErased(t *testing.T) {
 	const drop = "DROP TABLE @, @_meta, @_queue, @_shared, @_values;"
 	for name, reset := range map[string]func(place) string{
 		"dropped":  func(place) string { return drop },
@@ -22,7 +22,7 @@ func TestWaitersHoldOffWhenTablesVanish(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := shared(t)
-			backendtest.VanishedTables(t, func() driver.Store { return p.open().Store }, func() {
+			backendtest.ErasedTables(t, func() driver.Store { return p.open().Store }, func() {
 				p.exec(strings.ReplaceAll(reset(p), "@", "holdfast_locks"))
 			})
 		})
@@ -34,7 +34,7 @@ func TestCleanupLeavesPinnedRows(t *testing.T) {
 	backendtest.Pins(t, p.backend(), func() { p.exec("UPDATE holdfast_locks SET expires_at = 'epoch' WHERE token > 0") })
 }
 
-func TestVanishedLatchDoesNotOpen(t *testing.T) {
+func TestErasedLatchDoesNotOpen(t *testing.T) {
 	t.Parallel()
 	p := shared(t)
 	link := servertest.NewLink(t, pgtest.Shared(t).Addr())

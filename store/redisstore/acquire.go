@@ -156,8 +156,8 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 	case "other":
 		_, redisson := contentKind(reply.Text(1))
 		return s.queued(n, r, sent, s.otherContentError(r, reply, cursor), redisson, reply.From(5))
-	case "vanished":
-		return s.vanished(r)
+	case "erased":
+		return s.erased(r)
 	case "evicted":
 		return s.evictedError(r, reply)
 	case "limit":

@@ -52,11 +52,11 @@ type evictedHold struct{}
 
 // evictedError decodes an "evicted" reply. The client's calls stay out, and one asks again now and then.
 func (s *Store) evictedError(r driver.Request, reply *script.Reply) error {
-	b := &driver.Busy{Owner: reply.Text(1), Kind: r.Kind, Left: script.TTL(reply.Int(2)), Vanished: true, Recheck: recheckInterval, Seen: evictedHold{}}
+	b := &driver.Busy{Owner: reply.Text(1), Kind: r.Kind, Left: script.TTL(reply.Int(2)), Erased: true, Recheck: recheckInterval, Seen: evictedHold{}}
 	if err := reply.Err(); err != nil {
 		return err
 	}
-	if r.After != nil && r.After.Vanished {
+	if r.After != nil && r.After.Erased {
 		s.queue.Cancel(r.Owner) // No Release follows a recheck.
 	}
 	return b

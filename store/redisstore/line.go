@@ -27,7 +27,7 @@ type board struct {
 
 var errNoCalls = errors.New("the client cannot receive the calls of a line")
 
-func (b *board) Look(ctx context.Context, e quorumline.Entry) (quorumline.View, error) {
+func (b *board) Poll(ctx context.Context, e quorumline.Entry) (quorumline.View, error) {
 	var status pubsub.Status
 	if topic := b.subscriber.Rejoin(b.channel(e)); topic != nil {
 		status = b.subscriber.Status(topic)

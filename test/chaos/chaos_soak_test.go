@@ -88,7 +88,7 @@ func (r result) cells(d *deployment) string {
 	return fmt.Sprintf("%d | %s, %s | %s, %s | %d, %d | %d | %d | %d, %d | %d | %d, %d, %d | %s | %.1f s | %.1f s",
 		r.grants, countCell(r.handoffs.direct, d.direct), countCell(r.handoffs.local, d.local),
 		countCell(r.sharedReads, !d.mutexOnly), countCell(r.full, !d.mutexOnly),
-		r.sightings, len(r.fenced.regressions)+len(r.fenced.wrongValues),
+		r.observations, len(r.fenced.regressions)+len(r.fenced.wrongValues),
 		len(r.fenced.overlaps), len(r.fenced.inversions), len(r.fenced.staleWrites), len(r.fenced.staleReads), r.fenced.lostUpdates,
 		len(r.control.staleWrites), len(r.control.staleReads), r.control.lostUpdates, holder, r.recovery.Seconds(), r.idle.Seconds())
 }

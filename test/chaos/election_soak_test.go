@@ -32,7 +32,7 @@ func (w worker) observe(e *holdfast.Election) {
 	for leader, err := range e.Observe(context.Background()) {
 		exitOn(err)
 		if leader != (holdfast.Leader{}) {
-			w.send(http.DefaultClient, "/sighting", sighting{w.ID, leader.Token, leader.Value}, nil)
+			w.send(http.DefaultClient, "/observation", observation{w.ID, leader.Token, leader.Value}, nil)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func (r *run) awaitObservers() {
 	defer resume()
 	r.await("every client observes the leader", func() bool {
 		seen := r.resource.sighted()
-		return !slices.ContainsFunc(r.clients, func(c *client) bool { return !slices.Contains(seen, sighting{c.id, g.Token, g.ID}) })
+		return !slices.ContainsFunc(r.clients, func(c *client) bool { return !slices.Contains(seen, observation{c.id, g.Token, g.ID}) })
 	})
 }
 

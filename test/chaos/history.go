@@ -66,11 +66,11 @@ type access struct {
 
 // A history is the record of one lock and the counter that it protects.
 type history struct {
-	lock      string
-	grants    []grant
-	calls     []grant    // those that returned no lease
-	accesses  []access   // in the order of execution
-	sightings []sighting // of an election; in each observer's order
+	lock         string
+	grants       []grant
+	calls        []grant       // those that returned no lease
+	accesses     []access      // in the order of execution
+	observations []observation // of an election; in each observer's order
 
 	period     time.Duration // of a Once
 	releases   []string      // the IDs of detached grants, one for each Release that returned nil
@@ -102,8 +102,8 @@ func check(histories ...history) verdict {
 		v.staleWrites = append(v.staleWrites, staleWrites(h.accesses)...)
 		v.staleReads = append(v.staleReads, staleReads(h.accesses)...)
 		v.lostUpdates += lostUpdates(h.accesses)
-		v.regressions = append(v.regressions, regressions(h.sightings)...)
-		v.wrongValues = append(v.wrongValues, wrongValues(grants, h.sightings)...)
+		v.regressions = append(v.regressions, regressions(h.observations)...)
+		v.wrongValues = append(v.wrongValues, wrongValues(grants, h.observations)...)
 		v.earlyRuns = append(v.earlyRuns, earlyRuns(grants, h.period)...)
 		v.wrongCounts = append(v.wrongCounts, wrongCounts(h.latchCalls)...)
 		v.earlyOpenings = append(v.earlyOpenings, earlyOpenings(h.latchCalls)...)

@@ -99,22 +99,22 @@ func TestCountFull(t *testing.T) {
 	}
 }
 
-func TestCheckSightings(t *testing.T) {
+func TestCheckObservations(t *testing.T) {
 	grants := []grant{{ID: "a", Token: 1}, {ID: "b", Token: 3}}
 	for _, tt := range []struct {
 		name               string
-		sightings          []sighting
+		observations       []observation
 		regressions, wrong int
 	}{
-		{"in order, one twice", []sighting{{1, 1, "a"}, {1, 1, "a"}, {1, 3, "b"}}, 0, 0},
-		{"another observer lags", []sighting{{1, 3, "b"}, {2, 1, "a"}}, 0, 0},
-		{"back to a former leader", []sighting{{1, 3, "b"}, {1, 1, "a"}}, 1, 0},
-		{"swapped values", []sighting{{1, 1, "b"}, {1, 3, "a"}}, 0, 2},
-		{"no value", []sighting{{1, 1, ""}}, 0, 1},
-		{"lost or killed inside Campaign", []sighting{{1, 2, "b"}, {1, 4, "c"}}, 0, 0},
-		{"an earlier value for an unknown token", []sighting{{1, 2, "a"}}, 0, 1},
+		{"in order, one twice", []observation{{1, 1, "a"}, {1, 1, "a"}, {1, 3, "b"}}, 0, 0},
+		{"another observer lags", []observation{{1, 3, "b"}, {2, 1, "a"}}, 0, 0},
+		{"back to a former leader", []observation{{1, 3, "b"}, {1, 1, "a"}}, 1, 0},
+		{"swapped values", []observation{{1, 1, "b"}, {1, 3, "a"}}, 0, 2},
+		{"no value", []observation{{1, 1, ""}}, 0, 1},
+		{"lost or killed inside Campaign", []observation{{1, 2, "b"}, {1, 4, "c"}}, 0, 0},
+		{"an earlier value for an unknown token", []observation{{1, 2, "a"}}, 0, 1},
 	} {
-		v := check(history{grants: grants, sightings: tt.sightings})
+		v := check(history{grants: grants, observations: tt.observations})
 		if len(v.regressions) != tt.regressions || len(v.wrongValues) != tt.wrong {
 			t.Errorf("%s: got %+v, want %d regressions and %d wrong values", tt.name, v, tt.regressions, tt.wrong)
 		}

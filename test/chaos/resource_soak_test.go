@@ -68,15 +68,15 @@ const (
 type resource struct {
 	url string
 
-	mu         sync.Mutex
-	stalls     []*stall                    // those that no grant has matched yet
-	grants     map[string]map[string]grant // by lock and ID
-	values     map[string]int              // by path
-	accesses   map[string][]access         // by path
-	sightings  []sighting                  // of leaderLock
-	releases   []string                    // of handedLock
-	latchCalls map[string]latchCall        // by ID
-	boards     map[string]*board           // by lock; the map does not change
+	mu           sync.Mutex
+	stalls       []*stall                    // those that no grant has matched yet
+	grants       map[string]map[string]grant // by lock and ID
+	values       map[string]int              // by path
+	accesses     map[string][]access         // by path
+	observations []observation               // of leaderLock
+	releases     []string                    // of handedLock
+	latchCalls   map[string]latchCall        // by ID
+	boards       map[string]*board           // by lock; the map does not change
 }
 
 // A stall asks the next matching holder to identify itself and wait.
@@ -97,7 +97,7 @@ func startResource(t *testing.T) *resource {
 	mux := http.NewServeMux()
 	mux.Handle("/grant", handler(r.record))
 	mux.Handle("/work", handler(r.work))
-	mux.Handle("/sighting", handler(r.recordSighting))
+	mux.Handle("/observation", handler(r.recordObservation))
 	mux.Handle("/release", handler(r.recordRelease))
 	mux.Handle("/latch", handler(r.recordLatchCall))
 	for lock, b := range r.boards {
@@ -142,10 +142,10 @@ func (r *resource) record(_ http.ResponseWriter, _ *http.Request, g grant) {
 	r.grants[g.Lock][g.ID] = g
 }
 
-func (r *resource) recordSighting(_ http.ResponseWriter, _ *http.Request, s sighting) {
+func (r *resource) recordObservation(_ http.ResponseWriter, _ *http.Request, s observation) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sightings = append(r.sightings, s)
+	r.observations = append(r.observations, s)
 }
 
 func (r *resource) recordRelease(_ http.ResponseWriter, _ *http.Request, id string) {
@@ -160,11 +160,11 @@ func (r *resource) recordLatchCall(_ http.ResponseWriter, _ *http.Request, c lat
 	r.latchCalls[c.ID] = c
 }
 
-// sighted returns the sightings so far. The caller must not change them.
-func (r *resource) sighted() []sighting {
+// sighted returns the observations so far. The caller must not change them.
+func (r *resource) sighted() []observation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.sightings
+	return r.observations
 }
 
 // stall makes the next matching holder wait until resume is called.
@@ -256,7 +256,7 @@ func (r *resource) histories(counter string, locks []string) (all []history) {
 		}
 		switch lock {
 		case leaderLock:
-			h.sightings = r.sightings
+			h.observations = r.observations
 		case onceLock:
 			h.period = period
 		case handedLock:

@@ -63,7 +63,7 @@ type result struct {
 	handoffs        handoffs
 	sharedReads     int
 	full            int // see countFull
-	sightings       int
+	observations    int
 	fenced, control verdict
 	takenOver       bool // another client wrote while the holder was stalled
 	recovery        time.Duration
@@ -128,7 +128,7 @@ func execute(t *testing.T, d *deployment, f fault) result {
 	if readerReplaced && slices.Contains(r.clients, r.holder) && len(res.control.staleReads) == 0 {
 		t.Error("the control does not show the former reader's read as stale")
 	}
-	res.sightings = len(r.resource.sighted())
+	res.observations = len(r.resource.sighted())
 	if deposed {
 		r.wantStaleWrite(leaderLock)
 	}

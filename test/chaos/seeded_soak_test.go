@@ -242,10 +242,10 @@ func (r *seededRun) judge(counter string, locks ...string) (v verdict, idle time
 }
 
 func (r *seededRun) cells(v verdict, idle time.Duration) string {
-	var grants, sightings, runs, latchCalls, claims int
+	var grants, observations, runs, latchCalls, claims int
 	for _, h := range r.resource.histories(fenced, r.locks) {
 		grants += len(h.grants)
-		sightings += len(h.sightings)
+		observations += len(h.observations)
 		latchCalls += len(h.latchCalls)
 		claims += len(h.releases) + len(h.grants) - len(withoutAdopted(h.grants))
 		if h.lock == onceLock {
@@ -258,7 +258,7 @@ func (r *seededRun) cells(v verdict, idle time.Duration) string {
 	}
 	unfenced := check(r.resource.histories(control, r.locks)...)
 	return fmt.Sprintf("%d | %d | %s | %s | %s | %s | %d | %d | %d, %d | %d | %d, %d, %d | %.1f s",
-		len(r.faults), grants, pair(leaderLock, sightings, v.regressions, v.wrongValues), pair(onceLock, runs, v.earlyRuns),
+		len(r.faults), grants, pair(leaderLock, observations, v.regressions, v.wrongValues), pair(onceLock, runs, v.earlyRuns),
 		pair(latches, latchCalls, v.wrongCounts, v.earlyOpenings), pair(handedLock, claims, v.doubleClaims, v.changedTokens),
 		len(v.overlaps), len(v.inversions), len(v.staleWrites), len(v.staleReads), v.lostUpdates,
 		len(unfenced.staleWrites), len(unfenced.staleReads), unfenced.lostUpdates, idle.Seconds())

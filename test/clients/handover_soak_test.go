@@ -144,14 +144,14 @@ func TestCeleryTaskThatLocksByNameOutlastsAFailureAndACrash(t *testing.T) {
 func TestNodeRecipesRunInBullMQ(t *testing.T) {
 	t.Parallel()
 	// Retries come at once, and BullMQ notices a dead worker soon.
-	hurried := strings.NewReplacer("backoff: 60_000", "backoff: 50", "}, { connection }", "}, workerOptions", "}), { connection }", "}), workerOptions")
+	quick := strings.NewReplacer("backoff: 60_000", "backoff: 50", "}, { connection }", "}, workerOptions", "}), { connection }", "}), workerOptions")
 	const prelude = "const workerOptions = { connection, lockDuration: 5000, stalledInterval: 1000, maxStalledCount: 5 };"
 	for _, scenario := range []string{"handles", "names"} {
 		t.Run(scenario, func(t *testing.T) {
 			s, _ := newHostSite(t)
 			s.env = append(s.env, "BROKER="+redistest.Start(t, redistest.Spec{}).URL())
 			for file, names := range map[string]string{"exports.mjs": "queue, requestExport, exporter", "indexes.mjs": "indexer"} {
-				servertest.WriteFile(t, s.dir, file, prelude, hurried.Replace(s.namedExample(file)), "export { "+names+" };")
+				servertest.WriteFile(t, s.dir, file, prelude, quick.Replace(s.namedExample(file)), "export { "+names+" };")
 			}
 			s.run(`mkdir node_modules; ln -s "$ROOT/clients/node" node_modules/holdfast; ln -s "$ROOT/build/hosts/node_modules/bullmq" node_modules
 				cp "$HOSTS/export_jobs.mjs" .; node export_jobs.mjs ` + scenario)

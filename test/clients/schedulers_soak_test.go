@@ -119,13 +119,13 @@ func (f *fleet) awaitIdle() (pid int) {
 	return pid
 }
 
-// checkGaps fails if a tick of a job is missing, other than the excused ones.
-func (f *fleet) checkGaps(job string, every int, excused ...int) {
+// checkGaps fails if a tick of a job is missing, other than the exempt ones.
+func (f *fleet) checkGaps(job string, every int, exempt ...int) {
 	ticks := f.ticks(job)
 	f.Logf("%d ticks of %s", len(ticks), job)
 	for tick := ticks[0]; tick < ticks[len(ticks)-1]; tick += every {
-		if slices.Contains(ticks, tick) == slices.Contains(excused, tick) {
-			f.Errorf("tick %d of %s is wrong: got %v, and want all but %v", tick, job, ticks, excused)
+		if slices.Contains(ticks, tick) == slices.Contains(exempt, tick) {
+			f.Errorf("tick %d of %s is wrong: got %v, and want all but %v", tick, job, ticks, exempt)
 		}
 	}
 }

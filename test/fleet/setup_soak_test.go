@@ -123,8 +123,8 @@ func (s site) gather(t *testing.T, n int, turn time.Duration, lock lockFunc) *cr
 				if err == nil {
 					err = c.hold(w, lease, turn)
 				}
-				excused := ctx.Err() != nil || w.failed.Load() || errors.Is(err, holdfast.ErrHeld)
-				if err != nil && !excused {
+				exempt := ctx.Err() != nil || w.failed.Load() || errors.Is(err, holdfast.ErrHeld)
+				if err != nil && !exempt {
 					t.Error(err)
 					return
 				}

@@ -61,7 +61,7 @@ var agentAndShardMutants = []mutant{
 	{"a departing worker keeps its share", test{"test/shards/", "TestBadWorkersInVirtualTime"}, []edit{
 		{shard + "worker.go", "m.post(present, aside)", "_ = present"},
 	}},
-	{"a worker ignores that its permit has vanished", test{shard, "TestLossOfDataStopsAllShardsBeforeAnyStarts"}, []edit{
-		{shard + "worker.go", "return errVanished", "return nil"},
+	{"a worker ignores that its permit was erased", test{shard, "TestLossOfDataStopsAllShardsBeforeAnyStarts"}, []edit{
+		{shard + "worker.go", "return errErased", "return nil"},
 	}},
 }

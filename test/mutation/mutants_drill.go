@@ -13,7 +13,7 @@ var drillMutants = []mutant{
 	{"a drill overlooks the requests that hang at its end", test{drill, "TestStoreOnWhichOnlyNewClientsHangHasNotRecovered"}, []edit{
 		{drill + "ledger.go", "l.openAtStop && failed", "false && failed"},
 	}},
-	{"a drill's stall excuses a long outage", test{drill, "TestStallDoesNotExcuseTheLeasesThatALongOutageEnded"}, []edit{
+	{"a drill's stall explains a long outage", test{drill, "TestStallDoesNotExplainTheLeasesThatALongOutageEnded"}, []edit{
 		{drill + "health.go", "stalled && !longOutage", "stalled && (true || !longOutage)"},
 	}},
 }

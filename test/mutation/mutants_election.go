@@ -1,16 +1,16 @@
 package main
 
 var electionMutants = []mutant{
-	{"a valid lease suffices to raise a version", test{records, "TestCandidateWhoseHoldVanishesDoesNotLead"}, []edit{
+	{"a valid lease suffices to raise a version", test{records, "TestCandidateWhoseHoldIsErasedDoesNotLead"}, []edit{
 		{"election.go", "patience()); !held {", "patience()); !held && h.Err() != nil {"},
 	}},
-	{"a hold is confirmed by its token", test{records, "TestCandidateWhoseHoldVanishesDoesNotLead"}, []edit{
+	{"a hold is confirmed by its token", test{records, "TestCandidateWhoseHoldIsErasedDoesNotLead"}, []edit{
 		{"internal/record/holds.go", "x.Owner == own.Owner", "x.Token == h.Token()"},
 	}},
 	{"a minority confirms a hold", test{records, "TestHoldOnAMinorityRaisesNoVersion"}, []edit{
 		{"internal/record/holds.go", " && !x.Unsure", ""},
 	}},
-	{"a raised version replaces one that was not read", test{records, "TestCandidateWhoseHoldVanishesDoesNotLead"}, []edit{
+	{"a raised version replaces one that was not read", test{records, "TestCandidateWhoseHoldIsErasedDoesNotLead"}, []edit{
 		{"election.go", "/2*2+2, stored.Version", "/2*2+2, stored.Version/2*2+2"},
 	}},
 	{"two leaders share a version", test{records, "TestLateEndOfARaisedTermHidesNoSuccessor"}, []edit{

@@ -277,7 +277,7 @@ var engineMutants = []mutant{
 		{engine + "refill.go", "h.turn.next, h.turn.spare = first,", "h.turn.next, h.turn.spare = first+1,"},
 	}},
 	{"only the call that noticed a loss stays out", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
-		{engine + "holdoff.go", "case refusal != nil:", "case false:"},
+		{engine + "stayout.go", "case refusal != nil:", "case false:"},
 	}},
 	{"a waiter that gives up leaves its ticket", test{engine, "TestWaitersRecoverFromAnyFaults"}, []edit{
 		{engine + "requester.go", "if r.strayUntil.IsZero() && !r.queued {", "if r.strayUntil.IsZero() {"},

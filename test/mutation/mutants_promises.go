@@ -13,39 +13,39 @@ var promiseMutants = []mutant{
 	{"a release recreates a deleted object", test{"store/s3store/", "TestReleaseDoesNotRecreateADeletedLock"}, []edit{
 		{"store/s3store/write.go", "f.recreates.Load()", "false"},
 	}},
-	{"a waiter does not hold off", test{promises, "TestWaiterStaysOutAfterErasure/exact"}, []edit{
+	{"a waiter does not stay out", test{promises, "TestWaiterStaysOutAfterErasure/exact"}, []edit{
 		{engine + "requester.go", " After: r.after,", ""},
 	}},
-	{"only the call that noticed holds off", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
-		{engine + "holdoff.go", "!s.used.Load()", "true"},
+	{"only the call that noticed stays out", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
+		{engine + "stayout.go", "!s.used.Load()", "true"},
 	}},
 	{"a recheck admits only its own call", test{engine, "TestOneRecheckAdmitsAllCalls"}, []edit{
-		{engine + "holdoff.go", "h.cause.Token <= token", "false"},
+		{engine + "stayout.go", "h.cause.Token <= token", "false"},
 	}},
 	{"every store gets rechecks", test{engine, "TestStoreWithoutRechecksKeepsCallsOut"}, []edit{
-		{engine + "holdoff.go", "refusal.Recheck <= 0 || ", ""},
-		{engine + "holdoff.go", "pause{delay: b.Left}", "pause{delay: time.Minute}"},
+		{engine + "stayout.go", "refusal.Recheck <= 0 || ", ""},
+		{engine + "stayout.go", "pause{delay: b.Left}", "pause{delay: time.Minute}"},
 	}},
 	{"a recheck prolongs the reported time", test{engine, "TestStayingOutSaysWhyAndUntilWhen"}, []edit{
-		{engine + "holdoff.go", "b.Left = max(0, r.after.Left-r.latency)", ""},
+		{engine + "stayout.go", "b.Left = max(0, r.after.Left-r.latency)", ""},
 	}},
-	{"a past minimum hold excuses a waiter", test{engine, "TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd"}, []edit{
+	{"a past minimum hold exempts a waiter", test{engine, "TestMinimumHoldExemptsOnlyAWaiterThatSawItsEnd"}, []edit{
 		{engine + "requester.go", "sent.Before(r.restEnd)", "!r.restEnd.IsZero()"},
 	}},
-	{"a minimum hold excuses the second waiter too", test{engine, "TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded"}, []edit{
-		{engine + "holdoff.go", "b.Position == 1", "true"},
+	{"a minimum hold exempts the second waiter too", test{engine, "TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded"}, []edit{
+		{engine + "stayout.go", "b.Position == 1", "true"},
 	}},
 	{"a reader's release ends staying out", test{"store/redisstore/integration/", "TestOnlyEvidenceEndsStayingOut"}, []edit{
-		{"store/redisstore/vanished.go", "h.Kind == driver.Mutex", "h.Kind != driver.Write"},
+		{"store/redisstore/erased.go", "h.Kind == driver.Mutex", "h.Kind != driver.Write"},
 	}},
 	{"a release without other keys leaves no trace", test{"store/redisstore/integration/", "TestWaiterEntersIfTheHolderEndedFirst"}, []edit{
 		{"store/redisstore/release.go", "reply.Len() > 2", "false"},
 	}},
 	{"an expired hold's release admits all waiters", test{"store/redisstore/integration/", "TestExpiredHoldIsNoEvidence"}, []edit{
-		{"store/redisstore/vanished.go", "s.registry.MayHaveExpired(own)", "own == nil"},
+		{"store/redisstore/erased.go", "s.registry.MayHaveExpired(own)", "own == nil"},
 	}},
 	{"a repeated release leaves a trace", test{"store/redisstore/integration/", "TestRepeatedReleaseIsNoEvidence"}, []edit{
-		{"store/redisstore/vanished.go", "own.InDoubt()", "false"},
+		{"store/redisstore/erased.go", "own.InDoubt()", "false"},
 	}},
 	{"a resent release leaves a trace", test{"store/redisstore/integration/", "TestReleaseAfterALostReplyLeavesNoTrace/New"}, []edit{
 		{"store/redisstore/release.go", "notFound && !reply.Resent", "notFound"},
@@ -54,13 +54,13 @@ var promiseMutants = []mutant{
 		{"store/redisstore/release.go", "if neverRan(err)", "if false"},
 	}},
 	{"a free lock counts as its last hold", test{"store/redisstore/integration/", "TestRemovedHoldIsNoEvidence"}, []edit{
-		{redisQueue + "vanished.go", "s.Token + 1", "s.Token"},
+		{redisQueue + "erased.go", "s.Token + 1", "s.Token"},
 	}},
 	{"a refresh shows no new holder", test{"store/redisstore/integration/", "TestRefreshShowsTheSuccessor"}, []edit{
 		{redisQueue + "refresh.go", "p.token >= t.seen.Token", "false"},
 	}},
 	{"a waiter behind a reservation does not stay out", test{promises, "TestReleaseOfAnExpiredHoldAdmitsNobodyAfterErasure/polled"}, []edit{
-		{kv + "internal/state/vanished.go", "len(last.holds) == 0", "false"},
+		{kv + "internal/state/erased.go", "len(last.holds) == 0", "false"},
 	}},
 	{"a stall counts for each request", test{engine, "TestCallsStillQueueAfterOneStall"}, []edit{
 		{engine + "brief.go", "!sent.Before(b.sampledAt)", "true"},
@@ -79,10 +79,10 @@ var promiseMutants = []mutant{
 		{engine + "reaper.go", " && r.silent.Load()", ""},
 	}},
 	{"a restored hold expires early", test{kv, "TestWaiterAfterRestoredBackup"}, []edit{
-		{kv + "internal/state/vanished.go", "s.earlyEnd = end", "_ = end"},
+		{kv + "internal/state/erased.go", "s.earlyEnd = end", "_ = end"},
 	}},
 	{"a release does not clear a doubt", test{sqlstore + "erasure/", "TestReleaseClearsAnEarlierExpiry"}, []edit{
-		{sqlstore + "erasure/vanished.go", "g.doubted = time.Time{}", "g.holdOff(g.doubted)"},
+		{sqlstore + "erasure/erased.go", "seen.doubted = time.Time{}", "seen.stayOut(seen.doubted)"},
 	}},
 	{"no renewal is patient", test{engine, "TestLateRenewalCountsFromItsSending"}, []edit{
 		{engine + "patient.go", "plan.patient = true", ""},
@@ -112,6 +112,6 @@ var promiseMutants = []mutant{
 		{"store/quorum/inspect.go", "hs, err = n.Inspect(ctx, name)", "err = nil"},
 	}},
 	{"a timeout ends a patient request", test{"store/internal/httpcall/", "TestTimeoutLeavesAPatientRequestItsConnection"}, []edit{
-		{"store/internal/httpcall/silence.go", "c.retire(lane, req)", "t.NetConn().Close()"},
+		{"store/internal/httpcall/silence.go", "c.retire(transport, req)", "t.NetConn().Close()"},
 	}},
 }

@@ -80,7 +80,7 @@ var sqlMutants = []mutant{
 	{"a renewal waits for room", test{sqlstore + "send/", "TestWhenAStatementGetsASecondConnection"}, []edit{
 		{sqlstore + "send/gate.go", "overdue && r == Urgent && ", "false && "},
 	}},
-	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll"}, []edit{
+	{"a waiter forgets the token that refused it", test{sqlstore + "locks/", "TestWaiterStaysOutIfTheRowIsErasedBeforeItsFirstPoll"}, []edit{
 		{sqlstore + "locks/wait.go", "&seen, token)", "&seen, 0*token)"},
 	}},
 	{"sqlstore hands out tokens that it has not reserved", test{postgres, "TestBlocksAheadOfTheClock"}, []edit{

@@ -94,11 +94,11 @@ func (r *recovery) newClient(label string, ttl time.Duration, roles ...role) []*
 // A caller is a goroutine with a role. Each is judged alone, because a total would hide one that is shut out.
 type caller struct {
 	role
-	label  string
-	client *holdfast.Client
-	excuse excuse    // the latest one
-	back   time.Time // when it recovered
-	steady bool      // back is final
+	label     string
+	client    *holdfast.Client
+	exemption exemption // the latest one
+	back      time.Time // when it recovered
+	steady    bool      // back is final
 
 	mu                 sync.Mutex // guards the fields below
 	results            []result

@@ -72,7 +72,7 @@ func TestRecoveryOnServers(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	t.Log("Seconds until the slowest client recovered, and the excuses of any that are not counted.\n" +
+	t.Log("Seconds until the slowest client recovered, and the exemptions of any that are not counted.\n" +
 		cellTable(stores.Topologies(), stores.Outages, &results))
 }
 

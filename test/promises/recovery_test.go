@@ -35,8 +35,8 @@ func TestRecoveryInVirtualTime(t *testing.T) {
 
 // A verdict is the result of a trial.
 type verdict struct {
-	slowest time.Duration // among the callers without an excuse
-	excuses []string
+	slowest    time.Duration // among the callers without an exemption
+	exemptions []string
 }
 
 func (v verdict) String() string {
@@ -44,7 +44,7 @@ func (v verdict) String() string {
 	if v.slowest >= watchLimit {
 		text = fmt.Sprintf(">%.0f", watchLimit.Seconds())
 	}
-	return strings.Join(append([]string{text}, v.excuses...), " ")
+	return strings.Join(append([]string{text}, v.exemptions...), " ")
 }
 
 // A recovery is a running trial.
@@ -92,7 +92,7 @@ func everyClientRecovers(t *testing.T, trial stores.Trial) verdict {
 	return r.judge()
 }
 
-// settled reports whether every caller has kept its pace for a window, or still has an excuse.
+// settled reports whether every caller has kept its pace for a window, or still has an exemption.
 func (r *recovery) settled() bool {
 	passed := time.Since(r.healthy)
 	if passed < recoveryLimit+window {
@@ -104,20 +104,20 @@ func (r *recovery) settled() bool {
 			c.back = c.recovered(r.began, r.healthy)
 			c.steady = time.Since(c.back) >= window
 		}
-		all = all && (c.steady || c.excuse.current)
+		all = all && (c.steady || c.exemption.current)
 	}
 	return all || passed > watchLimit
 }
 
 func (r *recovery) judge() (v verdict) {
-	excuses := map[string]bool{}
+	exemptions := map[string]bool{}
 	check := func(c *caller, recovered time.Time) {
 		took := recovered.Sub(r.healthy)
 		switch {
 		case took <= recoveryLimit:
-		case recovered.Sub(c.excuse.seen) <= recoveryLimit:
-			excuses[c.excuse.reason] = true
-			r.Logf("%v is excused: %s", c, c.excuse.reason)
+		case recovered.Sub(c.exemption.seen) <= recoveryLimit:
+			exemptions[c.exemption.reason] = true
+			r.Logf("%v is exempt: %s", c, c.exemption.reason)
 			return
 		default:
 			r.Errorf("%v had not recovered for %v; %s", c, took.Round(time.Millisecond), c.describe(r.began, r.healthy))
@@ -135,6 +135,6 @@ func (r *recovery) judge() (v verdict) {
 			}
 		}
 	}
-	v.excuses = slices.Sorted(maps.Keys(excuses))
+	v.exemptions = slices.Sorted(maps.Keys(exemptions))
 	return v
 }

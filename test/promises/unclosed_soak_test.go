@@ -67,7 +67,7 @@ func TestUnclosedClientsLeaveOnlyThePool(t *testing.T) {
 			s.NoErr(err)
 			reachable.Add(1)
 			runtime.AddCleanup((*byte)(reflect.ValueOf(store).UnsafePointer()), func(int) { reachable.Add(-1) }, 0)
-			c, err := holdfast.New(store, &holdfast.Options{Timeout: unhurried.Timeout, Observer: observer})
+			c, err := holdfast.New(store, &holdfast.Options{Timeout: longTimeout.Timeout, Observer: observer})
 			s.NoErr(err)
 			return c
 		}
@@ -170,8 +170,8 @@ const (
 	poolGoroutines = 20 // those that a driver starts at its first request
 )
 
-// unhurried allows for the load of all the stores that start and work at once.
-var unhurried = holdfast.Options{Timeout: testutil.Timeout}
+// longTimeout allows for the load of all the stores that start and work at once.
+var longTimeout = holdfast.Options{Timeout: testutil.Timeout}
 
 func newApplication(s *site) application {
 	if s.Store.Has(stores.Volatile) {
@@ -187,29 +187,29 @@ func newApplication(s *site) application {
 		s.NoErr(err)
 		s.Cleanup(pool.Close)
 		app.newStore = func() (driver.Store, error) {
-			return postgresstore.NewStore(pool, &postgresstore.Options{Client: unhurried})
+			return postgresstore.NewStore(pool, &postgresstore.Options{Client: longTimeout})
 		}
 	case "postgres-sql":
 		db, err := sql.Open("pgx", d.URL)
 		s.NoErr(err)
 		s.Cleanup(func() { db.Close() })
 		app.newStore = func() (driver.Store, error) {
-			return postgresstore.NewStore(db, &postgresstore.Options{Client: unhurried})
+			return postgresstore.NewStore(db, &postgresstore.Options{Client: longTimeout})
 		}
 	case "mysql":
 		db := mysqltest.Open(s, d.URL)
-		app.newStore = func() (driver.Store, error) { return mysqlstore.NewStore(db, &mysqlstore.Options{Client: unhurried}) }
+		app.newStore = func() (driver.Store, error) { return mysqlstore.NewStore(db, &mysqlstore.Options{Client: longTimeout}) }
 	case "zookeeper":
 		app.poolSize = 0
 		app.newStore = func() (driver.Store, error) {
-			return zkstore.NewStore([]string{u.Host}, &zkstore.Options{Client: unhurried})
+			return zkstore.NewStore([]string{u.Host}, &zkstore.Options{Client: longTimeout})
 		}
 	case "etcd":
 		cli, err := clientv3.New(clientv3.Config{Endpoints: []string{u.Host}})
 		s.NoErr(err)
 		s.Cleanup(func() { cli.Close() })
 		app.poolSize = 1
-		app.newStore = func() (driver.Store, error) { return etcdstore.NewStore(cli, &etcdstore.Options{Client: unhurried}) }
+		app.newStore = func() (driver.Store, error) { return etcdstore.NewStore(cli, &etcdstore.Options{Client: longTimeout}) }
 	case "kubernetes":
 		server := s.Servers[0].(*k8stest.Server)
 		config, err := server.TLSConfig()
@@ -219,7 +219,7 @@ func newApplication(s *site) application {
 		s.Cleanup(transport.CloseIdleConnections)
 		client := &http.Client{Transport: bearer{server.AdminToken(), transport}}
 		app.newStore = func() (driver.Store, error) {
-			return k8sstore.NewStore(client, u.Query().Get("server"), u.Host, &k8sstore.Options{Client: unhurried})
+			return k8sstore.NewStore(client, u.Query().Get("server"), u.Host, &k8sstore.Options{Client: longTimeout})
 		}
 	case "s3":
 		secret, _ := u.User.Password()
@@ -229,7 +229,7 @@ func newApplication(s *site) application {
 		}
 		app.poolSize = 0
 		app.newStore = func() (driver.Store, error) {
-			return s3store.NewStore(config, s3test.Bucket, &s3store.Options{Client: unhurried})
+			return s3store.NewStore(config, s3test.Bucket, &s3store.Options{Client: longTimeout})
 		}
 	case "mongodb":
 		client, err := mongo.Connect(options.Client().ApplyURI(d.URL).SetMaxPoolSize(appPool))
@@ -237,7 +237,7 @@ func newApplication(s *site) application {
 		s.Cleanup(func() { client.Disconnect(context.Background()) })
 		app.poolSize += 2 // the driver's monitors
 		app.newStore = func() (driver.Store, error) {
-			return mongostore.NewStore(client.Database("app"), &mongostore.Options{Client: unhurried})
+			return mongostore.NewStore(client.Database("app"), &mongostore.Options{Client: longTimeout})
 		}
 	}
 	return app
@@ -284,13 +284,13 @@ func redisApplication(s *site) application {
 		newStore: func() (driver.Store, error) {
 			var nodes []driver.Store
 			for _, rdb := range clients {
-				node, err := redisstore.NewStore(rdb, &redisstore.Options{Client: unhurried})
+				node, err := redisstore.NewStore(rdb, &redisstore.Options{Client: longTimeout})
 				if err != nil || len(clients) == 1 {
 					return node, err
 				}
 				nodes = append(nodes, node)
 			}
-			return quorum.NewStore(nodes, &quorum.Options{Client: unhurried})
+			return quorum.NewStore(nodes, &quorum.Options{Client: longTimeout})
 		},
 	}
 }

@@ -92,12 +92,12 @@ func (r *Results) Load(file string) error {
 	return err
 }
 
-// Failure returns the problems of all rows. It excuses rueidislock, which sometimes misses
+// Failure returns the problems of all rows. It exempts rueidislock, which sometimes misses
 // a release, as long as one of its rounds succeeded.
 func (r *Results) Failure() (err error) {
 	for _, x := range r.Rows {
-		excused := x.Contestant == "rueidislock" && slices.ContainsFunc(r.Rounds(x.Benchmark, x.Contestant), func(y Row) bool { return y.Problem == "" })
-		if x.Problem != "" && !excused {
+		exempt := x.Contestant == "rueidislock" && slices.ContainsFunc(r.Rounds(x.Benchmark, x.Contestant), func(y Row) bool { return y.Problem == "" })
+		if x.Problem != "" && !exempt {
 			err = errors.Join(err, fmt.Errorf("%s, %s, round %d: %s", x.Benchmark, x.Contestant, x.Round, x.Problem))
 		}
 	}

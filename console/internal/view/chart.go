@@ -11,7 +11,7 @@ import (
 // The size of a chart in SVG units, as in the template. The page stretches it.
 const chartWidth, chartHeight = 1000, 100
 
-// A chart shows one total over time. Each has its own scale, because a few waiters would vanish
+// A chart shows one total over time. Each has its own scale, because a few waiters would not show
 // beside thousands of holders.
 type chart struct {
 	Title      string

@@ -29,9 +29,9 @@
 //     without a line. Nor does time in a moving line count against Patience, the time for which a
 //     call tolerates an unavailable store. Neither does the attempt's wait behind others in the
 //     server, unless the attempt fails.
-//   - TryLock, and a call whose Wait has passed, are hurried: they stay in line only within one
+//   - TryLock, and a call whose Wait has passed, have priority: they stay in line only within one
 //     timeout of their start, because they promise to return by then.
-//   - There are three lines, which take turns: for hurried calls, for attempts with a ticket or an
+//   - There are three lines, which take turns: for calls with priority, for attempts with a ticket or an
 //     earlier failure, and for first attempts. Other clients wait behind a ticket, and no sort of
 //     call may starve another.
 //   - If the first in a line has too little time left, by its timeout or its caller's deadline, the

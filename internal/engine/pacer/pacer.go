@@ -45,9 +45,9 @@ type Pacer struct {
 
 // The lines take turns, so that none can starve another.
 const (
-	NewLine     = iota // first attempts
-	ResumedLine        // attempts that others may be waiting for, such as those with a ticket
-	HurriedLine        // attempts with a fixed deadline
+	NewLine      = iota // first attempts
+	ResumedLine         // attempts that others may be waiting for, such as those with a ticket
+	PriorityLine        // attempts with a fixed deadline
 	lineCount
 )
 
@@ -119,15 +119,15 @@ func (p *Pacer) Enter(name string, timeout time.Duration, due time.Time, line in
 	}
 	s.changed = make(chan struct{}, 1)
 	p.byName[name] = append(p.byName[name], s)
-	if line == HurriedLine {
+	if line == PriorityLine {
 		s.latest = s.start.Add(timeout)
 	}
 	s.joinLocked(line)
 	return s, true
 }
 
-// Hurry ends the wait of the name's attempts at the latest one timeout after since. P may be nil.
-func (p *Pacer) Hurry(name string, since time.Time) {
+// Prioritize ends the wait of the name's attempts at the latest one timeout after since. P may be nil.
+func (p *Pacer) Prioritize(name string, since time.Time) {
 	if p == nil {
 		return
 	}
@@ -137,7 +137,7 @@ func (p *Pacer) Hurry(name string, since time.Time) {
 		if latest := since.Add(s.timeout); s.latest.IsZero() || latest.Before(s.latest) {
 			p.lines[s.line].Remove(s.element)
 			s.latest = latest
-			s.joinLocked(HurriedLine)
+			s.joinLocked(PriorityLine)
 			s.signal()
 		}
 	}

@@ -63,22 +63,22 @@ func inFlight(slots []*Slot) []*Slot {
 func TestLinesTakeTurns(t *testing.T) {
 	inBurst(t, 1, func(b *burst) {
 		sent := b.enter(1, NewLine)[0]
-		waiting := slices.Concat(b.enter(2, NewLine), b.enter(2, ResumedLine), b.enter(2, HurriedLine))
+		waiting := slices.Concat(b.enter(2, NewLine), b.enter(2, ResumedLine), b.enter(2, PriorityLine))
 		var lines []int
 		for range waiting {
 			sent.Leave()
 			sent = inFlight(waiting)[0]
 			lines = append(lines, sent.line)
 		}
-		if want := []int{ResumedLine, HurriedLine, NewLine, ResumedLine, HurriedLine, NewLine}; !slices.Equal(lines, want) {
+		if want := []int{ResumedLine, PriorityLine, NewLine, ResumedLine, PriorityLine, NewLine}; !slices.Equal(lines, want) {
 			b.Errorf("the lines were served in the order %v, want %v", lines, want)
 		}
 	})
 }
 
-func TestReplyRestartsTheTimeoutInLineUnlessTheCallIsHurried(t *testing.T) {
+func TestReplyRestartsTheTimeoutInLineUnlessTheCallHasPriority(t *testing.T) {
 	const repliedAfter = 2 * time.Second
-	for line, want := range map[int]time.Duration{NewLine: repliedAfter + timeout, HurriedLine: timeout} {
+	for line, want := range map[int]time.Duration{NewLine: repliedAfter + timeout, PriorityLine: timeout} {
 		inBurst(t, 1, func(b *burst) {
 			start, sent, waiting := time.Now(), b.enter(1, NewLine)[0], b.enter(1, line)[0]
 			time.Sleep(repliedAfter)

@@ -30,22 +30,22 @@ type Doer interface {
 
 // A Client sends requests to one server. It is safe for concurrent use.
 type Client struct {
-	lanes    lanes
-	settings Settings
-	own      bool // see Own
+	transports transports
+	settings   Settings
+	own        bool // see Own
 }
 
 // New returns a client that sends through d. If that is an *http.Client, it uses a copy that
 // follows no redirects, because they can turn a write into a read that succeeds.
 func New(d Doer, s Settings) *Client {
-	return &Client{lanes: lanes{doers: []Doer{withoutRedirects(d)}, patient: map[net.Conn]*patientConn{}}, settings: s}
+	return &Client{transports: transports{doers: []Doer{withoutRedirects(d)}, patient: map[net.Conn]*patientConn{}}, settings: s}
 }
 
 // Own is like [New] for a result of [NewTransport], which nothing else may use.
 func Own(t *http.Transport, s Settings) *Client {
 	c := New(&http.Client{Transport: t}, s)
 	c.own = true
-	c.lanes.doers = append(c.lanes.doers, withoutRedirects(&http.Client{Transport: t.Clone()}))
+	c.transports.doers = append(c.transports.doers, withoutRedirects(&http.Client{Transport: t.Clone()}))
 	return c
 }
 
@@ -78,14 +78,14 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	var dialed atomic.Bool // stays false with a transport that reports nothing
 	var conn atomic.Pointer[httptrace.GotConnInfo]
 	start, patient := time.Now(), lockerr.IsPatient(ctx)
-	lane, replies := c.lanes.pick(patient)
+	transport, replies := c.transports.pick(patient)
 	count := func(info *httptrace.GotConnInfo, n int) {
 		if patient && info != nil {
-			c.lanes.addPatient(info.Conn, n)
+			c.transports.addPatient(info.Conn, n)
 		}
 	}
 	var connecting atomic.Bool
-	resp, err := c.lanes.doers[lane].Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+	resp, err := c.transports.doers[transport].Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn:      func(string) { dialed.Store(true) },
 		DNSStart:     func(httptrace.DNSStartInfo) { connecting.Store(true) },
 		ConnectStart: func(string, string) { connecting.Store(true) },
@@ -96,7 +96,7 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 	})))
 	used := conn.Load()
 	if err == nil {
-		c.lanes.replied(lane, cmp.Or(used, new(httptrace.GotConnInfo)).Conn)
+		c.transports.replied(transport, cmp.Or(used, new(httptrace.GotConnInfo)).Conn)
 	}
 	if count(used, -1); err == nil {
 		return resp, nil
@@ -117,7 +117,7 @@ func (c *Client) Stream(req *http.Request) (*http.Response, error) {
 		return nil, fmt.Errorf("%w: %w", driver.ErrUnavailable, err)
 	}
 	if waited := time.Since(start); used != nil && (waited >= silence || errors.Is(err, context.DeadlineExceeded)) {
-		c.leave(req, used.Conn, lane, replies, waited)
+		c.leave(req, used.Conn, transport, replies, waited)
 	}
 	if used != nil && used.Reused && ctx.Err() == nil {
 		err = lockerr.Matching(err, ErrReused)
@@ -131,7 +131,7 @@ var ErrReused = errors.New("the connection was reused")
 
 // CloseIdle closes the connections that are not in use.
 func (c *Client) CloseIdle() {
-	for _, d := range c.lanes.doers {
+	for _, d := range c.transports.doers {
 		closeIdle(d)
 	}
 }

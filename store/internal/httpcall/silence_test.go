@@ -25,7 +25,7 @@ func TestSpareTransportDropsAConnectionFromAnEarlierStall(t *testing.T) {
 	transport.HTTP2 = nil // Its pings would end the dead connections in the end.
 	CloseWith(ctx, transport)
 	c := Own(transport, Settings{})
-	for _, d := range c.lanes.doers {
+	for _, d := range c.transports.doers {
 		resp, err := d.Do(request(ctx, url))
 		servertest.Check(t, err)
 		resp.Body.Close()

@@ -7,14 +7,14 @@ import (
 
 // A Board keeps the lines of one node. Its methods are safe for concurrent use.
 //
-// A repeated request changes nothing. A Look that arrives after its Leave adds a place that the
+// A repeated request changes nothing. A Poll that arrives after its Leave adds a place that the
 // other waiters treat as that of a failed one.
 type Board interface {
-	// Look puts e in its place, and returns the state of the line. It may remove entries
+	// Poll puts e in its place, and returns the state of the line. It may remove entries
 	// behind the head that do not listen.
-	Look(ctx context.Context, e Entry) (View, error)
+	Poll(ctx context.Context, e Entry) (View, error)
 
-	// Listen calls call if e may have become the head or the second since the Look that returned
+	// Listen calls call if e may have become the head or the second since the Poll that returned
 	// v. It may call it at once, repeatedly, or without a reason. call must not block.
 	Listen(e Entry, v View, call func()) (stop func())
 

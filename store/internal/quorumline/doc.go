@@ -12,12 +12,12 @@
 //
 //   - The head watches the lock, and proposes when it may be free. When it leaves the line, the
 //     node calls the next two waiters.
-//   - The second watches the lock too, and looks at the line 15 ms after a release. So it covers
-//     for a head that has failed or is far away.
-//   - The others look at the line every 300 ms. If neither the head nor the holder has changed, they
-//     stop that, and next look 300 ms after a release. So a long hold costs no requests.
+//   - The second watches the lock too, and polls the line 15 ms after a release. So it takes
+//     over from a head that has failed or is far away.
+//   - The others poll the line every 300 ms. If neither the head nor the holder has changed, they
+//     stop that, and next poll 300 ms after a release. So a long hold costs no requests.
 //   - Whoever then finds the same head and a free lock, and again 15 ms later, proposes. If it wins,
-//     it removes all who stand before it. Those that are alive return with their next look.
+//     it removes all who stand before it. Those that are alive return with their next poll.
 //
 // A place never expires by itself, so the order survives a hold of any length. The waiter knows when
 // it began, so the order also survives the loss of the node.

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// patience is the time between two looks, and the limit for a reply. A failed node or head leaves
+	// patience is the time between two polls, and the limit for a reply. A failed node or head leaves
 	// the lock idle for about twice that.
 	patience = 300 * time.Millisecond
 
-	// cover is how much longer than a request the head may need to take a free lock.
-	cover = 15 * time.Millisecond
+	// headGrace is how much longer than a request the head may need to take a free lock.
+	headGrace = 15 * time.Millisecond
 
 	// maxJitter bounds the random delay of a racer. Racers that proposed at once would split the vote.
 	maxJitter = 5 * time.Millisecond
@@ -30,8 +30,8 @@ const (
 	// peerMemory is how long all waiters race after a hold whose end only polls can find.
 	peerMemory = 2 * time.Second
 
-	// hurry is the end of a wait in which a call races.
-	hurry = time.Second
+	// raceTime is the end of a wait in which a call races.
+	raceTime = time.Second
 )
 
 // A Refusal describes an owner's latest proposal, which found the lock held.
@@ -53,12 +53,12 @@ type Place struct {
 	entry  Entry
 	leave  func(b Board, e Entry, passed bool)
 	board  Board   // nil while the owner is in no line
-	failed []Board // those that a look has failed on
+	failed []Board // those that a poll has failed on
 
-	hurryAt time.Time // zero if the caller waits forever
+	raceAt time.Time // zero if the caller waits forever
 
 	view     View
-	lookedAt time.Time
+	polledAt time.Time
 	holder   string    // the latest that the owner knows of
 	still    bool      // the latest news showed the same head and the same holder
 	headSeen time.Time // when the owner first saw this head
@@ -71,13 +71,15 @@ func New(name, owner string, leave func(b Board, e Entry, passed bool)) *Place {
 	return &Place{entry: Entry{Name: name, Owner: owner, Since: time.Now()}, leave: leave}
 }
 
-// Others returns the number of other waiters that were in the line at the latest look.
+// Others returns the number of other waiters that were in the line at the latest poll.
 func (p *Place) Others() int { return max(p.view.Length-1, 0) }
 
 // Leave gives up the place.
 func (p *Place) Leave(granted bool) {
 	if p.board != nil {
-		passed := granted && p.view.Position != 1 && !p.hurries() // A racer's luck says nothing about the others.
+		// A caller near its deadline skips the line. If it wins, the waiters ahead may still be
+		// alive, so they keep their places.
+		passed := granted && p.view.Position != 1 && !p.nearDeadline()
 		p.leave(p.board, p.entry, passed)
 		p.board = nil
 	}
@@ -86,9 +88,9 @@ func (p *Place) Leave(granted bool) {
 // Wait returns when the owner should propose again, or when ctx ends. due is when its caller gives
 // up, or zero.
 func (p *Place) Wait(ctx context.Context, r Refusal, due time.Time) {
-	p.hurryAt = time.Time{}
+	p.raceAt = time.Time{}
 	if !due.IsZero() {
-		p.hurryAt = due.Add(-hurry)
+		p.raceAt = due.Add(-raceTime)
 	}
 	p.enter(ctx, r)
 	switch {
@@ -103,27 +105,27 @@ func (p *Place) Wait(ctx context.Context, r Refusal, due time.Time) {
 
 // races reports whether the owner should ignore the line.
 func (p *Place) races() bool {
-	return p.board == nil || p.distrust || p.hurries() || time.Since(p.peerSeen) < peerMemory
+	return p.board == nil || p.distrust || p.nearDeadline() || time.Since(p.peerSeen) < peerMemory
 }
 
-func (p *Place) hurries() bool { return !p.hurryAt.IsZero() && !time.Now().Before(p.hurryAt) }
+func (p *Place) nearDeadline() bool { return !p.raceAt.IsZero() && !time.Now().Before(p.raceAt) }
 
-// enter makes the owner join the best line, unless it has just looked at that.
+// enter makes the owner join the best line, unless it has just polled that.
 func (p *Place) enter(ctx context.Context, r Refusal) {
 	p.recordHolder(r.Holder)
 	var best Board
 	i := slices.IndexFunc(r.Boards, func(b Board) bool { return !slices.Contains(p.failed, b) })
-	if tooLate := p.board == nil && p.hurries(); i >= 0 && !tooLate {
+	if tooLate := p.board == nil && p.nearDeadline(); i >= 0 && !tooLate {
 		best = r.Boards[i]
 	}
 	if best != p.board {
 		p.Leave(false)
-		p.board, p.view, p.lookedAt = best, View{}, time.Time{}
+		p.board, p.view, p.polledAt = best, View{}, time.Time{}
 	}
 	// A racer hears no call, and must learn in time that it is the head.
-	mayLead := p.hurries() && p.view.Position != 1
-	if outdated := mayLead || time.Since(p.lookedAt) >= patience; outdated && p.board != nil {
-		p.look(ctx, r)
+	mayLead := p.nearDeadline() && p.view.Position != 1
+	if outdated := mayLead || time.Since(p.polledAt) >= patience; outdated && p.board != nil {
+		p.poll(ctx, r)
 	}
 }
 
@@ -138,14 +140,14 @@ func (p *Place) headDelay() time.Duration {
 
 // stand waits behind the head until the owner has a reason to propose.
 func (p *Place) stand(ctx context.Context, r Refusal) {
-	suspect := false // the latest look found a free lock that the head should have taken
+	suspect := false // the latest poll found a free lock that the head should have taken
 	for news := (*View)(nil); ; news = &p.view {
 		head := p.view.Head
 		expired := p.pause(ctx, r, news, suspect)
 		if ctx.Err() != nil {
 			return
 		}
-		p.look(ctx, r)
+		p.poll(ctx, r)
 		idle := expired && p.view.Head == head && p.view.Holder == ""
 		switch {
 		case p.races(), idle && suspect:
@@ -158,21 +160,21 @@ func (p *Place) stand(ctx context.Context, r Refusal) {
 	}
 }
 
-// pause waits until the next look. It reports whether the head has had its time to act.
+// pause waits until the next poll. It reports whether the head has had its time to act.
 func (p *Place) pause(ctx context.Context, r Refusal, news *View, suspect bool) (expired bool) {
 	ctx, call := context.WithCancel(ctx)
 	defer call()
 	defer p.board.Listen(p.entry, p.view, call)()
-	if !p.hurryAt.IsZero() {
+	if !p.raceAt.IsZero() {
 		var cancel func()
-		ctx, cancel = context.WithDeadline(ctx, p.hurryAt)
+		ctx, cancel = context.WithDeadline(ctx, p.raceAt)
 		defer cancel()
 	}
 	switch {
-	case suspect: // The release may have come just before the look.
-		backoff.Sleep(ctx, cover+r.Took)
+	case suspect: // The release may have come just before the poll.
+		backoff.Sleep(ctx, headGrace+r.Took)
 	case p.view.Position == 2:
-		r.Watch(ctx, news, cover+r.Took)
+		r.Watch(ctx, news, headGrace+r.Took)
 	case p.still:
 		r.Watch(ctx, news, patience)
 	default:
@@ -181,12 +183,12 @@ func (p *Place) pause(ctx context.Context, r Refusal, news *View, suspect bool) 
 	return ctx.Err() == nil
 }
 
-// look updates the view. After a failure, the owner is in no line.
-func (p *Place) look(caller context.Context, r Refusal) {
-	p.lookedAt = time.Now()
+// poll updates the view. After a failure, the owner is in no line.
+func (p *Place) poll(caller context.Context, r Refusal) {
+	p.polledAt = time.Now()
 	ctx, cancel := context.WithTimeout(caller, patience+2*r.Took)
 	defer cancel()
-	v, err := p.board.Look(ctx, p.entry)
+	v, err := p.board.Poll(ctx, p.entry)
 	if err != nil {
 		if caller.Err() == nil {
 			p.failed = append(p.failed, p.board)
@@ -198,7 +200,7 @@ func (p *Place) look(caller context.Context, r Refusal) {
 		p.recordHolder(v.Holder)
 	}
 	if v.Head != p.view.Head || v.Position == 1 {
-		p.still, p.headSeen, p.distrust = false, p.lookedAt, false
+		p.still, p.headSeen, p.distrust = false, p.polledAt, false
 	}
 	p.view = v
 }

@@ -230,7 +230,7 @@ func (b *board) request(ctx context.Context, owner string, change func()) (err e
 	return nil
 }
 
-func (b *board) Look(ctx context.Context, e quorumline.Entry) (v quorumline.View, err error) {
+func (b *board) Poll(ctx context.Context, e quorumline.Entry) (v quorumline.View, err error) {
 	err = b.request(ctx, e.Owner, func() {
 		b.looks++
 		b.since[e.Owner], b.calls[e.Owner] = e.Since, make(chan struct{})

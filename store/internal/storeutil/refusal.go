@@ -25,13 +25,13 @@ func Full(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrRefusedAsFull, fmt.Errorf(format, args...))
 }
 
-// Vanished returns the reply to a waiter whose holder's data is lost, for a store that does not
+// Erased returns the reply to a waiter whose holder's data is lost, for a store that does not
 // know the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
-func Vanished(r driver.Request, left time.Duration) error {
-	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: StayOutTime(r, left), Token: r.After.Token}
+func Erased(r driver.Request, left time.Duration) error {
+	return &driver.Busy{Erased: true, Resting: r.After.Resting, Left: StayOutTime(r, left), Token: r.After.Token}
 }
 
-// StayOutTime returns the Left of [Vanished].
+// StayOutTime returns the Left of [Erased].
 //
 // A holder renews after a third of its TTL. It may have had only a reservation, or have been
 // replaced since, but the callers of one name usually have the same TTL.

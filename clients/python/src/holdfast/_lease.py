@@ -489,11 +489,11 @@ class Lease:
         return loss
 
     async def _record(
-        self, session: Session, hold: Hold, cause: BaseException | None, hurried: bool, loop: Loop
+        self, session: Session, hold: Hold, cause: BaseException | None, stopping: bool, loop: Loop
     ) -> None:
         """Release a run, and wait until its outcome is recorded or the agent has given up."""
         call = Call({"op": "release", "id": hold.id, "body": self._report(cause)}, _RELEASE_TIMEOUT)
-        call.records = not hurried
+        call.records = not stopping
         session.recording.add(hold.id)
         try:
             await session.ask(call, loop)

@@ -31,7 +31,7 @@ func (f *follower) attempt() verdict {
 		}
 		defer f.running.Delete(f.name)
 	}
-	looked, before := time.Now(), f.wait.get()
+	polled, before := time.Now(), f.wait.get()
 	if f.ctx.Err() != nil { // The earlier obstacle stays.
 		return pending
 	}
@@ -58,8 +58,8 @@ func (f *follower) attempt() verdict {
 	}
 	started := sync.OnceFunc(f.starting.Release)
 	defer started()
-	if time.Since(looked) > minPoll/10 {
-		if v := f.look(f.daemonCtx); v != due {
+	if time.Since(polled) > minPoll/10 {
+		if v := f.poll(f.daemonCtx); v != due {
 			return v
 		}
 	}

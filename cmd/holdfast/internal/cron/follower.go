@@ -47,7 +47,7 @@ func (f *follower) follow() {
 			f.giveUp()
 			return
 		}
-		v := f.look(f.daemonCtx)
+		v := f.poll(f.daemonCtx)
 		if v == due {
 			v = f.attempt()
 		}
@@ -86,8 +86,8 @@ func isDone(run holdfast.RunInfo) bool {
 	return run.Outcome == holdfast.RunSucceeded || run.Outcome == holdfast.RunStarted
 }
 
-// look reads the record and judges it.
-func (f *follower) look(ctx context.Context) verdict {
+// poll reads the record and judges it.
+func (f *follower) poll(ctx context.Context) verdict {
 	if f.job().Each {
 		return f.dueAfter(0)
 	}
@@ -117,7 +117,7 @@ func (f *follower) look(ctx context.Context) verdict {
 	case f.used > 0 && !f.attemptsLeft(): // The record was reset or lost.
 		return settled
 	}
-	return f.dueAfter(f.job().TTL(f.tick)) // An attempt whose record has vanished may still run.
+	return f.dueAfter(f.job().TTL(f.tick)) // An attempt whose record was erased may still run.
 }
 
 // storeFailed is called when the record is unavailable. A tick that was last seen running does not wait.

@@ -111,7 +111,7 @@ func hasEarlierDueTick(r admin.Record, s Start) bool {
 	return !r.Due.IsZero() && r.Due.Before(s.Tick.Time) && hasRegisteredSchedule(s.Job, r)
 }
 
-// logGapBeforePause names the ticks that a paused job had missed, because its resumption excuses them.
+// logGapBeforePause names the ticks that a paused job had missed, because its resumption skips them.
 func (d *Daemon) logGapBeforePause(r admin.Record, job *crontab.Job) {
 	r.Due = r.State.Due
 	if tick := r.LastRun.Tick; !tick.Before(r.Due) {

@@ -21,7 +21,7 @@ import (
 // Only the follower's goroutine uses it, apart from wait.
 type progress struct {
 	wait wait
-	last holdfast.RunInfo // the job's last run, at the latest look
+	last holdfast.RunInfo // the job's last run, at the latest poll
 
 	used   int              // the attempts that are known to have begun
 	own    int              // the latest of them on this replica

@@ -47,10 +47,10 @@ func describeAttempt(run holdfast.RunInfo) string {
 // giveUp reports a tick that the follower leaves unsettled.
 func (f *follower) giveUp() {
 	cause := context.Cause(f.ctx)
-	// The last look must also work while the daemon stops.
+	// The last poll must also work while the daemon stops.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.daemonCtx), 2*maxPoll)
 	defer cancel()
-	if f.look(ctx) == settled || f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt {
+	if f.poll(ctx) == settled || f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt {
 		return // A running attempt reports its own outcome.
 	}
 	if f.used == 0 && !f.job().Each {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/machine"
 )
 
-func TestLoadDoesNotExcuseAStoreThatAsksForRetries(t *testing.T) {
+func TestLoadDoesNotExemptAStoreThatAsksForRetries(t *testing.T) {
 	defer func(root fs.FS) { machine.Root = root }(machine.Root)
 	machine.Root = fstest.MapFS{"proc/stat": {Data: []byte("cpu0 1\nprocs_running 99\n")}}
 	temporary := func(err error) error { return lockerr.Matching(err, driver.ErrTemporary) }

@@ -9,13 +9,13 @@
 //
 // # The rule
 //
-// Nothing is left of such a hold on the server, so the waiter remembers it. Its sighting of a lock
-// has the highest token and expiry that it has seen in the row. A release keeps the row, and tokens
+// Nothing is left of such a hold on the server, so the waiter remembers it. It keeps the highest
+// token and expiry that it has seen in the row ([lastSeen]). A release keeps the row, and tokens
 // only grow. So if the row is missing, has a lower token or belongs to another table, the hold was
-// erased. The waiter then holds off: it refuses its own requests for an estimate of the holder's
+// erased. The waiter then stays out: it refuses its own requests for an estimate of the holder's
 // TTL, which is 1.5 times the most time that it has seen left. It writes nothing meanwhile, because
 // the migration may still be running. If only the expiry is earlier than before, as after a
-// restore, the waiter holds off once that expiry passes without a release.
+// restore, the waiter stays out once that expiry passes without a release.
 //
 // The cleanup also deletes rows, a minute after their last hold. A waiter that was paused could not
 // tell that from an erasure. The table's floor, the highest token of all deleted rows, does not
@@ -23,7 +23,7 @@
 // at most once a minute. That is an extra row, which keeps the cleanup from deleting the lock's row
 // (pins.go).
 //
-// A client that was not waiting has no sighting, and notices nothing. A waiter cannot tell an emptied
+// A client that was not waiting has seen no state, and notices nothing. A waiter cannot tell an emptied
 // table of shared holds from their release. On MySQL, it notices replaced tables only if the lock's
 // row is missing or older.
 //
@@ -33,7 +33,7 @@
 // ([Guard.Watch]). Waiters read a lock's row through it, at least once a second, so that it can
 // compare each result.
 //
-// It decides whether a request must look at the row first ([Guard.BeforeTry]), and whether the client
-// holds off ([Guard.Refusal]). For a holder that has lost its lock, [Guard.Vanished] finds out whether
+// It decides whether a request must check the row first ([Guard.BeforeTry]), and whether the client
+// stays out ([Guard.Refusal]). For a holder that has lost its lock, [Guard.Erased] finds out whether
 // the row was erased.
 package erasure

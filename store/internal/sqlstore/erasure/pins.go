@@ -26,12 +26,12 @@ const (
 
 // A pinSet writes pins in the background, at most once in Retention for each name.
 type pinSet struct {
-	backend   sqlstore.Backend
-	tasks     *task.Group
-	sender    *send.Sender
-	sightings *sightings
+	backend sqlstore.Backend
+	tasks   *task.Group
+	sender  *send.Sender
+	seen    *lastSeenSet
 
-	mu      sync.Mutex           // guards the fields below; comes after sightings.mu
+	mu      sync.Mutex           // guards the fields below; comes after lastSeenSet.mu
 	pins    map[string]pinWrite  // by the lock's name
 	pending map[string]time.Time // the expiries to write; nil unless the goroutine is running
 	sweepAt int
@@ -84,7 +84,7 @@ func (ps *pinSet) take() (due map[string]time.Time) {
 func (ps *pinSet) write(names []string, expiries map[string]time.Time) error {
 	var ops []*sqlstore.Op
 	for _, name := range names {
-		if !ps.sightings.HoldsOff(name) { // A migration may still be filling the table.
+		if !ps.seen.StaysOut(name) { // A migration may still be filling the table.
 			ops = append(ops, &sqlstore.Op{Name: sqlstore.PinName(name), TTL: sqlstore.RoundUp(max(time.Until(expiries[name]), 0))})
 		}
 	}

@@ -36,7 +36,7 @@
 // # What it needs and decides
 //
 // A [Store] needs only a backend. It decides which statements a call of the driver needs, and what
-// their results mean. Start at [Store.Try]: it asks package erasure whether to hold off, and then
+// their results mean. Start at [Store.Try]: it asks package erasure whether to stay out, and then
 // package wakeup whether it is the request's turn (turn.go). [Store.Watch] passes a refused caller
 // to that package.
 package locks

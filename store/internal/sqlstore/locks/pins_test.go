@@ -31,7 +31,7 @@ func withIdleWaiter(t *testing.T, test func(t *testing.T, l *sweptLock, s *Store
 		defer s.Close(t.Context())
 		s.guard.Watch("a", &driver.Busy{Left: time.Second}, 0)
 		test(t, l, s, func() {
-			_ = s.guard.Look(t.Context(), "a")
+			_ = s.guard.Check(t.Context(), "a")
 			synctest.Sleep(time.Second)
 		})
 	})
@@ -42,7 +42,7 @@ func TestPausedWaiterTellsCleanupFromLoss(t *testing.T) {
 	for name, tt := range map[string]struct {
 		pause     time.Duration
 		meanwhile func(*sweptLock)
-		holdsOff  bool
+		staysOut  bool
 	}{
 		"a release and a cleanup": {59 * time.Minute, func(l *sweptLock) {
 			if l.row.State = sqlstore.Free; time.Now().After(l.pinned) {
@@ -58,7 +58,7 @@ func TestPausedWaiterTellsCleanupFromLoss(t *testing.T) {
 			l.edit(func() { tt.meanwhile(l) })
 			look()
 			_, err := s.Try(t.Context(), fair("waiter"))
-			if b, _ := errors.AsType[*driver.Busy](err); (err != nil) != tt.holdsOff || err != nil && !b.Vanished {
+			if b, _ := errors.AsType[*driver.Busy](err); (err != nil) != tt.staysOut || err != nil && !b.Erased {
 				t.Errorf("after %s, Try returned %#v", name, err)
 			}
 		})

@@ -36,8 +36,8 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		released.Unqueued = released.Waiters
 	}
 	rowMayBeGone := !released.Freed && h.Token != 0 && released.Token == 0
-	if rowMayBeGone && s.guard.Vanished(ctx, []*send.Call{{Name: h.Name}})[h.Name] {
-		released.Cause = erasure.ErrVanished
+	if rowMayBeGone && s.guard.Erased(ctx, []*send.Call{{Name: h.Name}})[h.Name] {
+		released.Cause = erasure.ErrErased
 	}
 	if stored && !left {
 		// A failure must not hide that the hold has ended. The ticket then expires.

@@ -93,14 +93,14 @@ func (w *sweeper) pass() {
 
 // awaitRenewal delays a holder's pass until a renewal has shown whether the server is slow. Its
 // requests just after the grant would also have to wait for the pass.
-func (w *sweeper) awaitRenewal(hurry <-chan struct{}) {
+func (w *sweeper) awaitRenewal(skip <-chan struct{}) {
 	if !w.holding() {
 		return
 	}
 	select {
 	case <-w.renewals:
 	case <-time.After(sqlstore.SweepInterval / 2): // A pool closes a connection that is idle for a minute.
-	case <-hurry:
+	case <-skip:
 	case <-w.tasks.Context().Done():
 	}
 }

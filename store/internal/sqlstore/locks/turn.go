@@ -69,7 +69,7 @@ func (s *Store) takeTurn(ctx context.Context, r driver.Request, sent time.Time, 
 		return s.tryPermits(ctx, r, sent, called)
 	}
 	if !called {
-		if err := s.line.Look(ctx, r); err != nil {
+		if err := s.line.Check(ctx, r); err != nil {
 			return driver.Grant{}, err
 		}
 	}

@@ -33,7 +33,7 @@
 //
 // A client has one [Line], whose goroutine also polls for the waiters of values. It needs the backend,
 // its sender, and a group for that goroutine. It reads rows through the guard of package erasure, and
-// wakes the waiters that must hold off. Package conns may slow its polls, and says whether it may listen.
+// wakes the waiters that must stay out. Package conns may slow its polls, and says whether it may listen.
 //
 // It decides when to poll, whom to wake, and the [Turn] of a request. It never acquires a lock: the
 // woken caller does.

@@ -56,7 +56,7 @@ type Record struct {
 	Token   int64             `json:"token,omitempty"` // the latest one granted
 	Holds   []Entry           `json:"holds,omitempty"` // in order of token
 	Tickets []Entry           `json:"tickets,omitempty"`
-	Foreign Entry             `json:"foreign,omitzero"` // a sighting of another library's hold
+	Foreign Entry             `json:"foreign,omitzero"` // another library's hold, as a client has observed it
 	Clients map[string]Client `json:"clients,omitempty"`
 
 	Turn  Term `json:"turn,omitzero"`  // see Tx.updateTurn
@@ -71,7 +71,7 @@ type Record struct {
 type Term struct {
 	Stamp string        `json:"stamp"` // new with each renewal
 	TTL   time.Duration `json:"ttl"`
-	End   Time          `json:"end"` // 0 in a sighting that was not written yet
+	End   Time          `json:"end"` // 0 in an observed hold that was not written yet
 
 	Passed uint `json:"passed,omitempty"` // the writes of Try since a hold's renewal became overdue
 

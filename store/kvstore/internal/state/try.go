@@ -31,7 +31,7 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	if h, err := tx.liveHold(r.Owner); err == nil {
 		return tx.regrant(h, r.TTL), nil
 	}
-	if busy := tx.vanished(r); busy != nil {
+	if busy := tx.erased(r); busy != nil {
 		return Grant{}, busy
 	}
 	if err := tx.checkUse(r); err != nil {
@@ -57,14 +57,14 @@ func (tx *Tx) Try(r Request) (Grant, error) {
 	}
 	if mayWrite {
 		tx.updateTurn()
-		tx.recordSighting()
+		tx.recordObservedHold()
 	}
 	return Grant{}, busy
 }
 
-// recordSighting stores the sighting of a foreign hold that seems dead, or has a wrong clock.
+// recordObservedHold stores what the client has observed of a foreign hold that seems dead, or has a wrong clock.
 // Processes that try only once can then take the lock, although none watches it for a whole TTL.
-func (tx *Tx) recordSighting() {
+func (tx *Tx) recordObservedHold() {
 	if f := tx.Foreign; f.exists() && f.End == 0 && f.Since.Sub(tx.Now.Earliest).Abs() > f.TTL {
 		tx.Changes++
 	}

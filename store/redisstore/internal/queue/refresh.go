@@ -145,7 +145,7 @@ func (c *Client) refreshed(r refresh, p place) {
 	t.pending = false
 	// A lower token is from lost data, which the next acquire must notice.
 	if t.request == r.request && p.position > 0 && p.token >= t.seen.Token {
-		t.seen = newSighting(p.token, p.holder, t.sent.Add(p.holdLeft))
+		t.seen = newLastSeen(p.token, p.holder, t.sent.Add(p.holdLeft))
 	}
 	switch {
 	case t.request != r.request:

@@ -77,7 +77,7 @@ type ticket struct {
 	since   int64  // the start of the wait in server milliseconds; 0 before the first reply
 	endNote func() // set while the owner waits without a place in the queue
 
-	seen     Sighting
+	seen     LastSeen
 	longest  time.Duration // the most that a hold had left in any reply
 	resting  int           // the position behind a minimum hold, or 0 behind any other
 	obstacle Obstacle      // from the latest reply
@@ -182,7 +182,7 @@ func (c *Client) Busy(r driver.Request, b *driver.Busy, o Obstacle, sent time.Ti
 		t.since = clock.At(sent) / 1000
 	}
 	t.queued, t.waited, t.obstacle, t.answered = b.Position > 0, true, o, sent
-	t.answeredRequest, t.longest, t.seen = t.request, max(t.longest, b.Left), sightingIn(b, sent)
+	t.answeredRequest, t.longest, t.seen = t.request, max(t.longest, b.Left), lastSeenIn(b, sent)
 	t.granted = t.granted && t.token != 0 // the message may overtake the reply
 	t.resting = 0
 	if b.Resting {

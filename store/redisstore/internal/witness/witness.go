@@ -147,7 +147,8 @@ func (w *Witness) search(ctx context.Context) error {
 }
 
 // observe reports whether the replicas are a witness. All must be current, because the sentinels may promote
-// any one. Only the sentinels can excuse a replica, since a master forgets those that it has lost.
+// any one. A master drops a disconnected replica from INFO, so fewer replicas than before may mean
+// that it is cut off. Only the sentinels can exempt such a replica.
 func (w *Witness) observe(replicas []serverinfo.Replica, sent time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -57,7 +57,7 @@ func TestAllReplicasOrTheSentinelsAreAWitness(t *testing.T) {
 		"a replica without its data": {{[]serverinfo.Replica{syncing}, false, ErrIsolated}},
 		"cut off with one replica":   {both, {[]serverinfo.Replica{current, hung}, false, ErrIsolated}, {[]serverinfo.Replica{current}, false, ErrIsolated}},
 		"new on that side":           {{[]serverinfo.Replica{current, hung}, false, ErrIsolated}},
-		"an excused replica":         {both, {[]serverinfo.Replica{current}, true, nil}, {[]serverinfo.Replica{current}, false, nil}},
+		"an exempt replica":          {both, {[]serverinfo.Replica{current}, true, nil}, {[]serverinfo.Replica{current}, false, nil}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g := new(group)

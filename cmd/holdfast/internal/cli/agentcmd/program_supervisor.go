@@ -55,7 +55,7 @@ func (v *supervisor) run() int {
 				v.forward(syscall.SIGTERM)
 			}
 		case <-v.interrupts:
-			v.hurry()
+			v.forceStop()
 			v.refuse()
 		case <-v.child.Changes():
 			v.child.Reap()
@@ -103,13 +103,13 @@ func (v *supervisor) forward(sig os.Signal) {
 	if _, terminating := proc.Terminating(sig); !v.exited {
 		v.child.Forward(sig)
 	} else if terminating {
-		v.hurry()
+		v.forceStop()
 		v.child.Terminate(proc.All)
 	}
 }
 
-// hurry handles a request to stop that comes after the command's exit.
-func (v *supervisor) hurry() { v.impatient = v.awaitsOutcomes }
+// forceStop handles a request to stop that comes after the command's exit.
+func (v *supervisor) forceStop() { v.impatient = v.awaitsOutcomes }
 
 // finished is called after each event once the command has exited.
 func (v *supervisor) finished() bool {

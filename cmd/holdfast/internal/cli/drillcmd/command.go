@@ -7,8 +7,8 @@
 //
 // The package uses these terms:
 //
-//   - A lane is three names that one client locks: one throughout, one for seconds at a time,
-//     and one at each beat. In a Redis Cluster, each lane tests another slot.
+//   - A triple is three names that one client locks: one throughout, one for seconds at a time,
+//     and one at each beat. In a Redis Cluster, each triple tests another slot.
 //   - A tenure is the ledger's record of one lease, from its grant until Unlock has returned.
 //   - The floor of a request is the highest token of its name when it was sent. If its grant
 //     does not exceed the floor, a token has gone back.
@@ -132,9 +132,9 @@ func (d *command) run() error {
 	})
 	stopCatching()
 
-	hurried, stopCatching := proc.CancelOnSignal(signals)
+	forceStop, stopCatching := proc.CancelOnSignal(signals)
 	defer stopCatching()
-	settling, cancel := context.WithTimeout(hurried, w.plan.settleLimit())
+	settling, cancel := context.WithTimeout(forceStop, w.plan.settleLimit())
 	defer cancel()
 	w.ledger.noteEnd()
 	view.follow(settling, w.ledger.isSettled, func(time.Duration) string { return "ending after the last checks; Ctrl-C skips them" })

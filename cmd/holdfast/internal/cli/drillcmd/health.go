@@ -173,8 +173,8 @@ func (h *health) calmSince() time.Time {
 	return clock.Later(clock.Later(h.troubleAt, h.opensAt), clock.Later(h.stallAt, h.quarantine))
 }
 
-// excuses reports whether a stall, rather than the store, explains that a lease has run out.
-func (h *health) excuses(ttl time.Duration) bool {
+// causedByStall reports whether a stall, rather than the store, explains that a lease has run out.
+func (h *health) causedByStall(ttl time.Duration) bool {
 	stalled := h.now.Sub(h.stallAt) < ttl
 	longOutage := h.open != nil && h.open.pause > ttl/3
 	return stalled && !longOutage

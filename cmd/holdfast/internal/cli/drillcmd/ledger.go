@@ -52,7 +52,7 @@ type tally struct {
 
 	erased  int // leases that the store no longer had, although their time was not up
 	expired int // leases that could not be renewed in time
-	excused int // leases that expired because of a stall
+	stalled int // leases that expired because of a stall
 
 	guarded bool // the store has refused grants for a time, so that holders could return
 
@@ -195,8 +195,8 @@ func (l *ledger) noteLoss(t *tenure, err error) {
 	case time.Now().Before(t.lease.Deadline()):
 		l.tally.erased++
 		cause = "the store no longer had it"
-	case l.health.excuses(l.health.plan.ttl):
-		l.tally.excused++
+	case l.health.causedByStall(l.health.plan.ttl):
+		l.tally.stalled++
 		return
 	default:
 		l.tally.expired++

@@ -19,13 +19,13 @@ type plan struct {
 	visit    time.Duration // how often a client connects anew
 	slow     time.Duration // a request that takes longer is an interruption
 
-	lanes   []lane
+	triples []triple
 	busy    string // all holders contend for it
 	visited string // each new client locks it once
 }
 
-// A lane has one name for each sort of lease. In a Redis Cluster, they share a slot.
-type lane struct {
+// A triple has one name for each sort of lease. In a Redis Cluster, they share a slot.
+type triple struct {
 	long  string // held throughout, so it depends on renewals
 	young string // granted again and again, so a lagging replica lacks it
 	pulse string // locked and unlocked at each beat, so it shows an interruption
@@ -53,7 +53,7 @@ func newPlan(store, prefix string, ttl time.Duration) plan {
 		return fmt.Sprintf("%s:%d%s", prefix, count, tag)
 	}
 	for _, tag := range tags {
-		p.lanes = append(p.lanes, lane{long: next(tag), young: next(tag), pulse: next(tag)})
+		p.triples = append(p.triples, triple{long: next(tag), young: next(tag), pulse: next(tag)})
 	}
 	p.busy = next("")
 	p.visited = next("")
@@ -61,7 +61,7 @@ func newPlan(store, prefix string, ttl time.Duration) plan {
 }
 
 func (p plan) names() (names []string) {
-	for _, l := range p.lanes {
+	for _, l := range p.triples {
 		names = append(names, l.long, l.young, l.pulse)
 	}
 	return append(names, p.busy, p.visited)

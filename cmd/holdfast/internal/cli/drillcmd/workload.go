@@ -71,10 +71,10 @@ func (w *workload) prepare(ctx context.Context) (long []*holdfast.Lease, err err
 		w.clients = append(w.clients, c)
 	}
 	for i, name := range w.plan.names() {
-		laneIndex := slices.IndexFunc(w.plan.lanes, func(l lane) bool { return l.long == name })
+		tripleIndex := slices.IndexFunc(w.plan.triples, func(t triple) bool { return t.long == name })
 		c := w.clients[i%len(w.clients)]
-		if laneIndex >= 0 {
-			c = w.holder(laneIndex)
+		if tripleIndex >= 0 {
+			c = w.holder(tripleIndex)
 		}
 		lease, err := w.mutex(c, name).TryLock(ctx)
 		switch {
@@ -82,7 +82,7 @@ func (w *workload) prepare(ctx context.Context) (long []*holdfast.Lease, err err
 			return long, fmt.Errorf("%w; another drill has this --name, or has left this lock until its TTL ends", err)
 		case err != nil:
 			return long, err
-		case laneIndex >= 0:
+		case tripleIndex >= 0:
 			long = append(long, lease)
 		default:
 			if err := lease.Unlock(); err != nil {
@@ -93,7 +93,7 @@ func (w *workload) prepare(ctx context.Context) (long []*holdfast.Lease, err err
 	return long, nil
 }
 
-func (w *workload) holder(lane int) *holdfast.Client { return w.clients[lane%w.plan.holders] }
+func (w *workload) holder(triple int) *holdfast.Client { return w.clients[triple%w.plan.holders] }
 
 func (w *workload) mutex(c *holdfast.Client, name string) *holdfast.Mutex {
 	return c.Mutex(name, &holdfast.MutexOptions{TTL: w.plan.ttl, Patience: -1})
@@ -112,16 +112,16 @@ func (w *workload) start(long []*holdfast.Lease) {
 		}
 	})
 
-	for i, lane := range w.plan.lanes {
-		// Each lane acts at another moment of a period.
+	for i, triple := range w.plan.triples {
+		// Each triple acts at another moment of a period.
 		phase := func(period time.Duration) time.Duration {
-			return period * time.Duration(i) / time.Duration(len(w.plan.lanes))
+			return period * time.Duration(i) / time.Duration(len(w.plan.triples))
 		}
 		c, first := w.holder(i), w.ledger.begin(long[i], 0)
 		renewalPhase := w.plan.ttl / 3 * time.Duration(i%w.plan.holders) / time.Duration(w.plan.holders)
 		w.workers.Go(func() { w.keepLong(c, first, renewalPhase) })
-		w.every(4*w.plan.beat, phase(4*w.plan.beat), func() { w.holdYoung(c, lane.young) })
-		w.every(w.plan.beat, phase(w.plan.beat), func() { w.holdFor(w.try(c, lane.pulse, true), w.plan.beat/2) })
+		w.every(4*w.plan.beat, phase(4*w.plan.beat), func() { w.holdYoung(c, triple.young) })
+		w.every(w.plan.beat, phase(w.plan.beat), func() { w.holdFor(w.try(c, triple.pulse, true), w.plan.beat/2) })
 	}
 	for _, c := range w.clients[:w.plan.holders] {
 		w.workers.Go(func() { w.contend(c) })
@@ -265,8 +265,8 @@ func (w *workload) contend(c *holdfast.Client) {
 
 // tryHeld tries the names that have a lease. Their order is random, because a failure ends the round.
 func (w *workload) tryHeld(c *holdfast.Client) {
-	for _, i := range rand.Perm(len(w.plan.lanes)) {
-		for _, name := range []string{w.plan.lanes[i].young, w.plan.lanes[i].long} {
+	for _, i := range rand.Perm(len(w.plan.triples)) {
+		for _, name := range []string{w.plan.triples[i].young, w.plan.triples[i].long} {
 			if w.running.Err() != nil || !w.ledger.isHeld(name) {
 				continue
 			}

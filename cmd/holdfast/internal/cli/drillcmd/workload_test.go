@@ -242,7 +242,7 @@ func TestEndWaitsForOneConnectionThatHangs(t *testing.T) {
 	}
 }
 
-func TestSlowConnectionAtAHurriedEndIsNoFinding(t *testing.T) {
+func TestSlowConnectionAtAForcedEndIsNoFinding(t *testing.T) {
 	for _, err := range []error{nil, driver.ErrQuarantine} {
 		inSite(t, func(s *site) {
 			w := s.start(defaultTTL)
@@ -335,7 +335,7 @@ func fakeSuspends(t *testing.T) *atomic.Int64 {
 	return &suspended
 }
 
-func TestStallDoesNotExcuseTheLeasesThatALongOutageEnded(t *testing.T) {
+func TestStallDoesNotExplainTheLeasesThatALongOutageEnded(t *testing.T) {
 	suspended := fakeSuspends(t)
 	inSite(t, func(s *site) {
 		o := s.drill(defaultTTL, func() {
@@ -345,7 +345,7 @@ func TestStallDoesNotExcuseTheLeasesThatALongOutageEnded(t *testing.T) {
 			time.Sleep(defaultTTL)
 		})
 		o.want(holdfast.Warning, "suspended or starved")
-		if o.expired < len(slotTags) || o.excused > 0 {
+		if o.expired < len(slotTags) || o.stalled > 0 {
 			s.Errorf("want only expired leases, got %+v", o.tally)
 		}
 	})
@@ -418,7 +418,7 @@ func TestStoreThatFailsAtTheLastMomentGivesNoCleanResult(t *testing.T) {
 	}
 }
 
-func TestHurriedEndJustAfterTheRecoveryIsNoFinding(t *testing.T) {
+func TestForcedEndJustAfterTheRecoveryIsNoFinding(t *testing.T) {
 	inSite(t, func(s *site) {
 		w := s.start(defaultTTL)
 		s.outage(driver.ErrUnavailable, 2*time.Second)

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// lookInterval is the pause between two looks of an inquiry.
-	lookInterval = time.Second
+	// checkInterval is the pause between two runs of an editCheck.
+	checkInterval = time.Second
 
-	// firstLookLimit is how long a store that does not answer may delay a start, or a signal.
-	firstLookLimit = 2 * time.Second
+	// firstCheckLimit is how long a store that does not answer may delay a start, or a signal.
+	firstCheckLimit = 2 * time.Second
 )
 
-// errOvertaken means that another replica has loaded a file since the last look.
+// errOvertaken means that another replica has loaded a file since the last check.
 var errOvertaken = errors.New("the group has changed")
 
 // Admit checks a file before it is loaded. The channel gets nil, an [*EditError] or the error of ctx.
@@ -32,50 +32,50 @@ var errOvertaken = errors.New("the group has changed")
 // [Member.Holds] names the jobs that must wait. A reload in that time gets nil, and becomes the subject
 // of the first result.
 func (m *Member) Admit(ctx context.Context, file []*crontab.Job) <-chan error {
-	q, result := m.newInquiry(), make(chan error, 1)
-	if m.gate.replace(file) || len(q.added(file)) == 0 {
+	c, result := m.newEditCheck(), make(chan error, 1)
+	if m.gate.replace(file) || len(c.added(file)) == 0 {
 		result <- nil
 		return result
 	}
-	once := func() error { return m.admitReload(ctx, q, file) }
-	if q.inUse == nil {
+	once := func() error { return m.admitReload(ctx, c, file) }
+	if c.inUse == nil {
 		m.gate.close(file)
-		once = func() error { return m.admitStart(ctx, q) }
+		once = func() error { return m.admitStart(ctx, c) }
 	}
-	looked := make(chan struct{})
+	checked := make(chan struct{})
 	go func() {
-		notify := sync.OnceFunc(func() { close(looked) })
+		notify := sync.OnceFunc(func() { close(checked) })
 		defer notify()
 		result <- untilDecided(ctx, once, notify)
 	}()
 	select {
-	case <-looked:
-	case <-time.After(firstLookLimit):
+	case <-checked:
+	case <-time.After(firstCheckLimit):
 	}
 	return result
 }
 
-// errUndecided means that an inquiry needs another look.
+// errUndecided means that an editCheck must run again.
 var errUndecided = errors.New("some job is in doubt")
 
-// untilDecided repeats look, and calls pausing before each pause.
-func untilDecided(ctx context.Context, look func() error, pausing func()) error {
+// untilDecided repeats check, and calls pausing before each pause.
+func untilDecided(ctx context.Context, check func() error, pausing func()) error {
 	for ctx.Err() == nil {
-		err := look()
+		err := check()
 		if _, refused := errors.AsType[*EditError](err); refused || err == nil {
 			return err
 		}
 		if err != errOvertaken {
 			pausing()
-			backoff.Sleep(ctx, lookInterval)
+			backoff.Sleep(ctx, checkInterval)
 		}
 	}
 	return ctx.Err()
 }
 
-func (m *Member) admitStart(ctx context.Context, q *inquiry) error {
+func (m *Member) admitStart(ctx context.Context, c *editCheck) error {
 	file, version := m.gate.subject()
-	f, err := q.look(ctx, file, q.added(file))
+	f, err := c.run(ctx, file, c.added(file))
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (m *Member) admitStart(ctx context.Context, q *inquiry) error {
 	}
 	// A replica that has stopped during the wait may have run the ticks that were held here.
 	ran := map[string]time.Time{}
-	for name, old := range q.replaced {
+	for name, old := range c.replaced {
 		r, err := m.config.Store.Ticks(ctx, old)
 		if err := outageOf(ctx, err); err != nil {
 			return err
@@ -103,8 +103,8 @@ func (m *Member) admitStart(ctx context.Context, q *inquiry) error {
 	return nil
 }
 
-func (m *Member) admitReload(ctx context.Context, q *inquiry, file []*crontab.Job) error {
-	f, err := q.look(ctx, file, q.added(file))
+func (m *Member) admitReload(ctx context.Context, c *editCheck, file []*crontab.Job) error {
+	f, err := c.run(ctx, file, c.added(file))
 	if err == nil && len(f.doubted) > 0 {
 		return errUndecided
 	}
@@ -114,17 +114,17 @@ func (m *Member) admitReload(ctx context.Context, q *inquiry, file []*crontab.Jo
 	switch {
 	case err == nil || ctx.Err() != nil || outageOf(ctx, err) == nil:
 		return err
-	case !q.editsOwnJob(file): // An outage must not delay an ordinary reload.
+	case !c.editsOwnJob(file): // An outage must not delay an ordinary reload.
 		return nil
-	case !q.loggedOutage:
-		q.loggedOutage = true
+	case !c.loggedOutage:
+		c.loggedOutage = true
 		m.config.Log(output.Event{Event: "checking", Message: "a line without a name may have been edited, so the reload waits for the store"})
 	}
 	return err
 }
 
 // announce puts the file on record, unless the group has one that the finding lacks. Of two replicas
-// that load different files at the same moment, one therefore looks again and sees the other.
+// that load different files at the same moment, one therefore checks again and sees the other.
 func (m *Member) announce(ctx context.Context, file []*crontab.Job, f finding) error {
 	next := &table{Digest: crontab.Digest(file), Jobs: len(file)}
 	for _, job := range file {
@@ -157,13 +157,13 @@ func (m *Member) announce(ctx context.Context, file []*crontab.Job, f finding) e
 // CheckManual returns an [*EditError] if a manual run of the job might overlap a replica's run of its
 // earlier line. It leaves an outage for the run to report.
 func (m *Member) CheckManual(ctx context.Context, file []*crontab.Job, job *crontab.Job) error {
-	q := m.newInquiry()
-	added := q.added([]*crontab.Job{job})
+	c := m.newEditCheck()
+	added := c.added([]*crontab.Job{job})
 	if len(added) == 0 {
 		return nil
 	}
 	return untilDecided(ctx, func() error {
-		f, err := q.look(ctx, file, added)
+		f, err := c.run(ctx, file, added)
 		if _, refused := errors.AsType[*EditError](err); refused || ctx.Err() != nil {
 			return err
 		}

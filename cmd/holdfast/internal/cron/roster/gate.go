@@ -15,7 +15,7 @@ type gate struct {
 	opened  chan struct{} // nil unless the gate is closed
 	file    []*crontab.Job
 	version int             // of file
-	doubted map[string]bool // nil before a look at file, when all jobs without a name are
+	doubted map[string]bool // nil before a check of file, when all jobs without a name are
 	ran     map[string]time.Time
 }
 

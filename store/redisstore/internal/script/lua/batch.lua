@@ -36,7 +36,7 @@
 --           {"busy", owner ID, PTTL}
 --           {"other", content code, PTTL, owner of a read-write lock or semaphore}
 --           {"limit", limit} if the semaphore is in use with another limit
---           {"vanished"}; see inline/vanished.lua
+--           {"erased"}; see inline/erased.lua
 --           {"life"} if the call may not grant
 --           {"evicted", owner ID, remaining ms} or {"unshadowed", error}; see lib/eviction.lua
 --           {"gone"} if the owner of a refill does not hold the lock, or a stand-in is not wanted
@@ -102,7 +102,7 @@ while k <= keyCount do
   local code, owner, ttl = ARGV[a], ARGV[a + 1], ARGV[a + 2]
   local shared = code ~= '1' and code ~= 'r' and string.find(code, '^[RWUDPV]')
   local releases = code == 'r' or code == 't' or shared and (code == 'U' or code == 'V' or code == 'D')
-  local channel, deadline, floor, nextArg, vanished, standsIn
+  local channel, deadline, floor, nextArg, erased, standsIn
   if releases then
     channel, nextArg = ARGV[a + 3], a + 4
   else
@@ -110,7 +110,7 @@ while k <= keyCount do
     local sign = string.byte(ARGV[a + 5])
     standsIn = sign == 94 -- "^"
     if sign == 33 then -- "!"
-      --include inline/vanished
+      --include inline/erased
     end
     --include inline/clock
   end
@@ -135,7 +135,7 @@ while k <= keyCount do
     local queueTTL, result, freed = not shared and (surveyed and noQueues and -2 or try('PTTL', queue)), nil, false
     number = number + 1
 
-    local loss = vanished and vanished[at]
+    local loss = erased and erased[at]
     if not releases and not mayGrant then
       result = not loss and { 'life' }
     elseif checkShadow and not releases and not standsIn and not loss then

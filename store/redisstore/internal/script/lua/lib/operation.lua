@@ -130,7 +130,7 @@ function runOperation(code, releases, shared, i, owner, channel, lock, counter, 
     if loss then
       local ok, out = pcall(staysOut, op, loss)
       if out or not ok then
-        return { 'vanished' }, roleError
+        return { 'erased' }, roleError
       end
       local refusal = not mayGrant and { 'life' } or checkShadow and checkShadow(lock, string.sub(queue, 1, -6), owner)
       if refusal then

@@ -30,7 +30,7 @@ if isLock and not joins and current ~= op.owner and (readCounter(op.counter) or 
 end
 
 -- A reader or a permit says nothing about the other holders, so its stand-in must not hide the loss from
--- waiters. It keeps the lost token, and leaves a counter that is below theirs; see inline/vanished.lua.
+-- waiters. It keeps the lost token, and leaves a counter that is below theirs; see inline/erased.lua.
 if (op.code or op.kind == 'read') and not plusOne then
   op.token = op.floor
   redis.call('SET', op.counter, '0', 'PX', op.ttl, 'NX')

@@ -1,4 +1,4 @@
--- The body of staysOut in operation.lua. loss describes the waiter; see inline/vanished.lua.
+-- The body of staysOut in operation.lua. loss describes the waiter; see inline/erased.lua.
 
 checkRole(op.lock)
 if keyCount == 1 then -- the slot is moving

@@ -11,8 +11,8 @@ import (
 )
 
 // When a store's data is erased or replaced, a held lock looks free, but its holder works on until
-// its deadline. A client that was waiting can tell, and then holds off: all its calls for the name
-// stay out until that deadline has certainly passed, or until the store admits a recheck.
+// its deadline. A client that was waiting can tell, and then stays out: all its calls for the name
+// are refused until that deadline has certainly passed, or until the store admits a recheck.
 //
 // A waiter does not stay out in these cases. Package redisstore lists further ones.
 //   - Only the holder's key, node or SQLite row is deleted. That looks like a release.
@@ -22,37 +22,37 @@ import (
 //   - The holder had finished its work, and only AtLeast kept the lock. A waiter further back in
 //     the queue may not have learned of a brief AtLeast, and is then delayed all the same.
 
-// holdOffs has the names whose holds have vanished.
-type holdOffs struct {
+// stayOuts has the names whose holds were erased.
+type stayOuts struct {
 	used atomic.Bool // saves the mutex while there are none
 
 	mu      sync.Mutex
-	byName  map[string]*holdOff
+	byName  map[string]*stayOut
 	sweepAt int
 }
 
-type holdOff struct {
+type stayOut struct {
 	cause     *driver.Busy // the reply with the highest token
 	until     time.Time
 	recheckAt time.Time
 }
 
-// start holds off for b.Left, unless the client already does so for longer. It reports whether
+// start stays out for b.Left, unless the client already does so for longer. It reports whether
 // that is news, which it is not if several calls notice one loss.
-func (s *holdOffs) start(name string, b *driver.Busy) bool {
+func (s *stayOuts) start(name string, b *driver.Busy) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.used.Swap(true) {
-		s.byName = make(map[string]*holdOff)
+		s.byName = make(map[string]*stayOut)
 	}
 	now := time.Now()
 	if len(s.byName) >= s.sweepAt {
-		maps.DeleteFunc(s.byName, func(_ string, h *holdOff) bool { return h.until.Before(now) })
+		maps.DeleteFunc(s.byName, func(_ string, h *stayOut) bool { return h.until.Before(now) })
 		s.sweepAt = 2 * len(s.byName)
 	}
 	h, until := s.byName[name], now.Add(b.Left)
 	if h == nil || !h.until.After(now) {
-		s.byName[name] = &holdOff{b, until, now.Add(b.Recheck)}
+		s.byName[name] = &stayOut{b, until, now.Add(b.Recheck)}
 		return true
 	}
 	if b.Token > h.cause.Token {
@@ -63,9 +63,9 @@ func (s *holdOffs) start(name string, b *driver.Busy) bool {
 	return longer
 }
 
-// check returns the reply to a request while the client holds off, or else nil. If recheck is set,
+// check returns the reply to a request while the client stays out, or else nil. If recheck is set,
 // the request should ask the store instead.
-func (s *holdOffs) check(name string) (refusal *driver.Busy, recheck bool) {
+func (s *stayOuts) check(name string) (refusal *driver.Busy, recheck bool) {
 	if !s.used.Load() {
 		return nil, false
 	}
@@ -85,8 +85,8 @@ func (s *holdOffs) check(name string) (refusal *driver.Busy, recheck bool) {
 	return refusal, true
 }
 
-// end stops holding off, unless another call has meanwhile missed a hold after token.
-func (s *holdOffs) end(name string, token int64) {
+// end stops staying out, unless another call has meanwhile missed a hold after token.
+func (s *stayOuts) end(name string, token int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if h := s.byName[name]; h != nil && h.cause.Token <= token {
@@ -94,23 +94,23 @@ func (s *holdOffs) end(name string, token int64) {
 	}
 }
 
-func (s *holdOffs) removeLocked(name string) {
+func (s *stayOuts) removeLocked(name string) {
 	delete(s.byName, name)
 	update(&s.used, len(s.byName) > 0)
 }
 
-// holdOffPause returns the pause after a reply that has Vanished set.
-func holdOffPause(b *driver.Busy) pause {
+// stayOutPause returns the pause after a reply that has Erased set.
+func stayOutPause(b *driver.Busy) pause {
 	if b.Recheck > 0 {
 		return pause{delay: min(b.Left, b.Recheck)}
 	}
 	return pause{delay: b.Left}
 }
 
-// checkHoldOff returns the *driver.Busy that replaces the next request, or nil. It may turn that
+// checkStayOut returns the *driver.Busy that replaces the next request, or nil. It may turn that
 // request into a recheck.
-func (r *requester) checkHoldOff() error {
-	refusal, recheck := r.engine.holdOffs.check(r.key.Name)
+func (r *requester) checkStayOut() error {
+	refusal, recheck := r.engine.stayOuts.check(r.key.Name)
 	switch {
 	case recheck:
 		r.after = refusal
@@ -122,12 +122,12 @@ func (r *requester) checkHoldOff() error {
 	return nil
 }
 
-func (r *requester) rechecks() bool { return r.after != nil && r.after.Vanished }
+func (r *requester) rechecks() bool { return r.after != nil && r.after.Erased }
 
 // recordAdmission is called when the store has granted or queued a request as usual.
 func (r *requester) recordAdmission() {
 	if r.rechecks() {
-		r.engine.holdOffs.end(r.key.Name, r.after.Token)
+		r.engine.stayOuts.end(r.key.Name, r.after.Token)
 	}
 }
 
@@ -143,8 +143,8 @@ func (r *requester) recordRest(b *driver.Busy) {
 	}
 }
 
-// holdOff completes a reply that has Vanished set, and keeps the client's other calls out too.
-func (r *requester) holdOff(b *driver.Busy) {
+// stayOut completes a reply that has Erased set, and keeps the client's other calls out too.
+func (r *requester) stayOut(b *driver.Busy) {
 	e, now := r.engine, time.Now()
 	if last := r.after; last != nil {
 		b.Owner, b.Kind = last.Owner, last.Kind
@@ -157,7 +157,7 @@ func (r *requester) holdOff(b *driver.Busy) {
 		b.Left = max(0, r.after.Left-r.latency)
 	case resting && r.rested:
 		b.Left = 0
-	case e.holdOffs.start(r.key.Name, b):
+	case e.stayOuts.start(r.key.Name, b):
 		held := busyError(r.key.Kind, b, now, nil)
 		e.emit(r.values, Event{Kind: StayingOut, Name: r.key.Name, LockKind: r.key.Kind, Err: held})
 	}

@@ -23,15 +23,15 @@ const (
 	loadingTime = 15 * time.Second
 )
 
-// An inquiry finds out whether a file has an [Edit] of a job that another live replica has.
-type inquiry struct {
+// An editCheck finds out whether a file has an [Edit] of a job that another live replica has.
+type editCheck struct {
 	store *jobstore.Store
 	log   func(output.Event)
 	group string
 	self  string // this replica's ID
 	inUse *table // its jobs so far; nil at the start
 
-	sightings map[replicaKey]*sighting    // since the last outage
+	firstSeen map[replicaKey]*firstSeen   // since the last outage
 	states    map[string]*record.JobState // as last listed
 	listedFor []string                    // the crontabs that were completely registered then
 	replaced  map[string]string           // the job that each doubted one may be an edit of
@@ -39,16 +39,16 @@ type inquiry struct {
 	loggedOutage bool
 }
 
-// A sighting is a replica's entry as an inquiry has first read it.
-type sighting struct {
+// A firstSeen is a replica's entry as an editCheck has first read it.
+type firstSeen struct {
 	at     time.Time
 	seen   time.Time // the entry's, on the clock of that replica
 	logged bool
 }
 
-// A finding is the result of one look at the store.
+// A finding is the result of one check of the store.
 type finding struct {
-	doubted  []*crontab.Job // the jobs that need another look
+	doubted  []*crontab.Job // the jobs that need another check
 	replicas []replicaKey   // all that were on record
 }
 
@@ -57,31 +57,31 @@ type replicaKey struct{ id, crontab string }
 
 func keyOf(r record.Replica) replicaKey { return replicaKey{r.ID, r.Crontab} }
 
-func (m *Member) newInquiry() *inquiry {
-	return &inquiry{
+func (m *Member) newEditCheck() *editCheck {
+	return &editCheck{
 		store: m.config.Store, log: m.config.Log, group: m.config.Group, self: m.id, inUse: m.table.Load(),
-		sightings: map[replicaKey]*sighting{}, replaced: map[string]string{},
+		firstSeen: map[replicaKey]*firstSeen{}, replaced: map[string]string{},
 	}
 }
 
 // added returns the shared jobs without a name that this replica does not have yet.
-func (q *inquiry) added(file []*crontab.Job) []*crontab.Job {
+func (c *editCheck) added(file []*crontab.Job) []*crontab.Job {
 	return slices.DeleteFunc(slices.Clone(file), func(job *crontab.Job) bool {
-		loaded := q.inUse != nil && q.inUse.byName[job.Name] != nil
+		loaded := c.inUse != nil && c.inUse.byName[job.Name] != nil
 		return job.Named || job.Each || loaded
 	})
 }
 
-// look judges the added jobs of a file. Its error is an [*EditError], or an outage.
-func (q *inquiry) look(ctx context.Context, file, added []*crontab.Job) (f finding, err error) {
-	s, replicas, err := q.survey(ctx, crontab.Digest(file))
+// run judges the added jobs of a file. Its error is an [*EditError], or an outage.
+func (c *editCheck) run(ctx context.Context, file, added []*crontab.Job) (f finding, err error) {
+	s, replicas, err := c.survey(ctx, crontab.Digest(file))
 	if err != nil {
-		clear(q.sightings)
+		clear(c.firstSeen)
 		return f, err
 	}
 	f.replicas, added = replicas, s.unknown(added, time.Now())
 	for _, r := range s.others {
-		first := q.sightings[keyOf(r)]
+		first := c.firstSeen[keyOf(r)]
 		edits := s.edits(r, file, added)
 		switch {
 		case r.Loading && r.IsLive(time.Now()) && time.Since(first.at) < loadingTime:
@@ -91,58 +91,58 @@ func (q *inquiry) look(ctx context.Context, file, added []*crontab.Job) (f findi
 			return f, newEditError(edits)
 		case time.Since(first.at) < proofTime:
 			for _, e := range edits {
-				f.doubted, q.replaced[e.Job.Name] = append(f.doubted, e.Job), e.Old
+				f.doubted, c.replaced[e.Job.Name] = append(f.doubted, e.Job), e.Old
 			}
-			q.logWait(first, edits[0])
+			c.logWait(first, edits[0])
 		}
 	}
 	return f, nil
 }
 
-func (q *inquiry) logWait(first *sighting, e Edit) {
+func (c *editCheck) logWait(first *firstSeen, e Edit) {
 	if !first.logged {
 		first.logged = true
-		q.log(output.Event{
+		c.log(output.Event{
 			Event: "checking", Name: e.Job.Name,
-			Message: fmt.Sprintf("line %d may be an edit of %q; waiting up to %v to see whether the replica on host %q is live", e.Job.Line, e.Old, proofTime, e.host),
+			Message: fmt.Sprintf("line %d may be an edit of %c; waiting up to %v to see whether the replica on host %c is live", e.Job.Line, e.Old, proofTime, e.host),
 		})
 	}
 }
 
 // survey also returns all replicas on record. It fails only in an outage, because the jobs need no
 // right to these records.
-func (q *inquiry) survey(ctx context.Context, digest string) (_ *survey, replicas []replicaKey, _ error) {
-	s := &survey{group: q.group}
-	g, err := q.store.Group(ctx, q.group)
+func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, replicas []replicaKey, _ error) {
+	s := &survey{group: c.group}
+	g, err := c.store.Group(ctx, c.group)
 	if g == nil || err != nil {
 		return s, nil, outageOf(ctx, err)
 	}
 	var registered []string
 	mustList := false
 	for _, r := range g.Replicas {
-		if r.ID == q.self || r.Stopped || hasEndedHere(r) {
+		if r.ID == c.self || r.Stopped || hasEndedHere(r) {
 			continue
 		}
 		if r.Crontab == digest && r.IsLive(time.Now()) { // Another replica with this file adds nothing.
-			return &survey{group: q.group}, keysOf(g), nil
+			return &survey{group: c.group}, keysOf(g), nil
 		}
-		if q.sightings[keyOf(r)] == nil {
-			q.sightings[keyOf(r)] = &sighting{at: time.Now(), seen: r.Seen}
+		if c.firstSeen[keyOf(r)] == nil {
+			c.firstSeen[keyOf(r)] = &firstSeen{at: time.Now(), seen: r.Seen}
 		}
 		s.others = append(s.others, r)
 		if !r.Loading {
 			registered = append(registered, r.Crontab)
 		}
-		mustList = mustList || !slices.Contains(q.listedFor, r.Crontab)
+		mustList = mustList || !slices.Contains(c.listedFor, r.Crontab)
 	}
 	if mustList {
-		states, err := q.store.States(ctx)
+		states, err := c.store.States(ctx)
 		if err := outageOf(ctx, err); err != nil {
 			return nil, nil, err
 		}
-		q.states, q.listedFor = q.withOwnJobs(states), registered
+		c.states, c.listedFor = c.withOwnJobs(states), registered
 	}
-	s.states = q.states
+	s.states = c.states
 	return s, keysOf(g), nil
 }
 
@@ -154,26 +154,26 @@ func keysOf(g *record.GroupState) (all []replicaKey) {
 }
 
 // withOwnJobs adds what this replica knows without the right to list: any other with its crontab has its jobs.
-func (q *inquiry) withOwnJobs(states map[string]*record.JobState) map[string]*record.JobState {
+func (c *editCheck) withOwnJobs(states map[string]*record.JobState) map[string]*record.JobState {
 	if states == nil {
 		states = map[string]*record.JobState{}
 	}
-	if q.inUse == nil {
+	if c.inUse == nil {
 		return states
 	}
-	for name, job := range q.inUse.byName {
+	for name, job := range c.inUse.byName {
 		if states[name] == nil {
 			states[name] = &record.JobState{Schedule: job.Schedule.String(), Origin: record.Origin{Line: job.Line}}
 		}
-		states[name].Crontabs = append(states[name].Crontabs, q.inUse.Digest)
+		states[name].Crontabs = append(states[name].Crontabs, c.inUse.Digest)
 	}
 	return states
 }
 
 // editsOwnJob reports whether a reload drops a job of this replica for one of the same program.
-func (q *inquiry) editsOwnJob(file []*crontab.Job) bool {
-	s := &survey{group: q.group, states: q.withOwnJobs(nil)}
-	return len(s.edits(record.Replica{Crontab: q.inUse.Digest}, file, q.added(file))) > 0
+func (c *editCheck) editsOwnJob(file []*crontab.Job) bool {
+	s := &survey{group: c.group, states: c.withOwnJobs(nil)}
+	return len(s.edits(record.Replica{Crontab: c.inUse.Digest}, file, c.added(file))) > 0
 }
 
 // outageOf returns err if another try may succeed, and otherwise nil.

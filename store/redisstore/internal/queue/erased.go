@@ -11,31 +11,31 @@ import (
 // counterLife is a time for which a token counter certainly outlasts its hold; see counter.lua.
 const counterLife = 25 * time.Second
 
-// A Sighting is the latest state of a lock that a waiter has seen, in an acquire or a refresh.
-type Sighting struct {
+// LastSeen is the last state of a lock that a waiter saw, in an acquire or a refresh.
+type LastSeen struct {
 	Token  int64     // the lock's counter
 	holder string    // "" unless the lock had a hold of Holdfast
 	until  time.Time // that hold does not expire earlier
 }
 
-func newSighting(token int64, holder string, until time.Time) Sighting {
+func newLastSeen(token int64, holder string, until time.Time) LastSeen {
 	if keyspace.ClientID(holder) == "" {
-		return Sighting{Token: token}
+		return LastSeen{Token: token}
 	}
-	return Sighting{token, holder, until}
+	return LastSeen{token, holder, until}
 }
 
-// sightingIn returns the sighting in the reply to an acquire that was sent at the given time.
-func sightingIn(b *driver.Busy, sent time.Time) Sighting {
+// lastSeenIn returns the state in the reply to an acquire that was sent at the given time.
+func lastSeenIn(b *driver.Busy, sent time.Time) LastSeen {
 	if b.Reserved {
-		return Sighting{Token: b.Token}
+		return LastSeen{Token: b.Token}
 	}
-	return newSighting(b.Token, b.Owner, sent.Add(b.Left))
+	return newLastSeen(b.Token, b.Owner, sent.Add(b.Left))
 }
 
 // NeededTrace returns the lowest trace that admits the waiter after a loss of data. If the hold
 // with the latest token had already ended, its release says nothing about the next holder.
-func (s Sighting) NeededTrace() int64 {
+func (s LastSeen) NeededTrace() int64 {
 	if s.holder == "" && s.Token > 0 {
 		return s.Token + 1
 	}
@@ -43,21 +43,21 @@ func (s Sighting) NeededTrace() int64 {
 }
 
 // HolderAt returns the holder, or "" if it may have expired by the given time.
-func (s Sighting) HolderAt(t time.Time) string {
+func (s LastSeen) HolderAt(t time.Time) string {
 	if clock.CertainlyBefore(t, s.until) {
 		return s.holder
 	}
 	return ""
 }
 
-// Sighting returns the latest sighting of a waiter whose request has After set.
-func (c *Client) Sighting(r driver.Request) Sighting {
+// LastSeen returns the last state that a waiter saw. Its request must have After set.
+func (c *Client) LastSeen(r driver.Request) LastSeen {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if t := c.tickets[r.Owner]; t != nil && t.waited {
 		return t.seen
 	}
-	return sightingIn(r.After, time.Time{})
+	return lastSeenIn(r.After, time.Time{})
 }
 
 // ExpectsKeys reports whether the lock for which r has waited must still have a key, unless the

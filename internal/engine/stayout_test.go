@@ -24,7 +24,7 @@ type lossyStore struct {
 
 func (s *lossyStore) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	if r.After != nil && s.lost.CompareAndSwap(true, !s.once) {
-		return driver.Grant{}, &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: time.Hour, Recheck: s.recheck}
+		return driver.Grant{}, &driver.Busy{Erased: true, Resting: r.After.Resting, Left: time.Hour, Recheck: s.recheck}
 	}
 	return s.Store.Try(ctx, r)
 }
@@ -107,7 +107,7 @@ func TestStoreWithoutRechecksKeepsCallsOut(t *testing.T) {
 	})
 }
 
-func TestMinimumHoldExcusesOnlyAWaiterThatSawItsEnd(t *testing.T) {
+func TestMinimumHoldExemptsOnlyAWaiterThatSawItsEnd(t *testing.T) {
 	for late, want := range map[time.Duration]int{0: 0, time.Minute: 1} {
 		inBubble(t, func(e *env) {
 			e.unlock(e.lock(e.open(nil), "k", &holdfast.MutexOptions{AtLeast: time.Second}))

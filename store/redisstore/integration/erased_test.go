@@ -94,11 +94,11 @@ func (l *lossyLock) staysOut(r *driver.Request) bool {
 	l.Helper()
 	_, err := l.store.Try(l.Context(), *r)
 	b, busy := errors.AsType[*driver.Busy](err)
-	if err != nil && !busy || busy && b.Vanished && (b.Left < time.Hour || b.Recheck <= 0) {
+	if err != nil && !busy || busy && b.Erased && (b.Left < time.Hour || b.Recheck <= 0) {
 		l.Fatalf("Try returned %#v", err)
 	}
 	r.After = b
-	return busy && b.Vanished
+	return busy && b.Erased
 }
 
 func (l *lossyLock) key(suffix string) string { return "{" + l.name + "}:hf:" + suffix }

@@ -17,7 +17,7 @@ func TestHoldingOff(t *testing.T) {
 		gap      time.Duration
 		woken    bool
 		rows     map[string]sqlstore.Row
-		holdsOff bool
+		staysOut bool
 	}{
 		"no row":                        {0, true, nil, true},
 		"an older row":                  {0, true, map[string]sqlstore.Row{"k": {State: sqlstore.Free, Token: 4, Table: 1}}, true},
@@ -30,34 +30,34 @@ func TestHoldingOff(t *testing.T) {
 		"after the caller has given up": {0, false, nil, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			ss := &sightings{byName: make(map[string]*sighting)}
+			set := &lastSeenSet{byName: make(map[string]*lastSeen)}
 			names := []string{"k"}
-			stop := ss.Watch("k", &driver.Busy{Left: left}, held.Token)
-			ss.beforeRead(names)(map[string]sqlstore.Row{"k": held})
+			stop := set.Watch("k", &driver.Busy{Left: left}, held.Token)
+			set.beforeRead(names)(map[string]sqlstore.Row{"k": held})
 			stop(tt.woken)
 			time.Sleep(tt.gap)
-			ss.beforeRead(names)(tt.rows)
+			set.beforeRead(names)(tt.rows)
 			time.Sleep(ttl - time.Nanosecond)
-			ss.beforeRead(names)(tt.rows)
-			if got := errors.As(ss.Refusal("k"), new(*driver.Busy)); got != tt.holdsOff {
-				t.Errorf("%s: holding off is %v", name, got)
+			set.beforeRead(names)(tt.rows)
+			if got := errors.As(set.Refusal("k"), new(*driver.Busy)); got != tt.staysOut {
+				t.Errorf("%s: staying out is %v", name, got)
 			}
 			time.Sleep(time.Nanosecond)
-			if err := ss.Refusal("k"); err != nil {
+			if err := set.Refusal("k"); err != nil {
 				t.Errorf("%s: still %v after the TTL", name, err)
 			}
 		})
 	}
 }
 
-// A row that was live a moment ago may have vanished since, which is then why its waiter woke.
+// A row that was live a moment ago may have been erased since, which is then why its waiter woke.
 func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ss := &sightings{byName: make(map[string]*sighting)}
-		wait := func() { ss.Watch("k", &driver.Busy{Left: time.Hour}, 5)(true) }
+		set := &lastSeenSet{byName: make(map[string]*lastSeen)}
+		wait := func() { set.Watch("k", &driver.Busy{Left: time.Hour}, 5)(true) }
 		poll := func(state sqlstore.State, left time.Duration) func() {
 			return func() {
-				ss.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": {State: state, Token: 5, Left: left}})
+				set.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": {State: state, Token: 5, Left: left}})
 			}
 		}
 		for _, step := range []struct {
@@ -66,14 +66,14 @@ func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
 			look bool
 		}{
 			{"a refusal", wait, true},
-			{"a notification", func() { ss.Confirm("k") }, false},
+			{"a notification", func() { set.Confirm("k") }, false},
 			{"a live row", poll(sqlstore.Held, time.Hour), true},
 			{"a free row", poll(sqlstore.Free, 0), false},
 			{"another refusal", wait, true},
-			{"an old notification", func() { ss.Confirm("k"); time.Sleep(time.Second) }, true},
+			{"an old notification", func() { set.Confirm("k"); time.Sleep(time.Second) }, true},
 		} {
 			step.do()
-			if got := ss.BeforeTry("k"); got != step.look {
+			if got := set.BeforeTry("k"); got != step.look {
 				t.Errorf("after %s, beforeTry = %v", step.name, got)
 			}
 		}
@@ -82,19 +82,19 @@ func TestOnlyARecentReleaseSavesTheLook(t *testing.T) {
 
 func TestReleaseClearsAnEarlierExpiry(t *testing.T) {
 	for _, next := range []sqlstore.Row{{State: sqlstore.Free, Token: 5}, {State: sqlstore.Held, Token: 6, Left: time.Second}} {
-		for after, holdsOff := range map[time.Duration]bool{2 * time.Second: false, 20 * time.Second: true} {
+		for after, staysOut := range map[time.Duration]bool{2 * time.Second: false, 20 * time.Second: true} {
 			synctest.Test(t, func(t *testing.T) {
-				ss := &sightings{byName: make(map[string]*sighting)}
-				read := func(r sqlstore.Row) { ss.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": r}) }
-				ss.Watch("k", &driver.Busy{Left: 20 * time.Second}, 5)
+				set := &lastSeenSet{byName: make(map[string]*lastSeen)}
+				read := func(r sqlstore.Row) { set.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": r}) }
+				set.Watch("k", &driver.Busy{Left: 20 * time.Second}, 5)
 				read(sqlstore.Row{State: sqlstore.Held, Token: 5, Left: 20 * time.Second})
 				read(sqlstore.Row{State: sqlstore.Held, Token: 5, Left: 19700 * time.Millisecond})
-				if err := ss.Refusal("k"); err != nil {
+				if err := set.Refusal("k"); err != nil {
 					t.Errorf("the client stops asking while the row is still held: %v", err)
 				}
 				time.Sleep(after)
 				read(next)
-				if err := ss.Refusal("k"); (err != nil) != holdsOff {
+				if err := set.Refusal("k"); (err != nil) != staysOut {
 					t.Errorf("with %+v after %v, the refusal is %v", next, after, err)
 				}
 			})
@@ -106,7 +106,7 @@ func TestNobodyStaysOutForAMinimumHold(t *testing.T) {
 	for name, tt := range map[string]struct {
 		first    sqlstore.State
 		then     sqlstore.Row
-		holdsOff bool
+		staysOut bool
 	}{
 		"resting":            {sqlstore.Resting, sqlstore.Row{State: sqlstore.Resting, Token: 5}, false},
 		"held, then resting": {sqlstore.Held, sqlstore.Row{State: sqlstore.Resting, Token: 5}, false},
@@ -114,18 +114,18 @@ func TestNobodyStaysOutForAMinimumHold(t *testing.T) {
 	} {
 		for _, dropped := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
-				ss := &sightings{byName: make(map[string]*sighting)}
-				read := func(r sqlstore.Row) { ss.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": r}) }
-				ss.Watch("k", &driver.Busy{Left: time.Hour, Resting: tt.first == sqlstore.Resting}, 5)
+				set := &lastSeenSet{byName: make(map[string]*lastSeen)}
+				read := func(r sqlstore.Row) { set.beforeRead([]string{"k"})(map[string]sqlstore.Row{"k": r}) }
+				set.Watch("k", &driver.Busy{Left: time.Hour, Resting: tt.first == sqlstore.Resting}, 5)
 				if tt.then.Left = time.Minute; tt.then.State != tt.first {
 					read(tt.then)
 				}
 				if dropped {
-					ss.holdOffAll()
+					set.stayOutAll()
 				} else {
 					read(sqlstore.Row{})
 				}
-				if b, ok := ss.Refusal("k").(*driver.Busy); ok != tt.holdsOff || ok && b.Left != 90*time.Second {
+				if b, ok := set.Refusal("k").(*driver.Busy); ok != tt.staysOut || ok && b.Left != 90*time.Second {
 					t.Errorf("%s: the refusal is %#v", name, b)
 				}
 			})
@@ -136,14 +136,14 @@ func TestNobodyStaysOutForAMinimumHold(t *testing.T) {
 // A process that resumes first finds what was sent to it before the cleanup.
 func TestLateMessagesDoNotHideAPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ss, names := &sightings{byName: make(map[string]*sighting)}, []string{"k"}
-		ss.Watch("k", &driver.Busy{Left: 30 * time.Second}, 0)
-		reply := ss.beforeRead(names)
+		set, names := &lastSeenSet{byName: make(map[string]*lastSeen)}, []string{"k"}
+		set.Watch("k", &driver.Busy{Left: 30 * time.Second}, 0)
+		reply := set.beforeRead(names)
 		time.Sleep(2 * sqlstore.Retention)
 		reply(map[string]sqlstore.Row{"k": {State: sqlstore.Held, Token: 5, Left: 30 * time.Second}})
-		ss.Confirm("k")
-		ss.beforeRead(names)(nil)
-		if err := ss.Refusal("k"); err != nil {
+		set.Confirm("k")
+		set.beforeRead(names)(nil)
+		if err := set.Refusal("k"); err != nil {
 			t.Errorf("the refusal is %#v", err)
 		}
 	})

@@ -38,7 +38,7 @@ func TestExpiredHandOffIsNoEvidence(t *testing.T) {
 func TestWaiterVouchesForAHolderOnlyUntilItsExpiry(t *testing.T) {
 	const owner = "00000000-0000-4000-8000-000000000000:10000000000"
 	sent := time.Now()
-	seen := sightingIn(&driver.Busy{Owner: owner, Token: 7, Left: time.Minute}, sent)
+	seen := lastSeenIn(&driver.Busy{Owner: owner, Token: 7, Left: time.Minute}, sent)
 	for after, want := range map[time.Duration]string{time.Minute - 1: owner, time.Minute: ""} {
 		if got := seen.HolderAt(sent.Add(after)); got != want {
 			t.Errorf("after %v, the holder is %q", after, got)
@@ -49,7 +49,7 @@ func TestWaiterVouchesForAHolderOnlyUntilItsExpiry(t *testing.T) {
 // A lower token must remain a sign of lost data.
 func TestRefreshOnlyRaisesTheToken(t *testing.T) {
 	for token, want := range map[int64]int64{6: 7, 8: 8} {
-		r := refresh{ticket: &ticket{seen: Sighting{Token: 7}}}
+		r := refresh{ticket: &ticket{seen: LastSeen{Token: 7}}}
 		new(Client).refreshed(r, place{position: 1, token: token})
 		if got := r.ticket.seen.Token; got != want {
 			t.Errorf("a refresh with token %d has left %d", token, got)

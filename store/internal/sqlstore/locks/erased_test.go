@@ -42,7 +42,7 @@ func TestWaitersLearnThatTheyStayOut(t *testing.T) {
 			t.Errorf("%d of 2 waiters were woken", woken.Load())
 		}
 		for _, reply := range replies {
-			if b := reply(); !b.Vanished || b.Owner != "holder" || b.Left < 89*time.Minute || b.Left > 90*time.Minute {
+			if b := reply(); !b.Erased || b.Owner != "holder" || b.Left < 89*time.Minute || b.Left > 90*time.Minute {
 				t.Errorf("the reply is %#v", b)
 			}
 		}
@@ -50,7 +50,7 @@ func TestWaitersLearnThatTheyStayOut(t *testing.T) {
 }
 
 // The refusal is then all that the waiter knows of the hold.
-func TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll(t *testing.T) {
+func TestWaiterStaysOutIfTheRowIsErasedBeforeItsFirstPoll(t *testing.T) {
 	for _, isFair := range []bool{false, true} {
 		withHeldLock(t, func(t *testing.T, l *oneLock, _ *Store) {
 			refused(t, l.open(), fair("first"))
@@ -59,7 +59,7 @@ func TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll(t *testing.T) {
 			busy := refused(t, s, r)
 			l.edit(func() { l.row = sqlstore.Row{} })
 			defer s.Watch(r, busy, func() {})()
-			if b := refused(t, s, r); !b.Vanished {
+			if b := refused(t, s, r); !b.Erased {
 				t.Errorf("with Fair = %t, the reply is %#v", isFair, b)
 			}
 		})
@@ -67,7 +67,7 @@ func TestWaiterStaysOutIfTheRowVanishesBeforeItsFirstPoll(t *testing.T) {
 }
 
 // A client that has just had its turn stands in line before the next holder has acquired.
-func TestWaiterThatHasSeenOnlyAFreeLockStaysOutIfItsRowVanishes(t *testing.T) {
+func TestWaiterThatHasSeenOnlyAFreeLockStaysOutIfItsRowIsErased(t *testing.T) {
 	for idle, want := range map[time.Duration]bool{0: true, sqlstore.Retention: false} { // The cleanup deletes an old row.
 		withHeldLock(t, func(t *testing.T, l *oneLock, first *Store) {
 			defer first.Watch(fair("first"), refused(t, first, fair("first")), func() {})()
@@ -78,7 +78,7 @@ func TestWaiterThatHasSeenOnlyAFreeLockStaysOutIfItsRowVanishes(t *testing.T) {
 			busy := refused(t, s, fair("waiter"))
 			l.edit(func() { l.row = sqlstore.Row{} })
 			defer s.Watch(fair("waiter"), busy, func() {})()
-			if b := refused(t, s, fair("waiter")); b.Vanished != want || want && b.Left < 59*time.Minute {
+			if b := refused(t, s, fair("waiter")); b.Erased != want || want && b.Left < 59*time.Minute {
 				t.Errorf("%v after the release, the reply is %#v", idle, b)
 			}
 		})

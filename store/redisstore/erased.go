@@ -19,13 +19,13 @@ import (
 // recheckInterval is the time between two such requests of a client for one name.
 const recheckInterval = 500 * time.Millisecond
 
-// checkForLoss makes op, the request of a waiter, look for a loss of data; see vanished.lua.
+// checkForLoss makes op, the request of a waiter, look for a loss of data; see erased.lua.
 func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
 	if r.After.Seen == (evictedHold{}) { // Its shadow decides.
 		return
 	}
 	ms := script.Millis(s.stayOutTime(r))
-	if b := r.After; b.Vanished {
+	if b := r.After; b.Erased {
 		holder, _ := b.Seen.(string)
 		op.Ticket = fmt.Sprintf("!%d %d out %d %s %s", b.Token, b.Token, ms, holder, op.Ticket)
 		return
@@ -33,7 +33,7 @@ func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
 	if op.Ticket == "" {
 		return
 	}
-	state, seen := "token", s.queue.Sighting(r)
+	state, seen := "token", s.queue.LastSeen(r)
 	switch {
 	case s.queue.WasGrantedMutex(r.Owner): // That grant is the evidence.
 		op.Floor = max(op.Floor, seen.Token)
@@ -47,21 +47,21 @@ func (s *Store) checkForLoss(op *transport.Op, r driver.Request) {
 
 // stayOutTime returns for how long a loss of data keeps r out.
 func (s *Store) stayOutTime(r driver.Request) time.Duration {
-	if r.After.Vanished {
+	if r.After.Erased {
 		return r.After.Left
 	}
 	return storeutil.StayOutTime(r, s.queue.LongestHold(r.Owner))
 }
 
-// vanished returns the reply to a request that has to stay out. Its Token is the trace that admits
+// erased returns the reply to a request that has to stay out. Its Token is the trace that admits
 // the client, and its Seen is the owner whose own trace does, or "".
-func (s *Store) vanished(r driver.Request) error {
-	b := &driver.Busy{Owner: r.After.Owner, Vanished: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Recheck: recheckInterval}
-	if r.After.Vanished {
+func (s *Store) erased(r driver.Request) error {
+	b := &driver.Busy{Owner: r.After.Owner, Erased: true, Resting: r.After.Resting, Left: s.stayOutTime(r), Recheck: recheckInterval}
+	if r.After.Erased {
 		b.Token, b.Seen = r.After.Token, r.After.Seen
 		s.queue.Cancel(r.Owner) // No Release follows a recheck.
 	} else {
-		seen := s.queue.Sighting(r)
+		seen := s.queue.LastSeen(r)
 		b.Token, b.Seen = seen.NeededTrace(), seen.HolderAt(time.Now())
 	}
 	return b

@@ -60,8 +60,8 @@ func (tx *Tx) reachedEarlyEnd(s *Seen) bool {
 	return expired || !tx.Now.Local.Before(s.earlyEnd)
 }
 
-// vanished returns the reply to r if a hold that it has waited for is gone without having ended.
-func (tx *Tx) vanished(r Request) *driver.Busy {
+// erased returns the reply to r if a hold that it has waited for is gone without having ended.
+func (tx *Tx) erased(r Request) *driver.Busy {
 	last := seenBefore(r)
 	if tx.follows(last) && !tx.reachedEarlyEnd(last) {
 		return nil
@@ -78,5 +78,5 @@ func (tx *Tx) vanished(r Request) *driver.Busy {
 	if ttl == 0 {
 		return nil
 	}
-	return &driver.Busy{Vanished: true, Resting: r.After.Resting, Left: ttl, Token: last.Token}
+	return &driver.Busy{Erased: true, Resting: r.After.Resting, Left: ttl, Token: last.Token}
 }

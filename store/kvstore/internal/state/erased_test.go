@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-func TestRestoredHoldThatExpiresSoonerThanEstimatedHasVanished(t *testing.T) {
+func TestRestoredHoldThatExpiresSoonerThanEstimatedWasErased(t *testing.T) {
 	start := time.Now()
 	backup := Record{Serial: 1, Writes: []string{"grant"}, Holds: []Entry{{Owner: "holder", Stamp: "s", TTL: time.Minute}}}
 	var r Request
@@ -16,7 +16,7 @@ func TestRestoredHoldThatExpiresSoonerThanEstimatedHasVanished(t *testing.T) {
 	r.After.Seen = restored.see(r)
 
 	sooner := start.Add(9 * time.Second)
-	if busy := Begin(backup, Deadlines{"s": sooner}, Now{Local: sooner}, "").vanished(r); busy == nil {
+	if busy := Begin(backup, Deadlines{"s": sooner}, Now{Local: sooner}, "").erased(r); busy == nil {
 		t.Error("the waiter takes the expiry for a release")
 	}
 }

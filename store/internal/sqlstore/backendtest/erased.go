@@ -15,9 +15,9 @@ import (
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
-// VanishedTables checks the holders and waiters of each kind when reset removes their rows. Open
+// ErasedTables checks the holders and waiters of each kind when reset removes their rows. Open
 // returns a new client of the tables.
-func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
+func ErasedTables(t *testing.T, open func() driver.Store, reset func()) {
 	holder, waiter := open(), open()
 	var told sync.Map // The holder's watch may find a loss first, and its stand-in then hides the cause.
 	holder.Attach(driver.ClientInfo{}, func(e driver.Event) { told.Store(e.Name, e.Err) })
@@ -60,10 +60,10 @@ func VanishedTables(t *testing.T, open func() driver.Store, reset func()) {
 		_, err := waiter.Try(ctx, r)
 		b, ok := errors.AsType[*driver.Busy](err)
 		// A shared stand-in must not hide the loss, because other holders may lack theirs.
-		if ok && !b.Vanished && r.Name != "read" && r.Name != "permit" && b.Left > time.Hour-testutil.Timeout {
+		if ok && !b.Erased && r.Name != "read" && r.Name != "permit" && b.Left > time.Hour-testutil.Timeout {
 			continue // The only holder has placed its stand-in.
 		}
-		if !ok || !b.Vanished || b.Left < time.Hour {
+		if !ok || !b.Erased || b.Left < time.Hour {
 			t.Errorf("after the reset, Try(%q) = %v, want Busy for the holder's TTL", r.Name, err)
 		}
 	}

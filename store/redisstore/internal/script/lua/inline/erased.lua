@@ -5,11 +5,11 @@
 -- long it would stay out. HOLDER is the owner ID that it has seen, if that hold cannot have expired
 -- before the loss.
 local token, needed, state, ms, holder, ticket = string.match(ARGV[a + 5], '^!(%d+) (%d+) (%a+) (%d+) (%S*) (.*)')
-ARGV[a + 5], vanished = ticket, {}
+ARGV[a + 5], erased = ticket, {}
 for at = k, k + count - 1 do
   local queue, latest = KEYS[at + 2 * count] or ARGV[#ARGV], KEYS[at + count] and try('GET', KEYS[at + count])
   if state == 'out' or type(latest) == 'string' and (tonumber(latest) or math.huge) < token + 0
     or latest == false and state == 'keys' and try('PTTL', KEYS[at]) == -2 and try('PTTL', shared and queue .. 'queue' or queue) == -2 then
-    vanished[at] = { token = needed + 0, ms = ms + 0, holder = holder }
+    erased[at] = { token = needed + 0, ms = ms + 0, holder = holder }
   end
 end

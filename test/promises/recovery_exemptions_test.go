@@ -16,15 +16,15 @@ const (
 	strandedAfter = 2 * time.Second // far longer than any caller works
 )
 
-// An excuse is evidence for one of the promise's exceptions. The caller's time to recover counts
+// An exemption is evidence for one of the promise's exceptions. The caller's time to recover counts
 // from when it was last seen.
-type excuse struct {
+type exemption struct {
 	reason  string
 	seen    time.Time
 	current bool
 }
 
-// An auditor looks for excuses, with a client that has not met the fault.
+// An auditor looks for exemptions, with a client that has not met the fault.
 type auditor struct {
 	*recovery
 	observer  *holdfast.Client
@@ -50,8 +50,8 @@ func (a *auditor) look(ctx context.Context) {
 		} else if reason == "" && a.mayStayOut(c) {
 			reason = "erased"
 		}
-		if c.excuse.current = false; reason != "" {
-			c.excuse = excuse{reason, time.Now(), true}
+		if c.exemption.current = false; reason != "" {
+			c.exemption = exemption{reason, time.Now(), true}
 		}
 	}
 }
