@@ -120,21 +120,8 @@ func (m *Mutex) acquireOrReenter(ctx context.Context, acquire acquireFunc) (_ *L
 	if err := c.checkActive(ctx); err != nil {
 		return nil, false, err
 	}
-	if m.kind == driver.Permit {
-		if err := m.checkPermits(ctx); err != nil {
-			return nil, false, err
-		}
-	} else if outer := m.outerLease(ctx); outer != nil {
-		l, err := m.reenter(ctx, outer)
-		if err == nil || outer.handle.Err() == nil {
-			return l, true, err
-		}
-		// The outer lease has just ended, so this is an ordinary acquisition.
-	}
-	if c.enclosing != nil {
-		if err := m.checkEnclosingRuns(ctx); err != nil {
-			return nil, false, err
-		}
+	if shared, err := m.checkNesting(ctx); shared != nil || err != nil {
+		return shared, true, err
 	}
 	h, err := acquire(engine.Key{Name: m.name, Kind: m.kind}, cfg)
 	if err != nil {
@@ -182,64 +169,6 @@ func (m *Mutex) holdConfig() (cfg engine.HoldConfig, err error) {
 	cfg, err = m.opts.holdConfig(c.profile, &c.opts)
 	cfg.Permits, cfg.Capacity = m.permits, m.limit
 	return cfg, err
-}
-
-// outerLease returns the lease in ctx that a call must share or fail on, or nil.
-func (m *Mutex) outerLease(ctx context.Context) *Lease {
-	// A semaphore's lease is ignored, so the request reaches the store, which returns a KindError.
-	if outer := m.client.leaseFrom(ctx, m.name); outer != nil && outer.Permits() == 0 {
-		return outer
-	}
-	return nil
-}
-
-// checkReentry returns an error unless a call with ctx may share the hold of outer.
-func (m *Mutex) checkReentry(ctx context.Context, outer *Lease) error {
-	if err := m.checkNesting(outer); err != nil {
-		return err
-	}
-	// Waiting instead would hang a holder that waits for its own clean-up.
-	if outer.handle.Kind() != driver.Read && outlasts(ctx, outer) {
-		return selfDeadlock(outer, "this context holds it through context.WithoutCancel, so the call may run beside the holder; "+
-			"pass Lease.Context if the holder waits for the call, "+backgroundRemedy)
-	}
-	return nil
-}
-
-// checkNesting returns an error unless the lock's kind and options allow a call inside outer.
-func (m *Mutex) checkNesting(outer *Lease) error {
-	switch {
-	case m.kind == driver.Read:
-		// A reader needs no option. It excludes no other reader, and a request of its own
-		// could queue behind a writer that waits for outer.
-		return nil
-	case outer.handle.Kind() == driver.Read:
-		return selfDeadlock(outer, "this context holds it for reading, and a read lock cannot be upgraded; unlock it first, "+backgroundRemedy)
-	case m.neverReentrant:
-		return selfDeadlock(outer, "this context already holds it; unlock it first, use another name, "+backgroundRemedy)
-	case !m.opts.Reentrant:
-		return selfDeadlock(outer, "this context already holds it; set Reentrant to lock it again from the same work, "+backgroundRemedy)
-	}
-	return m.opts.checkReentry(outer.handle.Config())
-}
-
-// selfDeadlock returns the error of a call that would wait for a lease of its own context.
-func selfDeadlock(outer *Lease, reason string) error {
-	held := wrap("", outer.Name(), outer.handle.HeldError(ErrDeadlock)).(*HeldError)
-	held.reason = reason
-	return held
-}
-
-// reenter returns another lease on the hold of outer, if the options allow it.
-func (m *Mutex) reenter(ctx context.Context, outer *Lease) (*Lease, error) {
-	if err := m.checkReentry(ctx, outer); err != nil {
-		return nil, err
-	}
-	h, err := outer.handle.Reenter(m.kind)
-	if err != nil {
-		return nil, err
-	}
-	return m.client.newLease(ctx, h), nil
 }
 
 // checkWithRecord validates a mutex that has a record of the given kind.

@@ -290,23 +290,3 @@ func (o MutexOptions) waitLimits(clientTTL time.Duration) engine.WaitLimits {
 	}
 	return limits
 }
-
-// checkReentry rejects an option of a nested call that differs from the outer hold's.
-func (o MutexOptions) checkReentry(outer engine.HoldConfig) error {
-	differs := func(name string, inner, outer any) error {
-		return lockerr.Invalid("%s %v differs from the outer lock's %v; omit it in the nested call", name, inner, outer)
-	}
-	switch {
-	case o.TTL != 0 && max(o.TTL, o.AtLeast) != outer.TTL:
-		return differs("TTL", o.TTL, outer.TTL)
-	case o.NoRenew && !outer.NoRenew:
-		return differs("NoRenew", o.NoRenew, outer.NoRenew)
-	case o.MaxHold != 0 && o.MaxHold != outer.MaxHold:
-		return differs("MaxHold", o.MaxHold, outer.MaxHold)
-	case o.AtLeast != 0 && o.AtLeast != outer.MinHold:
-		return differs("AtLeast", o.AtLeast, outer.MinHold)
-	case o.Margin != 0 && o.Margin != outer.StopTime:
-		return differs("Margin", o.Margin, outer.StopTime)
-	}
-	return nil
-}

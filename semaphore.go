@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -76,26 +75,6 @@ func (s *Semaphore) permits(n int) *Mutex {
 	}
 	m.permits = n
 	return &m
-}
-
-// checkPermits returns an error if the permits that ctx holds leave too few for the call.
-func (m *Mutex) checkPermits(ctx context.Context) error {
-	if outer := m.client.leaseFrom(ctx, m.name); outer == nil || outlasts(ctx, outer) || namesWithoutCancel(ctx) {
-		return nil
-	}
-	own := &permitsKey{client: m.client, name: m.name}
-	ctx.Value(own)
-	held := 0
-	for _, l := range own.leases {
-		if l.handle.Config().Capacity == m.limit { // otherwise the store reports the mismatch
-			held += l.Permits()
-		}
-	}
-	if held+m.permits <= m.limit {
-		return nil
-	}
-	return selfDeadlock(own.leases[0], fmt.Sprintf("this context already holds %d of %d permits, which leaves too few for %d more; "+
-		"ask for all of them in one call, raise the limit, "+backgroundRemedy, held, m.limit, m.permits))
 }
 
 // Name returns the semaphore's name.
