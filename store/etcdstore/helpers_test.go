@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net"
 	"path"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -49,12 +48,7 @@ func must[T any](v T, err error) func(testing.TB) T {
 
 func errorOf[T any](_ T, err error) error { return err }
 
-func wantError(t *testing.T, err, want error, text string) {
-	t.Helper()
-	if !errors.Is(err, want) || !strings.Contains(err.Error(), text) {
-		t.Fatalf("got the error %v, want %q with %q", err, want, text)
-	}
-}
+var wantError = testutil.WantError()
 
 func wantEqual[T comparable](t *testing.T, what string, got, want T) {
 	t.Helper()

@@ -2,11 +2,11 @@ package k8sstore
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 )
 
@@ -35,13 +35,7 @@ func openBackend(tb testing.TB, url string) *backend {
 	return b
 }
 
-// wantError also checks that err shows none of the tests' secrets, which contain "hunter2".
-func wantError(tb testing.TB, err, class error, text string) {
-	tb.Helper()
-	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "hunter2") {
-		tb.Errorf("error = %v; want %q with %q", err, class, text)
-	}
-}
+var wantError = testutil.WantError("hunter2")
 
 func wantText(tb testing.TB, got string, parts ...string) {
 	tb.Helper()

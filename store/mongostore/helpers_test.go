@@ -3,8 +3,6 @@ package mongostore
 import (
 	"cmp"
 	"context"
-	"errors"
-	"strings"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -39,9 +37,4 @@ func create(ctx context.Context, b *backend, key string) (kvstore.Item, error) {
 	return b.Put(ctx, kvstore.Write{Old: kvstore.Item{Key: key}, Space: kvstore.Locks, Name: "$name", Data: []byte("{}")})
 }
 
-func wantError(t *testing.T, err, class error, text string) {
-	t.Helper()
-	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "secret") {
-		t.Errorf("got %v; want %q with %q", err, class, text)
-	}
-}
+var wantError = testutil.WantError("secret")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"testing"
 	"time"
 
@@ -136,12 +135,7 @@ func (f *fixture) wantFinding(name string, want driver.Severity) {
 	f.tb.Errorf("check %s is not %v in %+v", name, want, findings)
 }
 
-func wantError(tb testing.TB, err, class error, text string) {
-	tb.Helper()
-	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "s3cret") {
-		tb.Errorf("got error %v, want %q with %q and no password", err, class, text)
-	}
-}
+var wantError = testutil.WantError("s3cret")
 
 // wantApplied compares the results with a pattern of + and -.
 func wantApplied(tb testing.TB, ops []*sqlstore.Op, pattern string) {

@@ -6,7 +6,6 @@ import (
 	sqldriver "database/sql/driver"
 	"errors"
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -222,11 +221,6 @@ func async(f func() error) <-chan error {
 	return c
 }
 
-func wantError(tb testing.TB, err, kind error, text string) {
-	tb.Helper()
-	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "\n") || strings.Contains(err.Error(), secret) {
-		tb.Errorf("got error %q, want %q with %q, in one line and without the password", err, kind, text)
-	}
-}
+var wantError = testutil.WantError(secret)
 
 const secret = "hunter2"

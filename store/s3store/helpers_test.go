@@ -2,7 +2,6 @@ package s3store
 
 import (
 	"context"
-	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -79,12 +78,7 @@ func create(t *testing.T, b *backend, name string) (kvstore.Item, error) {
 	return b.Put(t.Context(), kvstore.Write{Old: kvstore.Item{Key: b.Key(kvstore.Locks, name)}, Data: []byte("{}")})
 }
 
-func wantError(t *testing.T, err, class error, text string) {
-	t.Helper()
-	if !errors.Is(err, class) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
-		t.Errorf("got %v, want %q with %q and no secret", err, class, text)
-	}
-}
+var wantError = testutil.WantError(secret)
 
 // wantFindings compares the doctor's findings that are not fine, such as "lifecycle=critical".
 func wantFindings(t *testing.T, b *backend, want string) {

@@ -40,12 +40,7 @@ func check(tb testing.TB, err error) {
 	}
 }
 
-func wantError(tb testing.TB, err, target error, text string) {
-	tb.Helper()
-	if !errors.Is(err, target) || !strings.Contains(err.Error(), text) {
-		tb.Fatalf("got the error %v, want %q with the text %q", err, target, text)
-	}
-}
+var wantError = testutil.WantError()
 
 func openStore(tb testing.TB, url string) *Store {
 	tb.Helper()

@@ -4,7 +4,6 @@ package compat
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -89,13 +88,6 @@ func checkSame[T comparable](t *testing.T, what string, got, want []T) {
 	}
 }
 
-func wantError(t *testing.T, what string, err, want error) {
-	t.Helper()
-	if !errors.Is(err, want) {
-		t.Fatalf("%s: got %v, want %v", what, err, want)
-	}
-}
-
 func checkDeadlock(t *testing.T, c *holdfast.Client, want []listedMember) {
 	cycles, err := c.Deadlocks(t.Context())
 	must(t, err)
@@ -128,7 +120,7 @@ func checkQueue(t *testing.T, c *holdfast.Client, name string, want []listedWait
 	default:
 		_, err = c.Mutex(name, nil).TryLock(t.Context())
 	}
-	wantError(t, "overtaking the queue of "+name, err, holdfast.ErrHeld)
+	testutil.WantIs(t, "overtaking the queue of "+name, err, holdfast.ErrHeld)
 }
 
 func checkListing(t *testing.T, c *holdfast.Client, f fixture) []holdfast.Holder {
@@ -179,24 +171,24 @@ func checkExclusion(t *testing.T, c *holdfast.Client, kind storeKind, holds []li
 			free -= h.Permits
 		}
 		_, err := c.Semaphore(first.Name, first.Limit+1, nil).TryAcquire(ctx, 1)
-		wantError(t, "another limit for "+first.Name, err, holdfast.ErrKind)
+		testutil.WantIs(t, "another limit for "+first.Name, err, holdfast.ErrKind)
 		_, err = c.Semaphore(first.Name, first.Limit, nil).TryAcquire(ctx, free+1)
-		wantError(t, "too many permits of "+first.Name, err, holdfast.ErrHeld)
+		testutil.WantIs(t, "too many permits of "+first.Name, err, holdfast.ErrHeld)
 		lease, err := c.Semaphore(first.Name, first.Limit, nil).TryAcquire(ctx, free)
 		checkLease(t, lease, err, token)
 		return
 	}
 	_, err := c.Mutex(first.Name, nil).TryLock(ctx)
-	wantError(t, "locking "+first.Name, err, holdfast.ErrHeld)
+	testutil.WantIs(t, "locking "+first.Name, err, holdfast.ErrHeld)
 	if !kind.has(readWrite) {
 		return
 	}
 	_, err = c.RWMutex(first.Name, nil).TryLock(ctx)
-	wantError(t, "writing "+first.Name, err, holdfast.ErrHeld)
+	testutil.WantIs(t, "writing "+first.Name, err, holdfast.ErrHeld)
 	if lease, err := c.RWMutex(first.Name, nil).TryRLock(ctx); first.Kind == "read" {
 		checkLease(t, lease, err, token)
 	} else {
-		wantError(t, "reading "+first.Name, err, holdfast.ErrHeld)
+		testutil.WantIs(t, "reading "+first.Name, err, holdfast.ErrHeld)
 	}
 }
 
@@ -221,7 +213,7 @@ func checkHandle(t *testing.T, c *holdfast.Client, name string, h holdfast.Handl
 		must(t, c.Release(t.Context(), h))
 	}
 	_, err = c.Renew(t.Context(), h, 0)
-	wantError(t, "renewing the used handle of "+name, err, holdfast.ErrLost)
+	testutil.WantIs(t, "renewing the used handle of "+name, err, holdfast.ErrLost)
 }
 
 // checkRecordInUse checks that a record takes effect and can be replaced. Its lock must be free.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 )
 
 // A listedJob is what show prints about a job beside its last run.
@@ -67,12 +68,12 @@ func checkTickInUse(t *testing.T, c *holdfast.Client, name string, job listedJob
 		runs++
 		return errors.Join(run.Report(holdfast.RunSucceeded, ""), run.Unlock())
 	}
-	wantError(t, "an earlier tick of "+name, start(-time.Minute, 1), holdfast.ErrNotDue)
+	testutil.WantIs(t, "an earlier tick of "+name, start(-time.Minute, 1), holdfast.ErrNotDue)
 	if last.Outcome != "succeeded" {
-		wantError(t, "the last attempt of "+name, start(0, last.Attempt), holdfast.ErrExhausted)
+		testutil.WantIs(t, "the last attempt of "+name, start(0, last.Attempt), holdfast.ErrExhausted)
 		must(t, start(0, last.Attempt+1))
 	}
-	wantError(t, "the successful tick of "+name, start(0, last.Attempt+2), holdfast.ErrNotDue)
+	testutil.WantIs(t, "the successful tick of "+name, start(0, last.Attempt+2), holdfast.ErrNotDue)
 	must(t, start(time.Minute, 1))
 	if r, err := admin.Of(c).Record(t.Context(), name); err != nil || len(r.Runs()) != runs {
 		t.Errorf("Runs of %s = %+v, %v; want %d", name, r.Runs(), err, runs)

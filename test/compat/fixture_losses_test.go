@@ -51,7 +51,7 @@ func checkLosses(t *testing.T, s store, f fixture) {
 
 	c := open(t, s.url, holdfast.Options{Timeout: testutil.Timeout})
 	_, err := c.Mutex(standInName, nil).TryLock(ctx)
-	wantError(t, "locking "+standInName, err, holdfast.ErrHeld)
+	testutil.WantIs(t, "locking "+standInName, err, holdfast.ErrHeld)
 	checkGrant(t, c, "unused", f.Tokens[shadowedName])
 	if got := server.Do("GET", lifeKey); got != life {
 		t.Errorf("the life is %q, want %q", got, life)
@@ -70,7 +70,7 @@ func checkLosses(t *testing.T, s store, f fixture) {
 	})
 	server.Do("CONFIG", "SET", "maxmemory", "1gb")
 	_, err = c.Mutex(shadowedName, nil).TryLock(ctx)
-	wantError(t, "locking "+shadowedName, err, holdfast.ErrHeld)
+	testutil.WantIs(t, "locking "+shadowedName, err, holdfast.ErrHeld)
 	ran, err := c.Once(shadowedJob, 24*time.Hour, nil).Do(ctx, func(context.Context, *holdfast.Lease) error { return nil })
 	if ran || err != nil {
 		t.Errorf("Do(%q) = %v, %v; want false", shadowedJob, ran, err)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/fence"
+	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/servertest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 	"github.com/holdfast-go/holdfast/store/mysqlstore/mysqltest"
@@ -77,13 +78,6 @@ func eachLibrary(t *testing.T, servers []string, test func(*testing.T, database,
 	}
 }
 
-func wantError(t *testing.T, what string, got, want error) {
-	t.Helper()
-	if !errors.Is(got, want) {
-		t.Errorf("%s: got error %v, want %v", what, got, want)
-	}
-}
-
 func takeSeat(tx transaction) error {
 	n, err := tx.count()
 	if err != nil {
@@ -112,15 +106,15 @@ func TestLibraryReportsTheFencesError(t *testing.T) {
 			})
 		}
 		token := func(n int64) fence.Lease { return fence.Token("it's $1 or ?", 1<<60+n) }
-		wantError(t, "a writer", write(token(2)), nil)
-		wantError(t, "an earlier writer", write(token(1)), fence.ErrStale)
-		wantError(t, "a reader", read(token(4)), nil)
-		wantError(t, "an earlier reader", read(token(3)), nil)
-		wantError(t, "a reader before the writer", read(token(1)), fence.ErrStale)
-		wantError(t, "a writer before the readers", write(token(2)), fence.ErrStale)
-		wantError(t, "a later writer", write(token(5)), nil)
-		wantError(t, "no transaction", d.guard.CheckTx(ctx, l.pool, token(9)), holdfast.ErrInvalid)
-		wantError(t, "the same writer", write(token(5)), nil)
+		testutil.WantIs(t, "a writer", write(token(2)), nil)
+		testutil.WantIs(t, "an earlier writer", write(token(1)), fence.ErrStale)
+		testutil.WantIs(t, "a reader", read(token(4)), nil)
+		testutil.WantIs(t, "an earlier reader", read(token(3)), nil)
+		testutil.WantIs(t, "a reader before the writer", read(token(1)), fence.ErrStale)
+		testutil.WantIs(t, "a writer before the readers", write(token(2)), fence.ErrStale)
+		testutil.WantIs(t, "a later writer", write(token(5)), nil)
+		testutil.WantIs(t, "no transaction", d.guard.CheckTx(ctx, l.pool, token(9)), holdfast.ErrInvalid)
+		testutil.WantIs(t, "the same writer", write(token(5)), nil)
 		d.wantSeats(t, 3)
 	})
 }
@@ -143,7 +137,7 @@ func TestNothingCommitsAfterAnIgnoredError(t *testing.T) {
 			careless := func(tx transaction) error {
 				servertest.Check(t, d.guard.CheckTx(ctx, tx.value, fence.Token("first", 1)))
 				servertest.Check(t, tx.insert(1))
-				wantError(t, lease.Name(), d.guard.CheckTx(ctx, tx.value, lease), want)
+				testutil.WantIs(t, lease.Name(), d.guard.CheckTx(ctx, tx.value, lease), want)
 				if tx.insert(2) == nil {
 					t.Errorf("%s: a write after the error has succeeded", lease.Name())
 				}
@@ -161,7 +155,7 @@ func TestNothingCommitsAfterAnIgnoredError(t *testing.T) {
 			})
 		}
 		d.wantSeats(t, 0)
-		wantError(t, "the connection's next transaction", l.transact(ctx, takeSeat), nil)
+		testutil.WantIs(t, "the connection's next transaction", l.transact(ctx, takeSeat), nil)
 		d.wantSeats(t, 1)
 	})
 }
@@ -191,7 +185,7 @@ func TestFencesChangeNoResult(t *testing.T) {
 		for worker := range 4 {
 			wg.Go(func() {
 				for round := range int64(25) {
-					wantError(t, "a booking", book(t.Context(), worker, round+1), nil)
+					testutil.WantIs(t, "a booking", book(t.Context(), worker, round+1), nil)
 				}
 			})
 		}
@@ -204,7 +198,7 @@ func TestMySQLRefusesALateFenceUnlessItIsRepeated(t *testing.T) {
 	eachLibrary(t, []string{"mysql"}, func(t *testing.T, d database, l library) {
 		ctx := t.Context()
 		for second, want := range map[string]error{"a": nil, "b": holdfast.ErrInvalid} {
-			wantError(t, second, l.transact(ctx, func(tx transaction) error {
+			testutil.WantIs(t, second, l.transact(ctx, func(tx transaction) error {
 				servertest.Check(t, d.guard.CheckTx(ctx, tx.value, fence.Token("a", 1)))
 				servertest.Check(t, takeSeat(tx))
 				return d.guard.CheckTx(ctx, tx.value, fence.Token(second, 1))

@@ -22,7 +22,7 @@ func wantRows(t *testing.T, url, want string) {
 	}
 }
 
-func wantError(t *testing.T, url, statement, want string) {
+func wantStatementToFail(t *testing.T, url, statement, want string) {
 	t.Helper()
 	if _, err := query(url, statement); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%s at %s: %v, want %q", statement, url, err, want)
@@ -46,7 +46,7 @@ func TestCommitsSurviveKill(t *testing.T) {
 		Exec(t, url, create+";"+insert)
 		s.Freeze()
 		s.Kill()
-		wantError(t, url, count, "refused")
+		wantStatementToFail(t, url, count, "refused")
 		s.Restart()
 		wantRows(t, url, "1")
 		if got := s.Exec(t, "SELECT @@max_connections"); got != "33" {
@@ -58,9 +58,9 @@ func TestCommitsSurviveKill(t *testing.T) {
 func TestPasswordAndTLS(t *testing.T) {
 	url := Start(t, Options{Password: "secret'@/", ClientCert: true}).URL(t)
 	Exec(t, url, create)
-	wantError(t, strings.Replace(url, "secret", "wrong", 1), count, "Access denied")
+	wantStatementToFail(t, strings.Replace(url, "secret", "wrong", 1), count, "Access denied")
 	bare, _, _ := strings.Cut(url, "?")
-	wantError(t, bare, count, "Access denied")
+	wantStatementToFail(t, bare, count, "Access denied")
 }
 
 func TestFailoverLosesUnreplicatedCommits(t *testing.T) {
@@ -71,7 +71,7 @@ func TestFailoverLosesUnreplicatedCommits(t *testing.T) {
 		replicaURL := servertest.WithAddr(t, url, r.Addr())
 		Exec(t, url, create+";"+insert)
 		r.CatchUp(t)
-		wantError(t, replicaURL, insert, "read-only")
+		wantStatementToFail(t, replicaURL, insert, "read-only")
 		r.Link.DropReplies()
 		Exec(t, url, insert)
 		s.Kill()

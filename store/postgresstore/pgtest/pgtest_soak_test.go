@@ -26,7 +26,7 @@ func wantRows(t *testing.T, url, want string) {
 	}
 }
 
-func wantError(t *testing.T, url, statement, want string) {
+func wantStatementToFail(t *testing.T, url, statement, want string) {
 	t.Helper()
 	if _, err := query(url, statement); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%s at %s: %v, want %q", statement, url, err, want)
@@ -50,7 +50,7 @@ func TestCommitsSurviveKill(t *testing.T) {
 		Exec(t, url, create+";"+insert)
 		s.Freeze()
 		s.Kill()
-		wantError(t, url, count, "refused")
+		wantStatementToFail(t, url, count, "refused")
 		s.Restart()
 		wantRows(t, url, "1")
 		if got := s.Exec(t, "SHOW max_connections"); got != "33" {
@@ -62,9 +62,9 @@ func TestCommitsSurviveKill(t *testing.T) {
 func TestPasswordAndTLS(t *testing.T) {
 	url := Start(t, Options{Password: "secret'@/", ClientCert: true}).URL(t)
 	Exec(t, url, create)
-	wantError(t, strings.Replace(url, "secret", "wrong", 1), count, "password authentication failed")
+	wantStatementToFail(t, strings.Replace(url, "secret", "wrong", 1), count, "password authentication failed")
 	bare, _, _ := strings.Cut(url, "?")
-	wantError(t, bare, count, "client certificate")
+	wantStatementToFail(t, bare, count, "client certificate")
 }
 
 func TestFailoverLosesUnreplicatedCommits(t *testing.T) {
@@ -75,7 +75,7 @@ func TestFailoverLosesUnreplicatedCommits(t *testing.T) {
 		replicaURL := servertest.WithAddr(t, url, r.Addr())
 		Exec(t, url, create+";"+insert)
 		r.CatchUp(t)
-		wantError(t, replicaURL, insert, "read-only")
+		wantStatementToFail(t, replicaURL, insert, "read-only")
 		r.Link.DropReplies()
 		Exec(t, url, insert)
 		s.Kill()

@@ -74,13 +74,6 @@ func (m mini) awaitWaiters(t *testing.T, name string, n int) {
 	})
 }
 
-func wantError(t *testing.T, what string, got, want error) {
-	t.Helper()
-	if !errors.Is(got, want) {
-		t.Fatalf("%s: got error %v, want %v", what, got, want)
-	}
-}
-
 func errorOf[T any](_ T, err error) error { return err }
 
 func doNothing(context.Context, *holdfast.Lease) error { return nil }
@@ -141,7 +134,7 @@ func TestReadersShareALock(t *testing.T) {
 	m, ctx := startMini(t), t.Context()
 	a, b := m.a.RWMutex("table", nil), m.b.RWMutex("table", nil)
 	first, second := granted(t)(a.TryRLock(ctx)), granted(t)(b.TryRLock(ctx))
-	wantError(t, "a writer among readers", errorOf(b.TryLock(ctx)), holdfast.ErrHeld)
+	testutil.WantIs(t, "a writer among readers", errorOf(b.TryLock(ctx)), holdfast.ErrHeld)
 	var writer *holdfast.Lease
 	wait := inBackground(t, func() (err error) {
 		writer, err = b.Lock(ctx)
@@ -150,7 +143,7 @@ func TestReadersShareALock(t *testing.T) {
 	m.awaitWaiters(t, "table", 1)
 	servertest.Check(t, errors.Join(first.Unlock(), second.Unlock()))
 	wait()
-	wantError(t, "a reader beside a writer", errorOf(a.TryRLock(ctx)), holdfast.ErrHeld)
+	testutil.WantIs(t, "a reader beside a writer", errorOf(a.TryRLock(ctx)), holdfast.ErrHeld)
 	servertest.Check(t, writer.Unlock())
 }
 
@@ -158,7 +151,7 @@ func TestSemaphoreCountsPermits(t *testing.T) {
 	m, ctx := startMini(t), t.Context()
 	a, b := m.a.Semaphore("pool", 3, nil), m.b.Semaphore("pool", 3, nil)
 	two, one := granted(t)(a.TryAcquire(ctx, 2)), granted(t)(b.TryAcquire(ctx, 1))
-	wantError(t, "a fourth permit", errorOf(b.TryAcquire(ctx, 1)), holdfast.ErrHeld)
+	testutil.WantIs(t, "a fourth permit", errorOf(b.TryAcquire(ctx, 1)), holdfast.ErrHeld)
 	wait := inBackground(t, func() error { return b.Do(ctx, 2, doNothing) })
 	m.awaitWaiters(t, "pool", 1)
 	servertest.Check(t, two.Unlock())
@@ -171,7 +164,7 @@ func TestElectionHasOneLeader(t *testing.T) {
 	a, b := m.a.Election("leader", nil), m.b.Election("leader", nil)
 	for value, pair := range map[string][2]*holdfast.Election{"a": {a, b}, "b": {b, a}} {
 		lease := granted(t)(pair[0].Campaign(ctx, value))
-		wantError(t, "a second candidate", errorOf(pair[1].TryCampaign(ctx, "other")), holdfast.ErrHeld)
+		testutil.WantIs(t, "a second candidate", errorOf(pair[1].TryCampaign(ctx, "other")), holdfast.ErrHeld)
 		if leader, err := pair[1].Leader(ctx); err != nil || leader.Value != value || leader.Token != lease.Token() {
 			t.Errorf("the leader is %+v, with the error %v; want %q", leader, err, value)
 		}
@@ -215,15 +208,15 @@ func TestFenceRefusesALostLock(t *testing.T) {
 			old := granted(t)(m.a.Mutex("stock", options).Lock(ctx))
 			servertest.Check(t, redisfence.Do(ctx, m.rdb, old, "SET", "items", 1).Err())
 			m.FastForward(time.Hour - time.Minute)
-			wantError(t, "before the loss", errorOf(m.b.Mutex("stock", options).TryLock(ctx)), holdfast.ErrHeld)
+			testutil.WantIs(t, "before the loss", errorOf(m.b.Mutex("stock", options).TryLock(ctx)), holdfast.ErrHeld)
 
 			lose(m)
 			next := granted(t)(m.b.Mutex("stock", options).TryLock(ctx))
 			servertest.Check(t, redisfence.Do(ctx, m.rdb, next, "SET", "items", 2).Err())
 			unaware := fence.Token(old.Name(), old.Token()) // The lease may have noticed the loss.
-			wantError(t, "the former holder's write", redisfence.Do(ctx, m.rdb, unaware, "SET", "items", 3).Err(), fence.ErrStale)
+			testutil.WantIs(t, "the former holder's write", redisfence.Do(ctx, m.rdb, unaware, "SET", "items", 3).Err(), fence.ErrStale)
 			m.CheckGet(t, "items", "2")
-			wantError(t, "the former holder's Unlock", old.Unlock(), holdfast.ErrLost)
+			testutil.WantIs(t, "the former holder's Unlock", old.Unlock(), holdfast.ErrLost)
 			servertest.Check(t, next.Unlock())
 		})
 	}
@@ -232,7 +225,7 @@ func TestFenceRefusesALostLock(t *testing.T) {
 func TestFencedCommandUsesOnlyItsKey(t *testing.T) {
 	m, ctx, lease := startMini(t), t.Context(), fence.Token("stock", 1)
 	servertest.Check(t, redisfence.Do(ctx, m.rdb, lease, "MSET", "draft", 1).Err())
-	wantError(t, "RENAME", redisfence.Do(ctx, m.rdb, lease, "RENAME", "draft", "page").Err(), holdfast.ErrInvalid)
+	testutil.WantIs(t, "RENAME", redisfence.Do(ctx, m.rdb, lease, "RENAME", "draft", "page").Err(), holdfast.ErrInvalid)
 	if redisfence.Do(ctx, m.rdb, lease, "FLUSHDB", "ASYNC").Err() == nil {
 		t.Error("FLUSHDB has passed")
 	}
