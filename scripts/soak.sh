@@ -61,7 +61,7 @@ run_area() {
   case $1 in
     core)
       try_install gcc &&
-        soak gotest_race -skip="$many_seeds_tests" . ./internal/{engine,task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... &&
+        soak gotest_race -skip="$many_seeds_tests" . ./test/api ./internal/{task,deadlock,clock,lockerr,storeurl} ./driver/... ./holdfasttest/... ./store/memstore/... &&
         gotest "${flags[@]}" ./test/urls
       ;;
     deadlock) gotest "${flags[@]}" -run "$many_seeds_tests" ./internal/deadlock ;;

@@ -15,7 +15,7 @@ export GORACE=${GORACE:-atexit_sleep_ms=0}
 # does, start no goroutine. The race detector has little to find there.
 # SQLite's tests take long, so they start first instead of running alone at the end.
 race=$(go list ./store/sqlitestore . ./cmd/holdfast/internal/{agent,cli/runcmd,demo,locker,nesting,output,proc/...,serve} \
-  ./test/{console,gocronlock,harness/...} "$ROOT_MODULE"/{console,driver,fence,holdfasttest,internal,scheduler,shard,store}/... | grep -v /quorum/internal/protocol)
+  ./test/{api,console,gocronlock,harness/...} "$ROOT_MODULE"/{console,driver,fence,holdfasttest,internal,scheduler,shard,store}/... | grep -v /quorum/internal/protocol)
 plain=$(go list work | grep -vxF "$race")
 
 # The tests of a store spend much of their time waiting for a TTL or a server. The

@@ -21,7 +21,7 @@ run() {
 }
 
 # The slowest packages come first.
-run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises . ./cmd/holdfast/... ./test/console ./console/... ./driver/... \
+run -short "$@" ./cmd/holdfast ./store/sqlitestore/... ./test/promises ./test/api . ./cmd/holdfast/... ./test/console ./console/... ./driver/... \
   ./fence ./fence/integration ./holdfasttest ./internal/... ./schedule ./scheduler/... ./scheduler/gocronlock ./test/gocronlock \
   ./shard ./store/kvstore/... ./store/memstore ./store/quorum ./test/harness/...
 

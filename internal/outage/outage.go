@@ -19,7 +19,7 @@ import "time"
 //
 // A lease has over half of its TTL left when a renewal is due. The callers cannot know whether
 // requests are refused or lost, so TTL also allows for one that times out after the outage.
-// docs/guides/ttl.md states the rule, and internal/engine/outage_test.go tests both.
+// docs/guides/ttl.md states the rule, and test/api/outage_test.go tests both.
 func TTL(outage time.Duration) time.Duration {
 	const timeout = 3 * time.Second
 	return roundUp(2 * (outage + timeout))

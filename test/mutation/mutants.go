@@ -28,6 +28,7 @@ type edit struct{ file, old, new string }
 
 const (
 	engine       = "internal/engine/"
+	apiTests     = "test/api/"
 	redisScripts = "store/redisstore/internal/script/"
 	redisQueue   = "store/redisstore/internal/queue/"
 	transport    = "store/redisstore/internal/transport/"

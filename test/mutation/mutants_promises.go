@@ -19,20 +19,20 @@ var promiseMutants = []mutant{
 	{"only the call that noticed stays out", test{kv, "TestRecreatedRecordKeepsAllCallsOfAWaiterOut"}, []edit{
 		{engine + "stayout.go", "!s.used.Load()", "true"},
 	}},
-	{"a recheck admits only its own call", test{engine, "TestOneRecheckAdmitsAllCalls"}, []edit{
+	{"a recheck admits only its own call", test{apiTests, "TestOneRecheckAdmitsAllCalls"}, []edit{
 		{engine + "stayout.go", "h.cause.Token <= token", "false"},
 	}},
-	{"every store gets rechecks", test{engine, "TestStoreWithoutRechecksKeepsCallsOut"}, []edit{
+	{"every store gets rechecks", test{apiTests, "TestStoreWithoutRechecksKeepsCallsOut"}, []edit{
 		{engine + "stayout.go", "refusal.Recheck <= 0 || ", ""},
 		{engine + "stayout.go", "pause{delay: b.Left}", "pause{delay: time.Minute}"},
 	}},
-	{"a recheck prolongs the reported time", test{engine, "TestStayingOutSaysWhyAndUntilWhen"}, []edit{
+	{"a recheck prolongs the reported time", test{apiTests, "TestStayingOutSaysWhyAndUntilWhen"}, []edit{
 		{engine + "stayout.go", "b.Left = max(0, r.after.Left-r.latency)", ""},
 	}},
-	{"a past minimum hold exempts a waiter", test{engine, "TestMinimumHoldExemptsOnlyAWaiterThatSawItsEnd"}, []edit{
+	{"a past minimum hold exempts a waiter", test{apiTests, "TestMinimumHoldExemptsOnlyAWaiterThatSawItsEnd"}, []edit{
 		{engine + "requester.go", "sent.Before(r.restEnd)", "!r.restEnd.IsZero()"},
 	}},
-	{"a minimum hold exempts the second waiter too", test{engine, "TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded"}, []edit{
+	{"a minimum hold exempts the second waiter too", test{apiTests, "TestSecondWaiterStaysOutOnceAMinimumHoldHasEnded"}, []edit{
 		{engine + "stayout.go", "b.Position == 1", "true"},
 	}},
 	{"a reader's release ends staying out", test{"store/redisstore/integration/", "TestOnlyEvidenceEndsStayingOut"}, []edit{
@@ -62,19 +62,19 @@ var promiseMutants = []mutant{
 	{"a waiter behind a reservation does not stay out", test{promises, "TestReleaseOfAnExpiredHoldAdmitsNobodyAfterErasure/polled"}, []edit{
 		{kv + "internal/state/erased.go", "len(last.holds) == 0", "false"},
 	}},
-	{"a stall counts for each request", test{engine, "TestCallsStillQueueAfterOneStall"}, []edit{
+	{"a stall counts for each request", test{apiTests, "TestCallsStillQueueAfterOneStall"}, []edit{
 		{engine + "brief.go", "!sent.Before(b.sampledAt)", "true"},
 	}},
-	{"the slowest reply makes waits brief", test{engine, "TestBriefWaitsSkipTheQueueOnlyWhileTheirNameIsSlow"}, []edit{
+	{"the slowest reply makes waits brief", test{apiTests, "TestBriefWaitsSkipTheQueueOnlyWhileTheirNameIsSlow"}, []edit{
 		{engine + "brief.go", "b.latencies[0], b.sampledAt = latency,", "b.latencies[0], b.sampledAt = max(latency, b.latencies[0]),"},
 	}},
-	{"every store gets releases in bulk", test{engine, "TestOnlyAStoreThatBatchesGetsManyReleasesAtOnce"}, []edit{
+	{"every store gets releases in bulk", test{apiTests, "TestOnlyAStoreThatBatchesGetsManyReleasesAtOnce"}, []edit{
 		{engine + "reaper.go", "s.Profile().Batches", "true"},
 	}},
-	{"Close waits for each release on a silent store", test{engine, "TestCloseGivesUpOnASilentStore"}, []edit{
+	{"Close waits for each release on a silent store", test{apiTests, "TestCloseGivesUpOnASilentStore"}, []edit{
 		{engine + "reaper.go", "left := r.timeout - ", "left := time.Hour - "},
 	}},
-	{"Close drops the backlog of a slow store", test{engine, "TestCloseFinishesALongBacklogOnASlowStore"}, []edit{
+	{"Close drops the backlog of a slow store", test{apiTests, "TestCloseFinishesALongBacklogOnASlowStore"}, []edit{
 		{engine + "reaper.go", "r.markActive(now)", "_ = now"},
 		{engine + "reaper.go", " && r.silent.Load()", ""},
 	}},
@@ -84,22 +84,22 @@ var promiseMutants = []mutant{
 	{"a release does not clear a doubt", test{sqlstore + "erasure/", "TestReleaseClearsAnEarlierExpiry"}, []edit{
 		{sqlstore + "erasure/erased.go", "seen.doubted = time.Time{}", "seen.stayOut(seen.doubted)"},
 	}},
-	{"no renewal is patient", test{engine, "TestLateRenewalCountsFromItsSending"}, []edit{
+	{"no renewal is patient", test{apiTests, "TestLateRenewalCountsFromItsSending"}, []edit{
 		{engine + "patient.go", "plan.patient = true", ""},
 	}},
-	{"a patient renewal stays alone", test{engine, "TestDeadConnectionsAreReplacedEarly"}, []edit{
+	{"a patient renewal stays alone", test{apiTests, "TestDeadConnectionsAreReplacedEarly"}, []edit{
 		{engine + "patient.go", "a.settled || a.superseded != nil", "true"},
 	}},
-	{"renewals overlap on any store", test{engine, "TestRenewalsOverlapOnlyIfTheStoreAgrees"}, []edit{
+	{"renewals overlap on any store", test{apiTests, "TestRenewalsOverlapOnlyIfTheStoreAgrees"}, []edit{
 		{engine + "renewer.go", "s.PatientRenewals()", "s.PatientRenewals() + 1"},
 	}},
-	{"Retry-After outlasts a lease", test{engine, "TestRetryAfterPostponesNoRenewalPastTheDeadline"}, []edit{
+	{"Retry-After outlasts a lease", test{apiTests, "TestRetryAfterPostponesNoRenewalPastTheDeadline"}, []edit{
 		{engine + "hold_renew.go", ", h.validity.deadline.Sub(now)/2", ""},
 	}},
-	{"calls ignore Retry-After", test{engine, "TestCallsHonorRetryAfterWithinTheirLimits"}, []edit{
+	{"calls ignore Retry-After", test{apiTests, "TestCallsHonorRetryAfterWithinTheirLimits"}, []edit{
 		{"internal/lockerr/retry.go", "return e.delay", "return e.delay * 0"},
 	}},
-	{"a short extension succeeds without a session", test{engine, "TestExtendFailsIfTheStoreConfirmsLess"}, []edit{
+	{"a short extension succeeds without a session", test{apiTests, "TestExtendFailsIfTheStoreConfirmsLess"}, []edit{
 		{engine + "extend.go", "case !h.validity", "case h.session == 0 || !h.validity"},
 	}},
 	{"a busy record leaves no gap", test{promises, "TestDistantClientGetsItsTurn/exact"}, []edit{
