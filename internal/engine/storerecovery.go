@@ -10,19 +10,24 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
-// A store that may have lost holds can refuse all grants for a moment, in which their holders
-// return; see lockerr.Recovery. That is no outage and says nothing about the lock, so a call
-// waits for its first recovery beyond its limits. Later ones count as failures, or a store that
-// keeps losing its data would keep a call forever.
+// After a crash or a failover, a store may grant nothing for a moment, so that the holders of lost
+// holds can return. The engine calls this pause a recovery; see lockerr.Recovery.
+//
+// Suppose that Redis restarts, and a program then calls Lock with a Wait of 1 s. The pause lasts 2 s, so
+// the call would time out although the server is up and the lock is free. The engine therefore adds
+// the pause to the call's limits. It does so only for the first recovery that a call meets. Otherwise
+// a server that restarts every few seconds would keep the call waiting forever.
 
-// reportRecovery tells the observer why a call waits, once for each recovery.
+// reportRecovery tells the observer why calls wait. A thousand calls may meet one recovery, so only
+// the first reports it.
 func (e *Engine) reportRecovery(values context.Context, key Key, refusal error) {
 	if id := lockerr.RecoveryOf(refusal).ID; e.reportedRecovery.Swap(id) != id {
 		e.emit(values, Event{Kind: AcquireFailed, Name: key.Name, LockKind: key.Kind, Err: refusal})
 	}
 }
 
-// recordRecovery records err, the refusal of r.
+// recordRecovery is called when the store has refused a request of q with err, because of r. The
+// request stood for all waiters of q, so each of them gets the extra time.
 func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,13 +39,14 @@ func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 		case w.overdue:
 			w.failLocked(w.obstacleLocked(context.DeadlineExceeded))
 		default:
-			w.firstOutcome = q.outcomes // It need not wait for another attempt.
+			w.firstOutcome = q.outcomes // This is its second recovery, so err may end its wait.
 		}
 	})
 	if !q.sending {
 		return
 	}
-	// The calls in the backlog stay there, which keeps their order.
+	// Later fair calls wait in a backlog until this request has a ticket. If they asked for themselves
+	// after the pause, they could overtake each other. So they stay there, and get the extra time too.
 	g := s.fairGroups[q.key.Key]
 	g.busy, g.recovery = nil, r
 	for _, next := range g.backlog {
@@ -48,8 +54,9 @@ func (s *queueSet) recordRecovery(q *queue, err error, r *lockerr.Recovery) {
 	}
 }
 
-// extendWaitLocked moves the deadline of w by the rest of a recovery, and gives it an attempt after
-// that. It reports false if w has waited for an earlier recovery.
+// extendWaitLocked adds the rest of the store's pause to the deadline of w, and lets w make an attempt
+// after the pause. If a holder prolongs the pause, a later call adds only the new part. It reports
+// false, and adds nothing, if w has waited for an earlier recovery.
 func (w *waiter) extendWaitLocked(r *lockerr.Recovery) bool {
 	from := time.Now()
 	if w.recovery != nil {
@@ -63,7 +70,8 @@ func (w *waiter) extendWaitLocked(r *lockerr.Recovery) bool {
 	return true
 }
 
-// joinRecoveryLocked extends the wait of a new waiter if its queue is waiting for a recovery.
+// joinRecoveryLocked extends the wait of a call that arrives during the pause. Its queue sends no
+// request before the pause ends, so the call would otherwise time out without learning of it.
 func (w *waiter) joinRecoveryLocked() {
 	r := w.queue.status.recovery
 	if g := w.queue.backlogOf; g != nil {
@@ -74,8 +82,8 @@ func (w *waiter) joinRecoveryLocked() {
 	}
 }
 
-// takeExtraWait adds the extra time of w to a deadline. It does so only once, and
-// reports whether it did.
+// takeExtraWait moves the time that extendWaitLocked has granted into the caller's deadline, and
+// reports whether there was any. A Multi keeps that deadline for its other names.
 func (s *queueSet) takeExtraWait(w *waiter, deadline *time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,8 +93,9 @@ func (s *queueSet) takeExtraWait(w *waiter, deadline *time.Time) bool {
 	return extraWait > 0
 }
 
-// afterRecovery repeats the request of a TryLock that a recovery has refused with err, unless it
-// has already waited for another. It leaves the refusal for a caller whose context ends meanwhile.
+// afterRecovery makes a TryLock wait for the end of the pause, and ask again. Otherwise a job with
+// --no-wait would fail on a free lock after each restart. As with Lock, a second recovery is an error.
+// If the caller's context ends meanwhile, the caller reads the cause from refusal.
 func (r *requester) afterRecovery(ctx, caller context.Context, err error, refusal *atomic.Pointer[error]) (h *hold, _ error) {
 	for rec := lockerr.RecoveryOf(err); rec != nil; rec = lockerr.RecoveryOf(err) {
 		if r.recovery != nil && r.recovery.ID != rec.ID {

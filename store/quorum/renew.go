@@ -16,7 +16,7 @@ import (
 type renewal struct {
 	*dispatcher
 	req    protocol.Request
-	resent bool // the original request may still succeed, so a failure does not count
+	resent bool // it repeats a request whose reply is overdue; see report
 }
 
 // A renewalRound is a renewal in progress, which overlapping calls share.
@@ -35,8 +35,11 @@ func (s *Store) PatientRenewals() int {
 	return least
 }
 
-// renew starts a renewal, and returns its requests. If a caller still waits for an earlier one,
-// it returns the same requests again, because a new round would ignore the replies to those.
+// renew starts a renewal, and returns its requests.
+//
+// Suppose that the nodes need 5 s to reply. After 3 s, the engine calls Renew again beside the first
+// call. A new round would ignore the replies to the first, and so would each later one, until the lease
+// ran out. So while a caller still waits for a round, renew returns the same requests again.
 func (d *dispatcher) renew(ctx context.Context, limit time.Time, ttl time.Duration, done func(protocol.Result)) (_ []protocol.Request, resent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,7 +52,9 @@ func (d *dispatcher) renew(ctx context.Context, limit time.Time, ttl time.Durati
 	r.reqs = d.attempt.Renew(ttl, func(v protocol.Result) {
 		if d.renewing == r {
 			d.renewing = nil
-		} else { // A later round has replaced this one, which proves no loss.
+		} else {
+			// A later round has replaced this one, as for an Extend with a longer TTL. The lock
+			// may well be held, so the caller must not take this result for a loss.
 			v.Err = driver.ErrUnknown
 		}
 		for _, done := range r.done {
@@ -87,7 +92,9 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 			batches[req.Node] = append(batches[req.Node], renewal{d, req, resent})
 		}
 	}
-	// Once the call has returned, a silent node gets no more than the usual time.
+	// The call returns once a majority has replied. A slower node should still get its renewal, or its
+	// vote would expire. But a silent one would collect a request from each renewal, so the remaining
+	// requests get only the usual time.
 	shared, cancel := s.requestContext(ctx, limit)
 	linger := s.nodeLimit().Duration
 	for _, h := range hs {
@@ -123,7 +130,8 @@ func failPending(pending map[int]bool, done func(int, driver.Validity, error), e
 	}
 }
 
-// renew sends a batch of renewals to the node in one request.
+// renew sends a batch of renewals to the node in one request. If the node is known to be unresponsive,
+// nothing is sent. Each round is told so, or it would wait for that node until its deadline.
 func (n *node) renew(ctx context.Context, batch []renewal) {
 	hs := make([]driver.Hold, len(batch))
 	for i, p := range batch {
@@ -147,6 +155,8 @@ func (n *node) renew(ctx context.Context, batch []renewal) {
 	}
 }
 
+// report passes a node's reply to the round. A repeated request may time out while the original is still
+// on its way. Counting that as the node's failure would discard the original's success.
 func (r renewal) report(reply protocol.Reply) {
 	if !r.resent || reply.Err == nil || errors.Is(reply.Err, driver.ErrGone) || errors.Is(reply.Err, driver.ErrRevoked) {
 		r.handle(reply)

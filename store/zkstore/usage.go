@@ -34,16 +34,17 @@ func (c *conn) readPermitState(dir string) (permitState, error) {
 	return permitState{int(stat.NumChildren), stat.Pzxid, parseSemaphoreNode(permitsNode, name), stat.Mzxid, first}, nil
 }
 
-// A queuePosition is what a ticket's latest attempt has learned about the queue. It
-// saves reading a long queue for each grant.
+// A queuePosition is what a ticket's latest attempt has learned about the queue. Without it, each of
+// 1,000 waiters would list all tickets whenever it is woken; see readEarlier.
 type queuePosition struct {
 	first    bool
 	previous string // the owner of the ticket before it
 	zxid     int64  // a grant to that owner with a higher zxid used that ticket
 }
 
-// conflicts reports whether other is a ticket with another capacity than t. One of the two
-// requests will fail, so t must not be granted before that.
+// conflicts reports whether other is a ticket with another capacity than t. Suppose that an earlier
+// caller gives the limit 2, and this one 10. One of the two will fail with a LimitError. If t were
+// granted meanwhile, both could hold permits, under different limits.
 func (t ticket) conflicts(other ticket) bool {
 	return other.capacity != 0 && other.capacity != t.capacity
 }
@@ -55,8 +56,10 @@ func (u usage) fits(t ticket) bool {
 // readUsage returns the usage before the entry's ticket, or a *driver.LimitError. It
 // usually does not list the permits, so its cost does not depend on their number.
 //
-// A ticket that is granted between the two reads is counted twice. That is safe, but could
-// turn away a request that fits, so readUsage then reads the tickets again.
+// It reads the tickets first, and then the permits. In the other order, a ticket that is granted in between
+// would be in neither read, and the limit could be exceeded. In this order it is in both. With a limit
+// of 2, one earlier caller would then seem to fill the semaphore, so readUsage reads the tickets again
+// before it turns a request away.
 func (c *conn) readUsage(e *entry) (u usage, err error) {
 	if u.earlier, err = c.readEarlier(e); err != nil {
 		return u, err
@@ -81,7 +84,9 @@ func (c *conn) readUsage(e *entry) (u usage, err error) {
 	}
 }
 
-// readEarlier returns the tickets before the entry's. None is ever added.
+// readEarlier returns the tickets before the entry's. New tickets go to the end, so a ticket that is
+// first stays first. If the latest grant went to the ticket just ahead, and that one was first, then
+// this one is first now, and the queue need not be listed.
 func (c *conn) readEarlier(e *entry) ([]ticket, error) {
 	if pos := e.position; !pos.first && pos.previous != "" {
 		p, err := c.readPermitState(e.dir)
@@ -103,11 +108,13 @@ func (c *conn) readEarlier(e *entry) ([]ticket, error) {
 }
 
 // checkCapacity compares the entry's capacity with that of the holds, or else with that of
-// the first ticket. All holds have the capacity of the latest grant.
+// the first ticket. The latest grant shows the capacity of all holds, so the permits are listed only
+// if something disagrees. That grant may have been released since, and the remaining permits may all be
+// Curator's, which state no capacity.
 func (c *conn) checkCapacity(e *entry, u usage) (err error) {
 	var permits []ticket
 	if u.held > 0 && (u.latest.capacity != e.ticket.capacity || slices.ContainsFunc(u.earlier, e.ticket.conflicts)) {
-		if permits, err = c.readSemaphoreNodes(e.dir, permitsNode); err != nil { // they may all be Curator's
+		if permits, err = c.readSemaphoreNodes(e.dir, permitsNode); err != nil {
 			return err
 		}
 	}
@@ -130,8 +137,9 @@ func (c *conn) describeShortage(dir string, t ticket, u usage, queued bool) erro
 	return busy
 }
 
-// findHolder returns one of the holds, or else the first ticket. If there is neither, the
-// last holder has just left, and it returns that of the latest grant.
+// findHolder returns somebody to name in a refusal: one of the holds, or else the first ticket. It tries
+// the latest grant first, which saves listing the permits. If there is no hold and no ticket, the
+// last holder has left since the count was read, and findHolder names that of the latest grant.
 func (c *conn) findHolder(dir string, u usage) (_ ticket, err error) {
 	var permits []ticket
 	if u.held > 0 {

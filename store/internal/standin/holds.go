@@ -104,8 +104,9 @@ func (k *Keeper) Downgraded(owner string) {
 	k.update(owner, func(h *hold) { h.kind = driver.Read })
 }
 
-// Missing records that a request has not found the hold of owner. Unless the server is in another life,
-// somebody has removed the hold, and it will get no stand-in.
+// Missing records that a request has not found the hold of owner, and makes the Keeper ask for the life.
+// In a new life, the server has lost the hold, and it gets a stand-in. In the same life, somebody has removed
+// it, for example with "unlock --now". A stand-in after a later restart would undo that, so it gets none.
 func (k *Keeper) Missing(owner string) {
 	k.update(owner, func(h *hold) {
 		if h.group != nil && h.standIn == nil && !h.restoring {
@@ -116,10 +117,12 @@ func (k *Keeper) Missing(owner string) {
 }
 
 // Retire records that the hold of owner must get no further stand-in. It must precede a release.
+// Otherwise a restore could find the released hold missing, and close the lock for a whole TTL.
 func (k *Keeper) Retire(owner string) { k.update(owner, (*hold).retire) }
 
-// Released forgets a retired hold. If that has a stand-in, it first waits until no request can place it
-// any more, and calls release with its owner ID.
+// Released forgets a retired hold. If that has a stand-in, Released calls release with its owner ID. It
+// first waits until no request can place the stand-in any more, because one that arrived after the release
+// would keep the lock closed until it expires.
 func (k *Keeper) Released(ctx context.Context, owner string, release func(standIn string) error) error {
 	var requested *standIn // It no longer changes.
 	k.update(owner, func(h *hold) {

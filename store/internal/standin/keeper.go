@@ -73,7 +73,8 @@ func New(config Config) *Keeper {
 	return k
 }
 
-// tick starts a round, unless all holds are so young that their grants still vouch for the server.
+// tick starts a round, unless all holds are younger than the interval. Their grants have shown the
+// server's life, so a client with only brief holds sends no watch.
 func (k *Keeper) tick() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -134,8 +135,9 @@ func (k *Keeper) run() {
 	}
 }
 
-// locate moves holds to the servers that have their locks now. It takes the missing holds, and up to
-// limit of each group, or all if that is negative. It reports whether any has moved.
+// locate moves holds to the servers that have their locks now. After a failover in a Redis Cluster, the
+// Keeper would otherwise go on watching the old master. It takes the missing holds, and up to limit of
+// each group, or all if that is negative. It reports whether any has moved.
 func (k *Keeper) locate(limit int) (moved bool) {
 	var holds []*hold
 	k.mu.Lock()
@@ -217,8 +219,11 @@ func (a *attempts) cancelOverdue() {
 	clear(a.overdue)
 }
 
-// attempt tends s once. If that gets no reply, another attempt starts beside it: a dead server and a slow
-// one look alike, but only a new connection reaches a dead server's successor.
+// attempt asks s for its life, and restores the holds that this life may lack.
+//
+// If the server has died in silence, the request hangs, while the successor's pause runs out. So another
+// attempt soon starts on a new connection. The first one goes on, because the server may only be slow,
+// and no attempt would then ever finish.
 func (k *Keeper) attempt(s Server, a *attempts, w Watch, missing []*hold) {
 	ctx, cancel := context.WithCancel(k.config.Tasks.Context())
 	defer cancel()
@@ -275,6 +280,8 @@ func (k *Keeper) doubtful(s Server, status Status, missing []*hold) (doubtful []
 			continue
 		}
 		for h := range g.holds {
+			// A grant does not always show its life. One that was requested after the present life
+			// had opened must belong to it.
 			if g.life.ID == "" && h.sent.After(status.Opens) {
 				k.moveLocked(h, place{s, status.Life})
 			} else {

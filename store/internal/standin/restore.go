@@ -56,7 +56,8 @@ func (r *restore) run(ctx context.Context, holds []*hold) error {
 	return batches.Wait()
 }
 
-// prolong keeps the server paused until working ends, or the pause has reached its limit.
+// prolong keeps the server paused until working ends, or the pause has reached its limit. A client with
+// thousands of holds on a slow link needs more than the usual pause, and its last locks would look free.
 func (r *restore) prolong(ctx, working context.Context, name string) {
 	for opens := r.status.Opens; ; {
 		backoff.Sleep(working, max(time.Until(opens)-prolongLead, prolongAfter))
@@ -71,8 +72,9 @@ func (r *restore) prolong(ctx, working context.Context, name string) {
 	}
 }
 
-// restoreBatch renews holds up to the expiry that was confirmed before, because a snapshot or a replica
-// may lack their renewals. It places the stand-ins of those that are gone.
+// restoreBatch renews holds, and places the stand-ins of those that are gone. A hold that has survived
+// needs the renewal too: a replica may have its grant but not its latest renewal, so it would expire
+// before its holder's deadline.
 func (r *restore) restoreBatch(ctx context.Context, holds []*hold) (failure error) {
 	k := r.keeper
 	k.mu.Lock()

@@ -20,7 +20,7 @@ func (d *Daemon) CheckManual(ctx context.Context, file []*crontab.Job, job *cron
 	return d.member.CheckManual(ctx, file, job)
 }
 
-// RunNow makes a manual run, and returns once that is on record.
+// RunNow makes a manual run, as for "holdfast cron --run", and returns once that is on record.
 func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true}
 	if job.Each {
@@ -30,6 +30,8 @@ func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 }
 
 // runManual makes a manual run of a job that the replicas share, and returns once that is on record.
+// After a success, it logs the ticks that the run has not made up for. The operator would otherwise
+// believe that the job is up to date.
 func (d *Daemon) runManual(ctx context.Context, s Start) Result {
 	job, before := s.Job, d.recordBefore(ctx, s)
 	s.Settles = !job.Overlap && d.needsRepair(ctx, before, s)
@@ -71,9 +73,14 @@ func (d *Daemon) recordBefore(ctx context.Context, s Start) admin.Record {
 	return r
 }
 
-// needsRepair reports whether the latest tick has failed, was reported or is overdue, and would run
-// again or keep an alert firing. Any other tick keeps its own run, because the operator may know
-// nothing of it.
+// needsRepair reports whether a manual run should count as the run of the latest tick.
+//
+// Suppose that the backup of 03:00 has failed, and an operator runs it by hand at 03:10. Unless that counts
+// for the tick, a replica makes its next attempt all the same, or the alert keeps firing. So the run
+// counts for a tick that has attempts left after a failure, was reported, or is overdue.
+//
+// Any other tick keeps its own run. An operator who tries the job out just after 03:00 may know nothing
+// of that tick, and does not mean to replace the night's run.
 func (d *Daemon) needsRepair(ctx context.Context, r admin.Record, s Start) bool {
 	tick := s.Tick.Time
 	switch last := r.LastRun; {
@@ -96,8 +103,9 @@ func (d *Daemon) needsRepair(ctx context.Context, r admin.Record, s Start) bool 
 	return unstarted || d.store.IsWaiting(ctx, s.Job.Name, tick, 0)
 }
 
-// hasRegisteredSchedule reports whether an overdue job has the same ticks here as on its replicas.
-// A tick of another schedule would make it due at the wrong time.
+// hasRegisteredSchedule reports whether an overdue job has the same ticks here as on its replicas. The
+// operator's shell may have another time zone, for example. If its run were recorded for 03:00 in that
+// zone, the replicas would find the job due at the wrong time.
 func hasRegisteredSchedule(job *crontab.Job, r admin.Record) bool {
 	if !timeline.IsRegistered(r) {
 		return false
@@ -111,7 +119,8 @@ func hasEarlierDueTick(r admin.Record, s Start) bool {
 	return !r.Due.IsZero() && r.Due.Before(s.Tick.Time) && hasRegisteredSchedule(s.Job, r)
 }
 
-// logGapBeforePause names the ticks that a paused job had missed, because its resumption skips them.
+// logGapBeforePause names the ticks that a job had missed before an operator paused it. A resumed job
+// skips those too, so nothing else would report them.
 func (d *Daemon) logGapBeforePause(r admin.Record, job *crontab.Job) {
 	r.Due = r.State.Due
 	if tick := r.LastRun.Tick; !tick.Before(r.Due) {

@@ -69,8 +69,10 @@ func (g *Guard) LifeOfGrant(before standin.Life) standin.Life {
 	return before
 }
 
-// Grant calls run, a statement that grants ops. If that has no result for one and grants none, Grant looks
-// for the cause in the life. It returns a lockerr.Recovery during the pause. The caller has a slot.
+// Grant calls run, a statement that grants ops. The caller has a slot.
+//
+// After a failover, that statement grants nothing, and reports no holder either. Grant then reads the life,
+// and begins a new one if nobody has yet. During the pause, it returns a lockerr.Recovery.
 func (g *Guard) Grant(ctx context.Context, ops []*sqlstore.Op, undecided func(*sqlstore.Op) bool, run func() error) error {
 	sent := time.Now()
 	if err := run(); err != nil {
@@ -111,8 +113,9 @@ func (g *Guard) measure(took time.Duration) (usual time.Duration) {
 	return usual
 }
 
-// confirm checks that a grant is from the present life. The read that follows a batch hangs if the server
-// dies, and the hold would then begin after the pause of its successor.
+// confirm checks that a late grant is from the present life. Suppose that the primary grants a lock of a
+// batch, and dies during the read that follows for the others. The caller learns of its grant only when
+// that read has failed. The standby's pause may be over by then, and the lock may have another holder.
 func (g *Guard) confirm(ctx context.Context, sent time.Time) error {
 	r, err := g.settle(ctx)
 	if err == nil && r.Opens.After(sent) {
@@ -123,8 +126,9 @@ func (g *Guard) confirm(ctx context.Context, sent time.Time) error {
 
 func (r *reading) paused() bool { return r.pauses && time.Now().Before(r.Opens) }
 
-// Begin makes the row current before the first lock. A standby that lacked both would pass for a new
-// database. The caller has a slot.
+// Begin writes the row of the life before anybody locks. If the first lock wrote it, a standby could lack
+// both the row and that hold. It would then pass for a new database, and grant without a pause. The
+// caller has a slot.
 func (g *Guard) Begin(ctx context.Context) error {
 	_, err := g.settle(ctx)
 	return err

@@ -16,7 +16,9 @@ import (
 // closed until the next statement.
 const clearLead = 200 * time.Millisecond
 
-// MarkRemoval must precede the statement that frees the hold of owner. The caller has a slot.
+// MarkRemoval must precede the statement with which an operator frees the hold of owner. If a switchover
+// comes before the holder notices, it would otherwise take the hold for a lost one, and close the lock again
+// with a stand-in. The caller has a slot.
 func (g *Guard) MarkRemoval(ctx context.Context, name, owner string) error {
 	rows, err := g.backend.Inspect(ctx, name)
 	if err != nil || len(rows) == 0 {
@@ -96,8 +98,9 @@ func fits(row sqlstore.Row, r driver.Request) bool {
 	return !row.Live() || sqlstore.IsShared(r.Kind) && row.Kind() == r.Kind && row.Capacity() == r.Capacity
 }
 
-// clearStale makes room for r if the row is that of an earlier hold, whose end was lost. That would
-// expire under the real holder. clearStale returns the row as it has left it.
+// clearStale makes room for r if the row is that of an earlier hold, and returns the row as it has left it.
+// Suppose that A released the lock and B took it, but the standby has only A's grant. A's row would
+// keep out B's stand-in, and then expire while B is still working.
 func (g *Guard) clearStale(ctx context.Context, row sqlstore.Row, r driver.Request) (_ sqlstore.Row, err error) {
 	life := g.latest.Load()
 	if fits(row, r) || row.Token > r.Floor || !life.pauses || time.Until(life.Opens) < clearLead {

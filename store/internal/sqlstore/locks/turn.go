@@ -54,8 +54,8 @@ func (s *Store) tryInLine(ctx context.Context, r driver.Request, sent time.Time)
 	}
 }
 
-// afterTicket returns the error of a request that may have stored a ticket. Only ErrUnknown makes
-// the engine release that.
+// afterTicket returns the error of a request that may have stored a ticket. The engine releases an owner
+// only after ErrUnknown. With any other error, the ticket would stop the line until it expires.
 func (s *Store) afterTicket(err error, stored bool) error {
 	if !stored {
 		return err

@@ -12,8 +12,8 @@ import (
 // listenPause follows a failure to listen. Polls cover the gap.
 const listenPause = 3 * time.Second
 
-// listenerState is guarded by Line.mu. A waiter relies on a listener only after a read that began
-// while that worked.
+// listenerState is guarded by Line.mu. A waiter relies on a listener only after a read that began while
+// that worked. Otherwise a release between its read and the LISTEN would reach it in neither way.
 type listenerState struct {
 	id      int // of the working listener; 0 if there is none
 	ended   int // the highest ID of those that have ended
@@ -97,7 +97,9 @@ func (l *Line) called(id, token int64) {
 	defer l.mu.Unlock()
 	switch t := l.tickets[id]; {
 	case t == nil:
-	case token > 0 && token >= t.token: // A canceled waiter must not call another into an erased lock.
+	case token > 0 && token >= t.token:
+		// A waiter that gives up calls the next one too. If the lock's row was erased before, its token
+		// is missing or lower. The next waiter then polls instead, and finds that it must stay out.
 		l.callLocked(t)
 	default:
 		l.pollSoonLocked(t)

@@ -24,13 +24,15 @@ const (
 // errOvertaken means that another replica has loaded a file since the last check.
 var errOvertaken = errors.New("the group has changed")
 
-// Admit checks a file before it is loaded. The channel gets nil, an [*EditError] or the error of ctx.
-// Admit waits briefly for that. Calls must not be concurrent, and one for a reload must have its
-// result before the next.
+// Admit checks that a file has no [Edit] of a job that another live replica runs. The channel gets nil,
+// an [*EditError] or the error of ctx. Admit waits briefly for that. Calls must not be concurrent, and
+// one for a reload must have its result before the next.
 //
-// At the start, the file may be loaded before the result. The replica then stays off the record, and
-// [Member.Holds] names the jobs that must wait. A reload in that time gets nil, and becomes the subject
-// of the first result.
+// The result can take long. For example, a killed replica with the old line stays on record, and only
+// its silence shows that it is dead. A starting daemon would miss the ticks of its other jobs meanwhile,
+// so it may load the file before the result. The replica then stays off the record, and [Member.Holds]
+// names the jobs that must wait. If the operator reloads in that time, that call gets nil, and the first
+// call's result is about the new file.
 func (m *Member) Admit(ctx context.Context, file []*crontab.Job) <-chan error {
 	c, result := m.newEditCheck(), make(chan error, 1)
 	if m.gate.replace(file) || len(c.added(file)) == 0 {
@@ -58,7 +60,7 @@ func (m *Member) Admit(ctx context.Context, file []*crontab.Job) <-chan error {
 // errUndecided means that an editCheck must run again.
 var errUndecided = errors.New("some job is in doubt")
 
-// untilDecided repeats check, and calls pausing before each pause.
+// untilDecided repeats check until that admits or refuses the file. It calls pausing before each pause.
 func untilDecided(ctx context.Context, check func() error, pausing func()) error {
 	for ctx.Err() == nil {
 		err := check()
@@ -73,6 +75,7 @@ func untilDecided(ctx context.Context, check func() error, pausing func()) error
 	return ctx.Err()
 }
 
+// admitStart is one check of the file with which the daemon starts.
 func (m *Member) admitStart(ctx context.Context, c *editCheck) error {
 	file, version := m.gate.subject()
 	f, err := c.run(ctx, file, c.added(file))
@@ -83,14 +86,16 @@ func (m *Member) admitStart(ctx context.Context, c *editCheck) error {
 		m.gate.holdOnly(version, f.doubted)
 		return errUndecided
 	}
-	// A replica that has stopped during the wait may have run the ticks that were held here.
+	// Suppose that the old replica ran the tick of 03:00 under the old name, and then stopped. This one
+	// has kept that tick waiting under the new name, and would now run it a second time.
 	ran := map[string]time.Time{}
 	for name, old := range c.replaced {
 		r, err := m.config.Store.Ticks(ctx, old)
 		if err := outageOf(ctx, err); err != nil {
 			return err
 		}
-		if tick := r.LastRun.Tick; !tick.After(m.config.Now().Add(time.Minute)) { // A wrong clock must not stop the job.
+		// If the old replica's clock was a year ahead, its tick would stop the job for that year.
+		if tick := r.LastRun.Tick; !tick.After(m.config.Now().Add(time.Minute)) {
 			ran[name] = tick
 		}
 	}
@@ -103,6 +108,7 @@ func (m *Member) admitStart(ctx context.Context, c *editCheck) error {
 	return nil
 }
 
+// admitReload is one check of a new file. The daemon runs the old file until that is admitted.
 func (m *Member) admitReload(ctx context.Context, c *editCheck, file []*crontab.Job) error {
 	f, err := c.run(ctx, file, c.added(file))
 	if err == nil && len(f.doubted) > 0 {
@@ -114,7 +120,9 @@ func (m *Member) admitReload(ctx context.Context, c *editCheck, file []*crontab.
 	switch {
 	case err == nil || ctx.Err() != nil || outageOf(ctx, err) == nil:
 		return err
-	case !c.editsOwnJob(file): // An outage must not delay an ordinary reload.
+	case !c.editsOwnJob(file):
+		// The store is down, so the other replicas are unknown. They most likely have this one's old
+		// file, and the new file edits no line of that.
 		return nil
 	case !c.loggedOutage:
 		c.loggedOutage = true
@@ -123,8 +131,10 @@ func (m *Member) admitReload(ctx context.Context, c *editCheck, file []*crontab.
 	return err
 }
 
-// announce puts the file on record, unless the group has one that the finding lacks. Of two replicas
-// that load different files at the same moment, one therefore checks again and sees the other.
+// announce puts the file on record. Two replicas may start at the same moment, one with the old line
+// and one with the new, and each check would find nobody. So the write fails with errOvertaken if the
+// group has another file that the check has not seen. The later replica then checks again, and finds
+// the earlier one.
 func (m *Member) announce(ctx context.Context, file []*crontab.Job, f finding) error {
 	next := &table{Digest: crontab.Digest(file), Jobs: len(file)}
 	for _, job := range file {

@@ -15,8 +15,12 @@ import (
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
-// An Edit is a line without a name that may be a new version of another replica's job. Nothing can
-// tell that from a new job, and both would run the same ticks.
+// An Edit is a line without a name that may be a new version of another replica's job.
+//
+// A line's default name is its program and a hash of the line. Suppose that an operator changes "backup.sh"
+// to "backup.sh --full", and deploys that to one of two replicas. The two lines have different names, and
+// so different locks, and both replicas would run a backup at 03:00. Nothing can tell such an edit from
+// a new job, so the replica refuses the file until the operator has named the line.
 type Edit struct {
 	Job *crontab.Job
 	Old string // the full name of the job that the file drops
@@ -35,7 +39,8 @@ func (e *EditError) Error() string { return e.Edits[0].String() }
 // String gives the cause and both remedies.
 func (e Edit) String() string {
 	program, hash, _ := crontab.SplitDefaultName(strings.TrimPrefix(e.Job.Name, e.group+"/"))
-	// The short hash is unique enough, and a rollback does not take it for a default name.
+	// With the whole hash, the suggestion would look like a default name. A rollback of the file would
+	// then be refused as an edit of that job.
 	fresh := program + "-" + hash[:4]
 	return fmt.Sprintf(`this line may be an edit of the job %q (%s), which the replica on host %q still has, so both would run; `+
 		`if it is, put "%s" above the line, and if it is a new job, put "%s" there`,
@@ -64,14 +69,16 @@ func (s *survey) has(r record.Replica, name string) bool {
 	return state != nil && slices.Contains(state.Crontabs, r.Crontab)
 }
 
-// unknown returns those of the jobs that no live replica has.
+// unknown returns those of the jobs that no live replica has. Refusing a job that another replica
+// already runs would prevent nothing.
 func (s *survey) unknown(jobs []*crontab.Job, now time.Time) []*crontab.Job {
 	return slices.DeleteFunc(slices.Clone(jobs), func(job *crontab.Job) bool {
 		return slices.ContainsFunc(s.others, func(r record.Replica) bool { return r.IsLive(now) && s.has(r, job.Name) })
 	})
 }
 
-// program returns "" unless the job has a default name. A comment may have kept that name.
+// program returns the program in a default name, and "" for any other name. A name that an operator has
+// copied into a comment, as an EditError advises, still counts as a default name.
 func (s *survey) program(name string) string {
 	if name, ok := strings.CutPrefix(name, s.group+"/"); ok {
 		program, _, _ := crontab.SplitDefaultName(name)
@@ -111,8 +118,8 @@ func (s *survey) newIndex(dropped []string) index {
 	return x
 }
 
-// candidates returns the jobs of the same program. If a wrapper such as timeout was added or
-// removed, only the schedule shows the old job.
+// candidates returns the dropped jobs of the same program. If "backup.sh" has become "timeout 1h backup.sh",
+// or the reverse, one of the two names shows only the wrapper. A job with the same schedule counts then.
 func (x index) candidates(program, schedule string) []string {
 	switch {
 	case program == "":
@@ -151,7 +158,8 @@ func distance(line int, schedule string, old *record.JobState) int {
 	return lines
 }
 
-// newEditError keeps the likeliest pairs, so that all printed comments can be used together.
+// newEditError keeps the likeliest pairs. If two new lines resembled one dropped job, the error would
+// otherwise advise the same name for both, and the file would be refused again.
 func newEditError(edits []Edit) *EditError {
 	slices.SortStableFunc(edits, func(a, b Edit) int { return cmp.Compare(a.distance, b.distance) })
 	refusal, paired := new(EditError), map[string]bool{}
