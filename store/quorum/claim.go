@@ -65,7 +65,7 @@ func (s *Store) acquireUnreserved(ctx context.Context, r driver.Request) (driver
 			break
 		}
 		hasTime := time.Until(s.deadline(ctx)) > 2*(reservedPoll+waitStateOf(b).took)
-		if !hasTime || !s.sleep(ctx, reservedPoll) {
+		if !hasTime || s.tasks.Sleep(ctx, reservedPoll) != nil {
 			break
 		}
 		g, err = s.acquire(ctx, r)
@@ -89,7 +89,7 @@ func (s *Store) claimFor(r driver.Request) driver.Claim {
 
 // withdraw removes a claim from the nodes. On a node that fails, the claim expires instead.
 func (s *Store) withdraw(name, owner string, c driver.Claim) {
-	s.sleep(s.ctx, c.Window) // A proposal that is still in flight would restore the claim.
+	_ = s.tasks.Sleep(s.ctx, c.Window) // A proposal that is still in flight would restore the claim.
 	client, _, _ := strings.Cut(owner, ":")
 	for _, n := range s.nodes {
 		s.requests.Go(func() {

@@ -59,19 +59,3 @@ func (v valuesContext) Value(key any) any {
 	}
 	return v.values.Value(key)
 }
-
-// sleep waits for d. It reports false if ctx ends or the store closes first.
-func (s *Store) sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 { // see backoff.Sleep
-		return ctx.Err() == nil && !s.isClosed()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-	case <-s.closing.Done():
-	}
-	return false
-}

@@ -93,7 +93,7 @@ const voteGrace = 10 * time.Millisecond
 // roundTrip sends a request other than a renewal and waits for the reply.
 func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protocol.Reply {
 	if req.Op == protocol.OpGrace {
-		d.s.sleep(d.s.ctx, voteGrace)
+		_ = d.s.tasks.Sleep(d.s.ctx, voteGrace)
 		return protocol.Reply{Request: req}
 	}
 	owner, n := d.attempt.Owner(), d.s.nodes[req.Node]

@@ -75,7 +75,7 @@ func (s *Store) awaitAdmission(ctx context.Context, report func(driver.InitProgr
 			continue
 		}
 		report(s.quarantineProgress(statuses))
-		if !s.sleep(ctx, min(recheck, initInterval)) && !s.isClosed() {
+		if s.tasks.Sleep(ctx, min(recheck, initInterval)) != nil && !s.isClosed() {
 			return s.quarantineError(statuses)
 		}
 	}

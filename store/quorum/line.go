@@ -37,13 +37,9 @@ func (s *Store) boards(name string, nodes []int) []quorumline.Board {
 //
 // No request for a line goes through node.call, so its failure does not cost the node its vote.
 func (s *Store) leaveLine(b quorumline.Board, e quorumline.Entry, passed bool) {
-	if s.beginCall() != nil {
-		return
-	}
-	go func() {
-		defer s.endCall()
+	s.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(s.ctx, releaseTimeout)
 		defer cancel()
 		_ = b.Leave(ctx, e, passed)
-	}()
+	})
 }

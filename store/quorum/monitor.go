@@ -97,7 +97,7 @@ func (m *nodeMonitor) start() {
 }
 
 func (m *nodeMonitor) startCheck() {
-	m.s.goBackground(func() {
+	m.s.tasks.Go(func() {
 		if recheck := m.checkAll(); recheck >= 0 {
 			task.AfterIfReachable(recheck, m, (*nodeMonitor).startCheck)
 		} else {
@@ -108,12 +108,8 @@ func (m *nodeMonitor) startCheck() {
 
 // checkAll returns the delay before the next check, which is negative if none is needed.
 func (m *nodeMonitor) checkAll() time.Duration {
-	if m.s.beginCall() != nil {
-		return -1
-	}
 	queried := time.Now()
 	statuses := m.queryStatus(m.s.ctx, (*node).status, waitForAll)
-	m.s.endCall()
 	if m.checkIndependent(statuses) != nil {
 		return -1
 	}

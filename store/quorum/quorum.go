@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const defaultMaxTTL = 5 * time.Minute
@@ -47,12 +48,11 @@ type Store struct {
 	ctx    context.Context // parent of all requests; canceled by Close
 	cancel context.CancelFunc
 
-	closing    context.Context // ends when Close begins
-	beginClose context.CancelFunc
+	tasks   *task.Group     // work in the background
+	closing context.Context // that of tasks, which ends when Close begins
 
-	mu         sync.Mutex     // orders Add on the wait groups before Wait in Close
-	requests   sync.WaitGroup // method calls and requests to nodes
-	background sync.WaitGroup // the node monitor and release retries
+	mu       sync.Mutex     // orders the additions of beginCall before the Wait in Close
+	requests sync.WaitGroup // method calls and requests to nodes
 
 	holds   holdTable
 	waiters sync.Map // the *waiter of each waiting owner
@@ -83,7 +83,7 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		options: opts, notify: func(driver.Event) {},
+		options: opts, tasks: task.NewGroup(), notify: func(driver.Event) {},
 		holds: holdTable{byOwner: map[string]*dispatcher{}, sweepAt: minSweep},
 	}
 	s.tokens.clock = time.Now
@@ -101,7 +101,7 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 	}
 	s.profile = s.combineProfiles()
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.closing, s.beginClose = context.WithCancel(context.Background())
+	s.closing = s.tasks.Context()
 	s.monitor.init(s)
 	return s, nil
 }
@@ -193,29 +193,19 @@ func (s *Store) Close(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
-	s.beginClose()
+	s.tasks.Stop()
 	s.mu.Unlock()
 	done := make(chan struct{})
 	go func() {
+		s.tasks.Wait() // first, because they start requests
 		s.requests.Wait()
-		s.background.Wait()
 		close(done)
 	}()
-	waitBriefly(ctx, done)
+	task.AwaitBriefly(ctx, done, closeGrace)
 	s.cancel()
 	err := s.closeNodes(ctx)
-	waitBriefly(ctx, done) // a caller-supplied client may block requests until their deadline
+	task.AwaitBriefly(ctx, done, closeGrace) // a caller-supplied client may block requests until their deadline
 	return err
-}
-
-// waitBriefly waits for done, for at most closeGrace.
-func waitBriefly(ctx context.Context, done <-chan struct{}) {
-	ctx, cancel := context.WithTimeout(ctx, closeGrace)
-	defer cancel()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
 }
 
 // closeNodes closes the nodes concurrently. A node that exceeds closeGrace does not
@@ -236,7 +226,7 @@ func (s *Store) closeNodes(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (s *Store) isClosed() bool { return s.closing.Err() != nil }
+func (s *Store) isClosed() bool { return s.tasks.Stopped() }
 
 // beginCall registers a call that Close waits for until endCall. Goroutines that the
 // call starts must register separately.
@@ -251,15 +241,3 @@ func (s *Store) beginCall() error {
 }
 
 func (s *Store) endCall() { s.requests.Done() }
-
-// goBackground runs f in a goroutine, or reports false if the store is closed. f must
-// return when the store closes.
-func (s *Store) goBackground(f func()) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.isClosed() {
-		return false
-	}
-	s.background.Go(f)
-	return true
-}

@@ -107,7 +107,7 @@ func (s *Store) queueRelease(n *node, r pendingRelease) {
 	}
 	n.releases = append(n.releases, r)
 	if !n.retrying {
-		n.retrying = s.goBackground(func() { s.retryReleases(n) })
+		n.retrying = s.tasks.Go(func() { s.retryReleases(n) })
 	}
 }
 
@@ -131,7 +131,7 @@ func (s *Store) retryReleases(n *node) {
 		default:
 			limit, failures = maxSingleReleases, 0
 		}
-		if s.isClosed() || pause > 0 && !s.sleep(s.ctx, pause) {
+		if s.isClosed() || pause > 0 && s.tasks.Sleep(s.ctx, pause) != nil {
 			return
 		}
 	}

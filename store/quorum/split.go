@@ -85,7 +85,7 @@ func (v *splitVote) clears(ctx context.Context, attempts int) bool {
 
 // pause sleeps for up to d, but leaves time for another attempt.
 func (v *splitVote) pause(ctx context.Context, d time.Duration) bool {
-	return v.s.sleep(ctx, min(d, time.Until(v.s.deadline(ctx))/4))
+	return v.s.tasks.Sleep(ctx, min(d, time.Until(v.s.deadline(ctx))/4)) == nil
 }
 
 // recheck reads the lock on the nodes that voted for other owners and, if askSilent is

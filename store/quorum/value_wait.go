@@ -61,7 +61,7 @@ func (n *node) followValue(ctx context.Context, name string, version int64, repo
 		v, err := n.values.Get(read, name)
 		cancel()
 		if err != nil {
-			n.s.sleep(ctx, pollInterval)
+			_ = n.s.tasks.Sleep(ctx, pollInterval)
 			continue
 		}
 		version = v.Version

@@ -41,11 +41,8 @@ func (s *Store) BeginWait(name, owner string) (end func()) {
 	return func() {
 		s.waiters.Delete(owner)
 		w.place.Leave(w.granted)
-		if c := w.claim; c.Window > 0 && s.beginCall() == nil {
-			go func() {
-				defer s.endCall()
-				s.withdraw(name, owner, c)
-			}()
+		if c := w.claim; c.Window > 0 {
+			s.tasks.Go(func() { s.withdraw(name, owner, c) })
 		}
 	}
 }
