@@ -115,8 +115,8 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 	if !p.Repair {
 		p.Claim = d.claim
 	}
-	if reason := n.unfit.Load(); reason != nil && *reason != "" {
-		reply.Err = unfitError(*reason)
+	if reason := *n.unfit.Load(); reason != "" {
+		reply.Err = unfitError(reason)
 		return reply
 	}
 	reply.Err = n.call(func() error {

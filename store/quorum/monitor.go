@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -73,7 +74,7 @@ func (m *nodeMonitor) check(ctx context.Context, query statusQuery) error {
 		}
 		if majorityVotes(statuses) {
 			m.verified.Store(true)
-			if m.s.needsMonitoring(statuses) {
+			if slices.ContainsFunc(statuses, needsMonitoring) {
 				m.start()
 			}
 			return nil
@@ -131,41 +132,16 @@ func waitForAll([]protocol.NodeStatus) bool { return false }
 func (m *nodeMonitor) queryStatus(ctx context.Context, query statusQuery, enough func([]protocol.NodeStatus) bool) []protocol.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, time.Until(m.s.deadline(ctx))/10*9)
 	defer cancel()
-	type reply struct {
-		i int
-		protocol.NodeStatus
+	ask := func(ctx context.Context, n *node) (protocol.NodeStatus, error) {
+		x := query(n, ctx)
+		return x, x.Err
 	}
-	s := m.s
-	statuses, replies := make([]protocol.NodeStatus, len(s.nodes)), make(chan reply, len(s.nodes))
-	for i, n := range s.nodes {
-		statuses[i].Err = protocol.ErrPending
-		if reason := n.unfit.Load(); reason != nil {
-			statuses[i].Unfit = *reason // kept unless the node replies
-		}
-		s.requests.Go(func() {
-			ctx, cancel := s.requestContext(ctx, time.Now().Add(s.nodeLimit().Duration))
-			defer cancel()
-			replies <- reply{i, query(n, ctx)}
-		})
-	}
-	var late <-chan time.Time
-	for range s.nodes {
-		select {
-		case r := <-replies:
-			if statuses[r.i].Err = r.Err; r.Err == nil {
-				statuses[r.i] = r.NodeStatus
-			}
-		case <-late:
-			return statuses
-		case <-ctx.Done():
-			return statuses
-		case <-s.closing.Done():
-			return statuses
-		}
-		if late == nil && enough(statuses) {
-			timer := time.NewTimer(voteGrace)
-			defer timer.Stop()
-			late = timer.C
+	limit := time.Now().Add(m.s.nodeLimit().Duration)
+	statuses, errs := gather(ctx, m.s, limit, voteGrace, ask, func(all []protocol.NodeStatus, _ []error) bool { return enough(all) })
+	for i, err := range errs {
+		if err != nil {
+			statuses[i] = protocol.NodeStatus{Err: err}
+			statuses[i].Unfit = *m.s.nodes[i].unfit.Load() // kept unless the node replies
 		}
 	}
 	return statuses
@@ -214,13 +190,8 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 }
 
 // needsMonitoring reports whether a node has yet to reply, or replied but cannot vote.
-func (s *Store) needsMonitoring(statuses []protocol.NodeStatus) bool {
-	for _, x := range statuses {
-		if x.Err == protocol.ErrPending || x.Err == nil && !x.CanVote() {
-			return true
-		}
-	}
-	return false
+func needsMonitoring(x protocol.NodeStatus) bool {
+	return x.Err == protocol.ErrPending || x.Err == nil && !x.CanVote()
 }
 
 // Ping implements driver.Store. It returns nil if a majority of the nodes votes and is

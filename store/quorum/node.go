@@ -31,7 +31,7 @@ type node struct {
 	failedAt    atomic.Int64 // when a request last got no reply, in Unix ns; 0 after a reply
 	probing     atomic.Bool  // a request to the unresponsive node is in flight
 
-	unfit atomic.Pointer[string] // why the node may not vote; "" if it may, nil if unknown
+	unfit atomic.Pointer[string] // why the node may not vote; "" if it may, or if that is unknown
 
 	mu       sync.Mutex       // guards the following
 	releases []pendingRelease // unordered
@@ -91,24 +91,33 @@ func queryAll[T any](ctx context.Context, s *Store, query func(ctx context.Conte
 
 // queryWithGrace is like queryAll, with the given grace.
 func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, query func(ctx context.Context, n *node) (T, error)) ([]T, []error) {
+	tracked := func(ctx context.Context, n *node) (value T, err error) {
+		err = n.call(func() error {
+			value, err = query(ctx, n)
+			return err
+		})
+		return value, err
+	}
+	return gather(ctx, s, s.deadline(ctx), grace, tracked, func(_ []T, errs []error) bool { return protocol.Confirmed(errs) })
+}
+
+// gather runs query on all nodes, with limit as its deadline. It waits for all replies, or for
+// the grace after enough reports true. A node that has not replied has the error protocol.ErrPending.
+func gather[T any](ctx context.Context, s *Store, limit time.Time, grace time.Duration, query func(context.Context, *node) (T, error), enough func([]T, []error) bool) ([]T, []error) {
 	type reply struct {
 		i     int
 		value T
 		err   error
 	}
 	values, errs := make([]T, len(s.nodes)), make([]error, len(s.nodes))
-	replies, limit := make(chan reply, len(s.nodes)), s.deadline(ctx)
+	replies := make(chan reply, len(s.nodes))
 	for i, n := range s.nodes {
 		errs[i] = protocol.ErrPending
 		s.requests.Go(func() {
 			ctx, cancel := s.requestContext(ctx, limit)
 			defer cancel()
-			r := reply{i: i}
-			r.err = n.call(func() (err error) {
-				r.value, err = query(ctx, n)
-				return err
-			})
-			replies <- r
+			value, err := query(ctx, n)
+			replies <- reply{i, value, err}
 		})
 	}
 	var late <-chan time.Time
@@ -123,13 +132,11 @@ func queryWithGrace[T any](ctx context.Context, s *Store, grace time.Duration, q
 		case <-s.closing.Done():
 			return values, errs
 		}
-		if protocol.Confirmed(errs) && late == nil {
+		if late == nil && enough(values, errs) {
 			if grace == 0 { // see backoff.Sleep
 				break
 			}
-			timer := time.NewTimer(grace)
-			defer timer.Stop()
-			late = timer.C
+			late = time.After(grace)
 		}
 	}
 	return values, errs

@@ -94,6 +94,7 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 		}
 		values, _ := x.(driver.ValueStore)
 		n := &node{voter: v, values: values, s: s, name: opts.Names[i]}
+		n.unfit.Store(new(""))
 		if keeper, ok := x.(lineKeeper); ok {
 			n.board = keeper.LineBoard()
 		}

@@ -108,9 +108,7 @@ func (w *lockWatcher) watch(ctx context.Context, news *quorumline.View, delay ti
 	if n > 0 {
 		var pollTimer <-chan time.Time
 		if n < protocol.Majority(len(w.nodes)) {
-			timer := time.NewTimer(pollInterval)
-			defer timer.Stop()
-			pollTimer = timer.C
+			pollTimer = time.After(pollInterval)
 		}
 		select {
 		case <-signal:
