@@ -125,7 +125,7 @@ func oneLine(err error) string { return strings.Join(strings.Fields(err.Error())
 
 // votesFinding reports how many nodes vote, and warns if no further node may fail.
 func (s *Store) votesFinding(statuses []protocol.NodeStatus) driver.Finding {
-	votes := count(statuses, protocol.NodeStatus.CanVote)
+	votes := protocol.Count(statuses, protocol.NodeStatus.CanVote)
 	spare := votes - protocol.Majority(len(statuses))
 	f := driver.Finding{Check: "votes", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d nodes vote", votes, len(statuses))}
 	switch {

@@ -50,13 +50,13 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	}
 	e := &nodesError{text: text, kinds: []error{driver.ErrUnavailable}, setting: setting}
 	switch spare := len(errs) - needed; {
-	case count(errs, lockerr.IsPermanentRefusal) > spare:
+	case protocol.Count(errs, lockerr.IsPermanentRefusal) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused)
-	case count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
+	case protocol.Count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
 		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
-	case count(errs, lockerr.AsksForRetry) > 0:
+	case protocol.Count(errs, lockerr.AsksForRetry) > 0:
 		e.kinds = append(e.kinds, driver.ErrTemporary)
-	case count(errs, isOtherFailure) <= spare && count(errs, isQuarantine) > 0:
+	case protocol.Count(errs, isOtherFailure) <= spare && protocol.Count(errs, isQuarantine) > 0:
 		e.kinds = append(e.kinds, driver.ErrQuarantine)
 	}
 	return e

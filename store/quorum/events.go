@@ -33,5 +33,5 @@ func (d *dispatcher) recordEnded(n *node) bool {
 		return false
 	}
 	d.gone[n] = true
-	return len(d.gone) == d.attempt.Majority()
+	return len(d.gone) == d.s.majority()
 }

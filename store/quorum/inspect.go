@@ -106,12 +106,7 @@ func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 	h.MostLeft = votes[0].Left
 	most := 0
 	for _, v := range votes {
-		n := 0
-		for _, x := range votes {
-			if x.Token == v.Token {
-				n++
-			}
-		}
+		n := protocol.Count(votes, func(x nodeHolding) bool { return x.Token == v.Token })
 		if n > most {
 			most, h.Token = n, v.Token
 		}

@@ -61,15 +61,6 @@ func looksNew(statuses []protocol.NodeStatus) bool {
 	return majorityUsable(statuses) && !slices.ContainsFunc(statuses, wasUsed)
 }
 
-func count[T any](all []T, match func(T) bool) (n int) {
-	for _, x := range all {
-		if match(x) {
-			n++
-		}
-	}
-	return n
-}
-
 // tooFewVoters returns an error that gives each node's reason for not voting.
 func (s *Store) tooFewVoters(statuses []protocol.NodeStatus) error {
 	errs := make([]error, len(statuses))

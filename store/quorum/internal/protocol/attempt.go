@@ -96,9 +96,6 @@ func (a *Attempt) Token() int64 { return a.token }
 // Deadline returns the end of the validity that was last reported in a Result.
 func (a *Attempt) Deadline() time.Time { return a.deadline }
 
-// Majority returns the number of nodes that form a majority.
-func (a *Attempt) Majority() int { return a.majority }
-
 // beginRound starts a round for a new operation. An unfinished operation fails with
 // driver.ErrGone.
 func (a *Attempt) beginRound(done func(Result)) {
@@ -209,9 +206,9 @@ func (a *Attempt) validity() driver.Validity {
 }
 
 // confirms reports whether a node has confirmed this round's proposal or renewal.
-func (a *Attempt) confirms(state nodeState) bool { return a.counts(&state) && state.vote == nil }
+func (a *Attempt) confirms(state nodeState) bool { return a.counts(state) && state.vote == nil }
 
 // counts reports whether a node counts toward a majority in this round.
-func (a *Attempt) counts(state *nodeState) bool {
+func (a *Attempt) counts(state nodeState) bool {
 	return state.countsFrom > 0 && state.countsFrom <= a.round
 }

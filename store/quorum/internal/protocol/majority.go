@@ -10,12 +10,14 @@ func Confirmed(outcomes []error) bool {
 }
 
 // Most reports whether ok holds for a majority of the nodes.
-func Most[T any](nodes []T, ok func(T) bool) bool {
-	n := 0
+func Most[T any](nodes []T, ok func(T) bool) bool { return Count(nodes, ok) >= Majority(len(nodes)) }
+
+// Count returns the number of nodes for which ok holds.
+func Count[T any](nodes []T, ok func(T) bool) (n int) {
 	for _, node := range nodes {
 		if ok(node) {
 			n++
 		}
 	}
-	return n >= Majority(len(nodes))
+	return n
 }

@@ -180,12 +180,7 @@ func (t *tally) holder(majority int) (b *driver.Busy, hasMajority bool) {
 // yet reached the other nodes. All reservations count as one owner.
 func topOwner(busy []*driver.Busy) (top *driver.Busy, votes int) {
 	for _, b := range busy {
-		n := 0
-		for _, x := range busy {
-			if x.Reserved == b.Reserved && (x.Reserved || x.Owner == b.Owner) {
-				n++
-			}
-		}
+		n := Count(busy, func(x *driver.Busy) bool { return x.Reserved == b.Reserved && (x.Reserved || x.Owner == b.Owner) })
 		if n > votes || n == votes && b.Resting && b.Owner == top.Owner {
 			top, votes = b, n
 		}

@@ -132,12 +132,10 @@ func (a *Attempt) releaseErrors() (all []error) {
 // an immediate retry does not conflict with them. Nodes that have not voted get a
 // grace period, because their replies make the error more precise.
 func (a *Attempt) maybeFinishRefusal() {
-	t := a.tallyVotes()
-	for _, state := range a.nodes {
-		if state.releaseErr == ErrPending {
-			return
-		}
+	if slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.releaseErr == ErrPending }) {
+		return
 	}
+	t := a.tallyVotes()
 	if t.pending == 0 || a.graceOver {
 		a.finish(Result{Err: a.refusalError(t)})
 	}

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -18,7 +19,7 @@ func (a *Attempt) Renew(ttl time.Duration, done func(Result)) []Request {
 	a.ttl = ttl
 	reqs := make([]Request, 0, len(a.nodes))
 	for i := range a.nodes {
-		if a.counts(&a.nodes[i]) {
+		if a.counts(a.nodes[i]) {
 			reqs = append(reqs, a.newRequest(i, OpRenew))
 		}
 	}
@@ -51,40 +52,21 @@ func (a *Attempt) handleRenewal(state *nodeState, reply Reply) []Request {
 		}
 		return nil
 	}
-	yes, pending, alive, revoked := a.tallyRenewal()
+	revoked := func(s nodeState) bool { return errors.Is(s.vote, driver.ErrRevoked) }
+	mayConfirm := func(s nodeState) bool { return a.counts(s) && (s.vote == nil || s.vote == ErrPending) }
 	switch {
 	case Most(a.nodes, a.confirms):
 		a.succeed(a.validity())
 		return a.repairs()
-	case alive < a.majority:
-		if revoked {
+	case !Most(a.nodes, a.counts): // a node counts unless it is known to lack the hold
+		if slices.ContainsFunc(a.nodes, revoked) {
 			a.lossErr = driver.ErrRevoked
 		}
 		a.finish(Result{Err: a.lossErr})
-	case yes+pending < a.majority:
+	case !Most(a.nodes, mayConfirm):
 		a.finish(Result{Err: &NoQuorumError{a.Votes()}})
 	}
 	return nil
-}
-
-// tallyRenewal counts the replies to a renewal. A node is alive unless it is known to
-// lack the hold.
-func (a *Attempt) tallyRenewal() (yes, pending, alive int, revoked bool) {
-	for i := range a.nodes {
-		state := &a.nodes[i]
-		revoked = revoked || errors.Is(state.vote, driver.ErrRevoked)
-		if !a.counts(state) {
-			continue
-		}
-		alive++
-		switch state.vote {
-		case nil:
-			yes++
-		case ErrPending:
-			pending++
-		}
-	}
-	return yes, pending, alive, revoked
 }
 
 // repairs returns requests that restore the hold on the nodes that lack it. A majority
