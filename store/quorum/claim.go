@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -45,10 +46,10 @@ func (w waitState) refused(b *driver.Busy, votes []error, took time.Duration) wa
 	if w.since.IsZero() {
 		w.since, w.rank = time.Now(), b.Token
 	}
-	w.votes, _ = b.Seen.([]*driver.Busy)
-	for i, vote := range w.votes {
-		if vote != nil { // Wait changes it, and the attempt may still read it.
-			w.votes[i] = new(*vote)
+	w.votes = make([]*driver.Busy, len(votes))
+	for i, vote := range votes {
+		if busy, ok := errors.AsType[*driver.Busy](vote); ok { // Wait changes it, and the attempt may still read it.
+			w.votes[i] = new(*busy)
 		}
 	}
 	w.voters, w.took = voters(votes), took

@@ -138,22 +138,13 @@ func (a *Attempt) refusalError(t tally) error {
 		return &NoQuorumError{a.Votes()}
 	}
 	b, hasMajority := t.holder(a.majority)
-	b.Token, b.Seen = a.highestSeen, a.busyReplies()
+	b.Token = a.highestSeen
 	// Even an owner with a majority may have given up, if it met one of this attempt's votes.
 	hadVotes := t.yes > 0 || slices.ContainsFunc(a.nodes, func(s nodeState) bool { return s.freed })
 	if !hasMajority || hadVotes && !b.Reserved {
 		return &SplitVoteError{Busy: b, Majority: hasMajority, Votes: a.Votes()}
 	}
 	return b
-}
-
-// busyReplies returns each node's Busy reply, or nil, for the store's Wait method.
-func (a *Attempt) busyReplies() []*driver.Busy {
-	all := make([]*driver.Busy, len(a.nodes))
-	for i, state := range a.nodes {
-		errors.As(state.vote, &all[i])
-	}
-	return all
 }
 
 // Holder describes the owner that the most nodes report, given the outcome on each node.
