@@ -3,6 +3,7 @@ package quorum
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,7 +27,7 @@ type dispatcher struct {
 	attempt  *protocol.Attempt
 	values   context.Context // the latest caller's context, used only for its values
 	limit    time.Time       // deadline for replies
-	gone     map[*node]bool  // nodes that reported the end of the hold
+	gone     []*node         // nodes that reported the end of the hold
 	renewing *renewalRound   // nil unless a renewal has no result yet
 }
 
@@ -78,7 +79,7 @@ func (d *dispatcher) handle(reply protocol.Reply) {
 	d.s.tokens.observe(protocol.LatestToken(reply.Err))
 	d.mu.Lock()
 	if reply.Err == nil && reply.Op != protocol.OpRelease && reply.Op != protocol.OpGrace {
-		delete(d.gone, d.s.nodes[reply.Node]) // the node has the hold again
+		d.gone = slices.DeleteFunc(d.gone, func(n *node) bool { return n == d.s.nodes[reply.Node] }) // the node has the hold again
 	}
 	reqs := d.attempt.Handle(reply)
 	d.mu.Unlock()
@@ -128,7 +129,7 @@ func (d *dispatcher) roundTrip(ctx context.Context, req protocol.Request) protoc
 		return err
 	})
 	if protocol.OutcomeUnknown(reply.Err) && ctx.Err() != nil {
-		reply.Err = &timeoutError{after: limit.Sub(reply.Sent), ttl: req.TTL, err: reply.Err}
+		reply.Err = timeoutError(reply.Err, limit.Sub(reply.Sent), req.TTL)
 	}
 	return reply
 }

@@ -95,26 +95,16 @@ func (s *Store) driverError(err error) error {
 	return s.noMajority("agree", errs)
 }
 
-// unfitError is the reason why a node's configuration bars it from voting.
-type unfitError string
+// unfitError returns the refusal of a node whose configuration bars it from voting.
+func unfitError(reason string) error { return lockerr.Matching(errors.New(reason), driver.ErrRefused) }
 
-func (e unfitError) Error() string { return string(e) }
-func (unfitError) Unwrap() error   { return driver.ErrRefused }
-
-// timeoutError means that a node did not reply to a proposal in time.
-type timeoutError struct {
-	after, ttl time.Duration
-	err        error
-}
-
-func (e *timeoutError) Unwrap() error { return e.err }
-
-func (e *timeoutError) Error() string {
-	s := fmt.Sprintf("no reply within %v", e.after.Round(time.Millisecond))
-	if 4*e.after > e.ttl {
-		s += fmt.Sprintf(" (the limit for a TTL of %v)", e.ttl)
+// timeoutError describes err, the failure of a node that did not reply to a proposal in time.
+func timeoutError(err error, after, ttl time.Duration) error {
+	text := fmt.Sprintf("no reply within %v", after.Round(time.Millisecond))
+	if 4*after > ttl {
+		text += fmt.Sprintf(" (the limit for a TTL of %v)", ttl)
 	}
-	return s
+	return lockerr.Matching(errors.New(text), err)
 }
 
 // dependentNodesError means that two nodes are the same server or share data.

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-go/holdfast/driver"
 )
@@ -26,12 +27,9 @@ func (s *Store) handleEvent(n *node, e driver.Event) {
 func (d *dispatcher) recordEnded(n *node) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.gone == nil {
-		d.gone = map[*node]bool{}
-	}
-	if d.gone[n] {
+	if slices.Contains(d.gone, n) {
 		return false
 	}
-	d.gone[n] = true
+	d.gone = append(d.gone, n)
 	return len(d.gone) == d.s.majority()
 }

@@ -13,17 +13,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// nodeNames lists the nodes in votes, in their configured order.
-func (s *Store) nodeNames(votes []nodeHolding) string {
-	var names []string
-	for i, n := range s.nodes {
-		if slices.ContainsFunc(votes, func(v nodeHolding) bool { return v.node == i }) {
-			names = append(names, n.name)
-		}
-	}
-	return strings.Join(names, ", ")
-}
-
 // nodeHolding is a hold as reported by one node.
 type nodeHolding struct {
 	node int
@@ -56,8 +45,12 @@ func firstOfEachLock(hs []driver.Holding) []driver.Holding {
 func (s *Store) majorityHoldings(holdings [][]driver.Holding, errs []error) ([]driver.Holding, error) {
 	var found []driver.Holding
 	for _, votes := range s.possibleHolds(holdings, errs) {
+		var names []string
+		for _, v := range votes { // in the nodes' order, until mergeHoldings sorts them
+			names = append(names, s.nodes[v.node].name)
+		}
 		h := mergeHoldings(votes, s.majority())
-		h.Votes, h.Unsure = s.nodeNames(votes), len(votes) < s.majority()
+		h.Votes, h.Unsure = strings.Join(names, ", "), len(votes) < s.majority()
 		found = append(found, h)
 	}
 	if len(found) == 0 && !protocol.Confirmed(errs) {

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 )
 
@@ -90,7 +92,7 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 	for i, x := range stores {
 		v, ok := x.(voter)
 		if !ok {
-			return nil, invalid("%s cannot be a quorum node: the %s store does not support voting", opts.Names[i], x.Profile().Name)
+			return nil, lockerr.Invalid("%s cannot be a quorum node: the %s store does not support voting", opts.Names[i], x.Profile().Name)
 		}
 		values, _ := x.(driver.ValueStore)
 		n := &node{voter: v, values: values, s: s, name: opts.Names[i]}
@@ -108,22 +110,17 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 }
 
 func (o *Options) withDefaults(nodes int) (Options, error) {
-	var r Options
-	if o != nil {
-		r = *o
-	}
-	if r.MaxTTL == 0 {
-		r.MaxTTL = defaultMaxTTL
-	}
+	r := *cmp.Or(o, &Options{})
+	r.MaxTTL = cmp.Or(r.MaxTTL, defaultMaxTTL)
 	switch {
 	case nodes < 3:
-		return r, invalid("a quorum needs at least 3 nodes, got %d; list 3 or 5 independent nodes", nodes)
+		return r, lockerr.Invalid("a quorum needs at least 3 nodes, got %d; list 3 or 5 independent nodes", nodes)
 	case nodes%2 == 0:
-		return r, invalid("%d nodes tolerate no more failures than %d; use an odd number of nodes", nodes, nodes-1)
+		return r, lockerr.Invalid("%d nodes tolerate no more failures than %d; use an odd number of nodes", nodes, nodes-1)
 	case r.MaxTTL < time.Second:
-		return r, invalid("Options.MaxTTL %v is too short; use at least 1s", r.MaxTTL)
+		return r, lockerr.Invalid("Options.MaxTTL %v is too short; use at least 1s", r.MaxTTL)
 	case r.Names != nil && len(r.Names) != nodes:
-		return r, invalid("Options.Names has %d names for %d nodes; give one name per node", len(r.Names), nodes)
+		return r, lockerr.Invalid("Options.Names has %d names for %d nodes; give one name per node", len(r.Names), nodes)
 	}
 	if r.Names == nil {
 		for i := range nodes {
@@ -131,10 +128,6 @@ func (o *Options) withDefaults(nodes int) (Options, error) {
 		}
 	}
 	return r, nil
-}
-
-func invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: "+format, append([]any{holdfast.ErrInvalid}, args...)...)
 }
 
 // Attach implements driver.Store.

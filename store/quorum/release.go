@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
@@ -65,16 +66,21 @@ func (d *dispatcher) releasedEnough(began time.Time) bool {
 }
 
 // maybeRetryRelease queues a background release if a release failed, or if a delayed
-// proposal may still reach the node after it.
+// proposal may still reach the node after it. It starts the node's retry goroutine if needed.
 func (s *Store) maybeRetryRelease(n *node, reply protocol.Reply, h driver.Hold) {
 	if reply.MinHold > 0 || reply.Err == nil && !reply.RepeatAt.After(reply.Sent) {
 		return
 	}
-	due := time.Now()
-	if reply.RepeatAt.After(due) {
-		due = reply.RepeatAt
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.releases) >= maxPendingReleases {
+		return
 	}
-	s.queueRelease(n, pendingRelease{hold: h, due: due, expiry: due.Add(reply.TTL)})
+	due := clock.Later(time.Now(), reply.RepeatAt)
+	n.releases = append(n.releases, pendingRelease{hold: h, due: due, expiry: due.Add(reply.TTL)})
+	if !n.retrying {
+		n.retrying = s.tasks.Go(func() { s.retryReleases(n) })
+	}
 }
 
 // pendingRelease is a release to repeat in the background. Either the node did not
@@ -97,19 +103,6 @@ const (
 	releaseInterval = 50 * time.Millisecond // between two looks for releases that are due
 	releaseTimeout  = time.Second
 )
-
-// queueRelease queues r and starts the node's retry goroutine if needed.
-func (s *Store) queueRelease(n *node, r pendingRelease) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.releases) >= maxPendingReleases {
-		return
-	}
-	n.releases = append(n.releases, r)
-	if !n.retrying {
-		n.retrying = s.tasks.Go(func() { s.retryReleases(n) })
-	}
-}
 
 // retryReleases sends a node's pending releases until none is left. While the node fails, it gets
 // one at a time.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
 // Attempt is the state of one owner's lock on all nodes, from the first proposal to the
@@ -175,9 +176,7 @@ func (a *Attempt) record(state *nodeState, reply Reply) {
 		return
 	case reply.Op != OpRenew:
 		state.pendingProposals--
-		if reply.InFlightUntil.After(state.inFlightUntil) {
-			state.inFlightUntil = reply.InFlightUntil
-		}
+		state.inFlightUntil = clock.Later(state.inFlightUntil, reply.InFlightUntil)
 	}
 	if reply.Err != nil {
 		return

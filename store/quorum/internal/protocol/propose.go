@@ -8,15 +8,10 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Propose starts acquiring the lock. The attempt calls done once with the result.
+// Propose starts acquiring the lock. It picks a new token and returns a proposal for each node.
+// Votes for earlier tokens no longer count. The attempt calls done once with the result.
 func (a *Attempt) Propose(done func(Result)) []Request {
 	a.beginRound(done)
-	return a.proposals()
-}
-
-// proposals picks a new token and returns a proposal for each node. Votes for earlier
-// tokens no longer count.
-func (a *Attempt) proposals() []Request {
 	a.token = a.nextToken(a.highestSeen)
 	reqs := make([]Request, len(a.nodes))
 	for i := range a.nodes {
@@ -93,8 +88,7 @@ func (a *Attempt) handleVote(state *nodeState) []Request {
 func (a *Attempt) raiseToken() []Request {
 	done := a.done
 	a.done = nil
-	a.beginRound(done)
-	return a.proposals()
+	return a.Propose(done)
 }
 
 // handleGraceOver continues without the nodes that have not replied.
