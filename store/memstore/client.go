@@ -1,6 +1,7 @@
 package memstore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,10 +26,7 @@ func New(server *Server, o *Options) (*holdfast.Client, error) {
 	if server == nil {
 		server = NewServer()
 	}
-	if o == nil {
-		o = &Options{}
-	}
-	return holdfast.New(server.Store(), &o.Client)
+	return holdfast.New(server.Store(), &cmp.Or(o, &Options{}).Client)
 }
 
 // Open returns a client for a URL. "memory:" creates a private Server. "memory:NAME"
@@ -43,15 +41,18 @@ func Open(ctx context.Context, rawURL string, o *holdfast.Options) (*holdfast.Cl
 		return nil, err
 	}
 	o = new(storeutil.ClientOptions(rawURL, o))
-	if name == "" {
-		server := NewServer()
-		if access.Of(o).Serves() { // The tests of a client use one agent after another, and may fence one database.
-			server.purgedToken = time.Now().UnixMicro()
-		}
-		return storeutil.Open(ctx, server.Store(), o)
+	server := NewServer()
+	if name != "" {
+		shared, _ := namedServers.LoadOrStore(name, server)
+		server = shared.(*Server)
+	} else if access.Of(o).Serves() { // The tests of a client use one agent after another, and may fence one database.
+		server.purgedToken = time.Now().UnixMicro()
 	}
-	return storeutil.Open(ctx, namedServer(name).Store(), o)
+	return storeutil.Open(ctx, server.Store(), o)
 }
+
+// namedServers has the shared *Server of each name.
+var namedServers sync.Map
 
 func init() { holdfast.Register("memory", Open) }
 
@@ -65,19 +66,4 @@ func parseURL(rawURL string) (string, error) {
 		return "", fmt.Errorf("%w: a memory store URL takes only a name, with no path and no parameters but epoch and ttl; use memory:NAME", holdfast.ErrInvalid)
 	}
 	return u.Path, nil
-}
-
-var namedServers = struct {
-	sync.Mutex // guards m
-	m          map[string]*Server
-}{m: map[string]*Server{}}
-
-// namedServer returns the shared Server for name, creating it if necessary.
-func namedServer(name string) *Server {
-	namedServers.Lock()
-	defer namedServers.Unlock()
-	if namedServers.m[name] == nil {
-		namedServers.m[name] = NewServer()
-	}
-	return namedServers.m[name]
 }

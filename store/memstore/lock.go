@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/clock"
 )
 
 // lock is the state of one lock name.
@@ -48,9 +49,7 @@ type hold struct {
 // expire removes expired holds.
 func (l *lock) expire(now time.Time) {
 	for h := l.holds.first(); h != nil && !now.Before(h.expires); h = l.holds.first() {
-		if h.expires.After(l.lastUsed) {
-			l.lastUsed = h.expires
-		}
+		l.lastUsed = clock.Later(l.lastUsed, h.expires)
 		l.holds.remove(h)
 	}
 }
@@ -95,16 +94,4 @@ func (l *lock) checkUse(r driver.Request, now time.Time) error {
 		return &driver.LimitError{InUse: capacity, Wanted: r.Capacity}
 	}
 	return nil
-}
-
-// remove deletes h.
-func (l *lock) remove(h *hold, now time.Time) {
-	l.holds.remove(h)
-	l.lastUsed, l.turnEnds = now, time.Time{}
-}
-
-// setTombstone turns h into a tombstone that keeps the lock unavailable for d.
-func (l *lock) setTombstone(h *hold, now time.Time, d time.Duration) {
-	h.tombstone = true
-	l.holds.setExpiry(h, now.Add(d))
 }

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Server is a set of locks that clients can share. It is safe for concurrent use.
@@ -48,7 +49,7 @@ func NewServer() *Server {
 // Store returns a new connection to s for one client. The result also implements
 // driver.Downgrader, Leaver, Watcher, WaitTracker, Proposer, ValueStore and Transferer.
 func (s *Server) Store() driver.Store {
-	c := &store{server: s, closed: make(chan struct{})}
+	c := &store{server: s, tasks: task.NewGroup()}
 	c.profile = c.Profile()
 	return c
 }
@@ -59,12 +60,9 @@ type store struct {
 	profile driver.Profile     // a copy for Try, because Profile allocates
 	info    driver.ClientInfo  // set by Attach, before any other method
 	notify  func(driver.Event) // set by Attach; may be nil
+	tasks   *task.Group        // calls to notify in progress; stopped by Close
 
 	watchers watchers // guarded by server.mu
-
-	mu        sync.Mutex     // orders notifying.Add before the Wait in Close
-	notifying sync.WaitGroup // calls to notify in progress
-	closed    chan struct{}  // closed by Close
 }
 
 var (
@@ -104,36 +102,25 @@ func (c *store) Profile() driver.Profile {
 func (c *store) Leave(string) {}
 
 func (c *store) Close(context.Context) error {
-	c.mu.Lock()
-	if !c.isClosed() {
-		close(c.closed)
-	}
-	c.mu.Unlock()
+	c.tasks.Stop()
 	c.server.mu.Lock()
 	c.watchers.wake()
 	c.server.mu.Unlock()
-	c.notifying.Wait()
+	c.tasks.Wait()
 	return nil
 }
 
-func (c *store) isClosed() bool {
-	select {
-	case <-c.closed:
-		return true
-	default:
-		return false
-	}
-}
+func (c *store) isClosed() bool { return c.tasks.Stopped() }
 
 // sendEvent delivers e unless the client is closed.
 func (c *store) sendEvent(e driver.Event) {
-	c.mu.Lock()
-	if c.notify == nil || c.isClosed() {
-		c.mu.Unlock()
+	if c.notify == nil {
 		return
 	}
-	c.notifying.Add(1)
-	c.mu.Unlock()
-	defer c.notifying.Done()
+	_, leave, err := c.tasks.Enter(context.Background())
+	if err != nil {
+		return
+	}
+	defer leave()
 	c.notify(e)
 }

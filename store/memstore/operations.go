@@ -209,9 +209,11 @@ func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, er
 // waiters in both cases, because the lock may now be free earlier than they expect.
 func (s *Server) endHold(l *lock, h *hold, now time.Time, minHold time.Duration) {
 	if minHold > 0 {
-		l.setTombstone(h, now, minHold)
+		h.tombstone = true
+		l.holds.setExpiry(h, now.Add(minHold))
 	} else {
-		l.remove(h, now)
+		l.holds.remove(h)
+		l.lastUsed, l.turnEnds = now, time.Time{}
 	}
 	if h.queued && len(l.watchers) > 0 {
 		// Tickets alone could keep the lock busy forever.

@@ -110,7 +110,7 @@ func (c *store) WaitValue(ctx context.Context, name string, version int64) error
 	case <-ch.done:
 	case <-ctx.Done():
 		err = ctx.Err()
-	case <-c.closed:
+	case <-c.tasks.Context().Done():
 		err = driver.ErrClosed
 	}
 	s.mu.Lock()
