@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -111,11 +110,7 @@ func (s *Store) scan(ctx context.Context, timeout time.Duration) (map[string][]e
 	request := prefixRange(s.prefix)
 	request.KeysOnly, request.Limit = true, pageSize
 	for {
-		var page *pb.RangeResponse
-		err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
-			page, err = s.etcd.Range(ctx, request)
-			return err
-		})
+		page, err := s.rangeWithin(ctx, timeout, request)
 		if err != nil {
 			return nil, err
 		}

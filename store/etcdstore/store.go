@@ -97,6 +97,7 @@ func newStore(etcd *rpc.Client, prefix string, timeout time.Duration) *Store {
 		etcd: etcd, prefix: prefix, poll: pollInterval, timeout: cmp.Or(timeout, 3*time.Second),
 		clock: clock.SuspendAware(), keyStates: newKeyTable(),
 		tickets: ticketSet{maxTTL: maxTicketTTL, interval: refreshInterval, byID: map[keyID]*ticket{}},
+		waiters: waiterTable{groups: map[groupID]*group{}},
 	}
 	s.profile = s.Profile()
 	return s
@@ -128,9 +129,14 @@ func (s *Store) Ping(ctx context.Context) error {
 }
 
 // probe reads an unused key, which needs a quorum and access to the prefix.
-func (s *Store) probe(ctx context.Context, revision int64) (reply *pb.RangeResponse, err error) {
-	err = lockerr.Request(s.timeout).Do(ctx, func(ctx context.Context) (err error) {
-		reply, err = s.etcd.Range(ctx, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
+func (s *Store) probe(ctx context.Context, revision int64) (*pb.RangeResponse, error) {
+	return s.rangeWithin(ctx, s.timeout, &pb.RangeRequest{Key: []byte(s.prefix + "holdfast:ping"), Revision: revision, CountOnly: true})
+}
+
+// rangeWithin reads a range of keys for a caller whose context may have no deadline.
+func (s *Store) rangeWithin(ctx context.Context, timeout time.Duration, r *pb.RangeRequest) (reply *pb.RangeResponse, err error) {
+	err = lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+		reply, err = s.etcd.Range(ctx, r)
 		return err
 	})
 	return reply, err

@@ -16,7 +16,6 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
@@ -156,11 +155,7 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 	request := prefixRange(s.prefix + valueMark)
 	request.Limit = valuePageSize
 	for more := true; more; {
-		var page *pb.RangeResponse
-		err := lockerr.Request(s.timeout).Do(ctx, func(ctx context.Context) (err error) {
-			page, err = s.etcd.Range(ctx, request)
-			return err
-		})
+		page, err := s.rangeWithin(ctx, s.timeout, request)
 		if err != nil {
 			return nil, err
 		}

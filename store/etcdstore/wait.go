@@ -11,7 +11,9 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
+	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 )
 
 // pollInterval limits the delay that a watch on a silent member can cause.
@@ -58,18 +60,12 @@ func (t *waiterTable) join(id groupID, w *waiter) (g *group, created bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if g = t.groups[id]; g == nil {
-		if t.groups == nil {
-			t.groups = map[groupID]*group{}
-		}
 		g, created = &group{id: id, waiters: map[*waiter]bool{}, joined: make(chan struct{}, 1)}, true
 		g.ctx, g.cancel = context.WithCancel(context.Background())
 		t.groups[id] = g
 	}
 	g.waiters[w] = true
-	select {
-	case g.joined <- struct{}{}:
-	default:
-	}
+	task.Signal(g.joined)
 	return g, created
 }
 
@@ -102,13 +98,7 @@ func (t *waiterTable) members(g *group) []*waiter {
 
 // Wait implements driver.Store.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
-	if err := cmp.Or(s.etcd.Err(), ctx.Err()); err != nil {
-		return err
-	}
-	waiting, wake := context.WithCancel(ctx)
-	defer wake()
-	defer s.Watch(r, b, wake)()
-	<-waiting.Done()
+	storeutil.Await(ctx, func(wake func()) func() { return s.Watch(r, b, wake) })
 	return cmp.Or(s.etcd.Err(), ctx.Err())
 }
 

@@ -24,14 +24,13 @@ func (c *Client) Revoke(ctx context.Context, id int64) error {
 	return err
 }
 
-func (c *Client) readLease(ctx context.Context, id int64) (*pb.LeaseTimeToLiveResponse, error) {
-	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: id})
+func (c *Client) readLease(ctx context.Context, id int64, keys bool) (*pb.LeaseTimeToLiveResponse, error) {
+	return unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", &pb.LeaseTimeToLiveRequest{ID: id, Keys: keys})
 }
 
 // LeaseKeys returns the keys of a lease, or none if it does not exist.
 func (c *Client) LeaseKeys(ctx context.Context, id int64) ([][]byte, error) {
-	request := &pb.LeaseTimeToLiveRequest{ID: id, Keys: true}
-	reply, err := unary[pb.LeaseTimeToLiveResponse](ctx, c, true, "/etcdserverpb.Lease/LeaseTimeToLive", request)
+	reply, err := c.readLease(ctx, id, true)
 	return reply.GetKeys(), err
 }
 
@@ -39,7 +38,7 @@ func (c *Client) LeaseKeys(ctx context.Context, id int64) ([][]byte, error) {
 // it does not exist. It is complete if the leader of the given Raft term still counts it. A new
 // leader restarts all leases, or resumes them from a checkpoint.
 func (c *Client) Elapsed(ctx context.Context, id int64, term uint64) (elapsed time.Duration, complete bool, err error) {
-	reply, err := c.readLease(ctx, id)
+	reply, err := c.readLease(ctx, id, false)
 	// During and after an election, the remaining time can exceed the granted TTL.
 	if err != nil || reply.GrantedTTL == 0 || reply.TTL > reply.GrantedTTL {
 		return 0, false, err
@@ -50,7 +49,7 @@ func (c *Client) Elapsed(ctx context.Context, id int64, term uint64) (elapsed ti
 
 // TimeToLive returns the remaining time of a lease, to within half a second.
 func (c *Client) TimeToLive(ctx context.Context, id int64) (time.Duration, error) {
-	reply, err := c.readLease(ctx, id)
+	reply, err := c.readLease(ctx, id, false)
 	if err != nil || reply.TTL < 0 {
 		return 0, err
 	}
