@@ -10,9 +10,6 @@ import (
 // A callCount counts the calls of a Store. A call begins before it takes the connection.
 type callCount struct{ begun, ended atomic.Uint64 }
 
-func (u *callCount) begin() { u.begun.Add(1) }
-func (u *callCount) end()   { u.ended.Add(1) }
-
 // A quietPeriod is a time in which a Store has had neither calls nor entries.
 type quietPeriod struct {
 	since time.Time

@@ -196,10 +196,10 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 	})
 }
 
-// describeAll describes tickets concurrently, and omits those that have been deleted.
-func describeAll[T any](tickets []ticket, describe func(ticket) (T, error)) (found []T, _ error) {
-	results, errs := make([]T, len(tickets)), make([]error, len(tickets))
-	forEach(len(tickets), func(i int) { results[i], errs[i] = describe(tickets[i]) })
+// describeAll describes nodes concurrently, and omits those for which that gives zk.ErrNoNode.
+func describeAll[N, T any](nodes []N, describe func(N) (T, error)) (found []T, _ error) {
+	results, errs := make([]T, len(nodes)), make([]error, len(nodes))
+	forEach(len(nodes), func(i int) { results[i], errs[i] = describe(nodes[i]) })
 	for i, err := range errs {
 		if err == nil {
 			found = append(found, results[i])

@@ -55,9 +55,6 @@ func (pc *parentCache) contended(dir string) bool {
 func (pc *parentCache) put(dir string, p parent) {
 	pc.mu.Lock()
 	defer pc.mu.Unlock()
-	if pc.idle == nil {
-		pc.idle = map[string]parent{}
-	}
 	p.used = time.Now()
 	pc.idle[dir] = p
 }

@@ -89,6 +89,7 @@ func Open(ctx context.Context, url string, o *holdfast.Options) (*holdfast.Clien
 
 func newStore(c config) *Store {
 	s := &Store{config: c, clock: clock.SuspendAware(), tasks: task.NewGroup(), entries: map[entryKey]*entry{}}
+	s.parents.idle = map[string]parent{}
 	s.profile, s.pace = s.Profile(), func(int) {}
 	s.Attach(driver.ClientInfo{}, func(driver.Event) {})
 	return s
@@ -162,8 +163,8 @@ func (s *Store) Close(ctx context.Context) error {
 // call runs f on a connection and classifies its error. The client library has no
 // contexts, so f runs in another goroutine, which continues after ctx is done.
 func call[T any](ctx context.Context, s *Store, f func(*conn) (T, error)) (zero T, _ error) {
-	s.use.begin()
-	defer s.use.end()
+	s.use.begun.Add(1)
+	defer s.use.ended.Add(1)
 	c, err := s.connection(ctx)
 	if err != nil {
 		return zero, err

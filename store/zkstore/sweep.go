@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -46,13 +48,7 @@ func (w *sweeper) wait(ctx context.Context) {
 	w.mu.Lock()
 	done := w.done
 	w.mu.Unlock()
-	if done != nil {
-		select {
-		case <-done:
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
-	}
+	task.AwaitBriefly(ctx, done, time.Second)
 }
 
 // sampleNames returns at most limit random names that have a node in dir. Here and in the

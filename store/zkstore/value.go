@@ -9,7 +9,6 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/zkstore/internal/zkconn"
 )
@@ -87,9 +86,6 @@ func (s *Store) writeValue(c *conn, p driver.Put, data []byte) error {
 
 // WaitValue implements [driver.ValueStore].
 func (s *Store) WaitValue(ctx context.Context, name string, version int64) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.tasks.Context(), cancel)()
 	_, err := call(ctx, s, func(c *conn) (struct{}, error) {
 		n, err := s.readValue(c, name)
 		if err == nil && n.version == version {
@@ -102,7 +98,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 		return struct{}{}, err
 	})
 	if err != nil {
-		backoff.Sleep(ctx, zkconn.PollInterval)
+		_ = s.tasks.Sleep(ctx, zkconn.PollInterval)
 	}
 	if s.tasks.Stopped() {
 		return driver.ErrClosed
@@ -112,7 +108,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 
 // Values implements [driver.ValueStore]. It skips malformed nodes.
 func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
-	return call(ctx, s, func(c *conn) (values []driver.Value, _ error) {
+	return call(ctx, s, func(c *conn) ([]driver.Value, error) {
 		now, err := s.readClock(c)
 		if err != nil {
 			return nil, err
@@ -123,20 +119,14 @@ func (s *Store) Values(ctx context.Context) ([]driver.Value, error) {
 			return nil, err
 		}
 		slices.Sort(names)
-		nodes, errs := make([]valueNode, len(names)), make([]error, len(names))
-		forEach(len(names), func(i int) {
+		return describeAll(names, func(name string) (driver.Value, error) {
 			lockerr.Progress(ctx)
-			nodes[i], errs[i] = s.readValue(c, names[i])
+			n, err := s.readValue(c, name)
+			if errors.Is(err, driver.ErrCorrupt) || err == nil && n.version == 0 {
+				err = zk.ErrNoNode
+			}
+			return n.at(now), err
 		})
-		for i, n := range nodes {
-			if errs[i] != nil && !errors.Is(errs[i], driver.ErrCorrupt) {
-				return nil, errs[i]
-			}
-			if n.version != 0 {
-				values = append(values, n.at(now))
-			}
-		}
-		return values, nil
 	})
 }
 
