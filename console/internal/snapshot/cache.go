@@ -6,6 +6,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // ErrBusy means that a request was not sent, to spare the store.
@@ -14,7 +16,7 @@ var ErrBusy = errors.New("too many different locks are being looked up; try agai
 // A cache shares each result of load, including an error, for ttl. It evicts no entry before
 // then, so its size also limits the rate of requests.
 type cache[T any] struct {
-	start func(func(context.Context)) bool
+	tasks *task.Group
 	ttl   time.Duration
 	size  int
 	load  func(ctx context.Context, key string) (T, error)
@@ -38,8 +40,8 @@ type Result[T any] struct {
 	Err    error
 }
 
-func newCache[T any](start func(func(context.Context)) bool, ttl time.Duration, size int, load func(context.Context, string) (T, error)) *cache[T] {
-	return &cache[T]{start: start, ttl: ttl, size: size, load: load, entries: make(map[string]*entry[T])}
+func newCache[T any](tasks *task.Group, ttl time.Duration, size int, load func(context.Context, string) (T, error)) *cache[T] {
+	return &cache[T]{tasks: tasks, ttl: ttl, size: size, load: load, entries: make(map[string]*entry[T])}
 }
 
 func (c *cache[T]) get(ctx context.Context, key string) Result[T] {
@@ -67,9 +69,9 @@ func (c *cache[T]) entry(key string) (*entry[T], error) {
 	}
 	// The request has its own goroutine, so that it outlasts a visitor who leaves.
 	e := &entry[T]{done: make(chan struct{})}
-	started := c.start(func(ctx context.Context) {
+	started := c.tasks.Go(func() {
 		defer close(e.done)
-		ctx, cancel := context.WithTimeout(ctx, readLimit)
+		ctx, cancel := context.WithTimeout(c.tasks.Context(), readLimit)
 		defer cancel()
 		e.result.Value, e.result.Err = c.load(ctx, key)
 		e.result.ReadAt = time.Now()

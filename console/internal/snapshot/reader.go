@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -37,6 +37,7 @@ type Reader struct {
 	client   *holdfast.Client
 	interval time.Duration
 	log      *slog.Logger
+	tasks    *task.Group // ended by Close
 
 	visited  atomic.Pointer[time.Time] // the last call of Visit; nil before the first
 	latest   atomic.Pointer[Snapshot]
@@ -49,65 +50,47 @@ type Reader struct {
 	queues   *cache[[]holdfast.Waiter]
 	findings *cache[[]holdfast.Finding]
 	runs     *cache[*jobrequest.Request]
-
-	ctx    context.Context // ends at Close
-	cancel context.CancelFunc
-	mu     sync.Mutex // orders start and Close
-	tasks  sync.WaitGroup
 }
 
 // NewReader starts to read the store of client.
 func NewReader(client *holdfast.Client, interval time.Duration, log *slog.Logger) *Reader {
 	r := &Reader{
 		client: client, interval: interval, log: log, ready: make(chan struct{}), requests: make(chan chan struct{}),
-		history: newHistory(time.Now(), historyBytes),
+		history: newHistory(time.Now(), historyBytes), tasks: task.NewGroup(),
 	}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.holders = newCache(r.start, interval, maxLookups, client.HoldersOf)
-	r.queues = newCache(r.start, interval, maxLookups, client.Waiters)
-	r.runs = newCache(r.start, interval, maxLookups, r.latestRequest)
-	r.findings = newCache(r.start, DiagnoseInterval, 1, func(ctx context.Context, _ string) ([]holdfast.Finding, error) {
+	r.holders = newCache(r.tasks, interval, maxLookups, client.HoldersOf)
+	r.queues = newCache(r.tasks, interval, maxLookups, client.Waiters)
+	r.runs = newCache(r.tasks, interval, maxLookups, r.latestRequest)
+	r.findings = newCache(r.tasks, DiagnoseInterval, 1, func(ctx context.Context, _ string) ([]holdfast.Finding, error) {
 		return client.Diagnose(ctx)
 	})
 	r.findings.failed = checkFailed
 	r.latest.Store(new(Snapshot))
-	r.start(r.run)
+	r.tasks.Go(r.run)
 	return r
 }
 
 // Close ends the requests in flight and waits for them.
 func (r *Reader) Close() {
-	r.mu.Lock()
-	r.cancel()
-	r.mu.Unlock()
+	r.tasks.Stop()
 	r.tasks.Wait()
 }
 
 // Closed reports whether Close was called.
-func (r *Reader) Closed() bool { return r.ctx.Err() != nil }
+func (r *Reader) Closed() bool { return r.tasks.Stopped() }
 
 // AwaitClaim waits in the background until a replica has taken the request, or it has expired. A replica
 // that starts meanwhile takes it only from a requester that waits.
 func (r *Reader) AwaitClaim(request jobrequest.Request) {
-	r.start(func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, jobrequest.TakeLimit)
+	r.tasks.Go(func() {
+		ctx, cancel := context.WithTimeout(r.tasks.Context(), jobrequest.TakeLimit)
 		defer cancel()
 		_, _ = jobrequest.Wait(ctx, r.client, request, func(jobrequest.Request) { cancel() }) // The job's page shows the result.
 	})
 }
 
-// start runs task in a goroutine, unless the reader is closed.
-func (r *Reader) start(task func(context.Context)) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.Closed() {
-		return false
-	}
-	r.tasks.Go(func() { task(r.ctx) })
-	return true
-}
-
-func (r *Reader) run(ctx context.Context) {
+func (r *Reader) run() {
+	ctx := r.tasks.Context()
 	for done := r.ready; ; {
 		began := time.Now()
 		r.update(ctx)
@@ -210,11 +193,7 @@ func (s *Snapshot) failed(err error) *Snapshot {
 // Latest returns the result of the last read. It sends no request, and waits only for the
 // first read.
 func (r *Reader) Latest(ctx context.Context) *Snapshot {
-	select {
-	case <-r.ready:
-	case <-ctx.Done():
-	case <-time.After(slowRead):
-	}
+	task.AwaitBriefly(ctx, r.ready, slowRead)
 	s := r.latest.Load()
 	if s.Err == nil && time.Since(s.ReadAt) > 2*(r.interval+slowRead)+s.idlePause() {
 		return s.failed(fmt.Errorf("%w: it is slow to reply", holdfast.ErrUnavailable))
@@ -232,7 +211,7 @@ func (r *Reader) Refresh(ctx context.Context, name string) {
 	done := make(chan struct{})
 	select {
 	case r.requests <- done:
-	case <-r.ctx.Done():
+	case <-r.tasks.Context().Done():
 		return
 	case <-ctx.Done():
 	}
