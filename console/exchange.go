@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,6 +21,7 @@ type exchange struct {
 	w        http.ResponseWriter
 	r        *http.Request
 	path     string // below the console's root, without a leading slash
+	route    route  // nil for an unknown path
 	noSlash  bool   // the request is for the root, but lacks the final slash
 	admitted bool
 }
@@ -27,6 +29,11 @@ type exchange struct {
 // forProgram reports whether the route is for programs rather than for browsers.
 func (x *exchange) forProgram() bool {
 	return strings.HasPrefix(x.path, "api/") || x.path == "metrics" || x.path == "healthz"
+}
+
+// aboutJobs reports whether all pages of the route are about jobs.
+func (x *exchange) aboutJobs() bool {
+	return strings.HasSuffix(x.path, "-jobs") || slices.Contains([]string{"jobs", "reset", "pause", "resume", "run"}, x.path)
 }
 
 // number returns a parameter that is not negative, or 0 if it is absent.
@@ -56,6 +63,7 @@ func (x *exchange) sendJSON(status int, v any) {
 
 func (x *exchange) sendPage(status int, p view.Page) {
 	p.Root = "./" + strings.Repeat("../", strings.Count(x.path, "/"))
+	p.AboutJobs = p.AboutJobs || x.aboutJobs()
 	if x.admitted && p.Template != "login" {
 		p.Store, p.SignOut = x.opts.Store, x.guard != nil
 	}
@@ -90,6 +98,5 @@ func (x *exchange) explain(status int, title string, m view.Message) {
 		x.sendJSON(status, api.Error{Error: m.Err.Error()})
 		return
 	}
-	m.AboutJobs = view.IsJobPage(x.path)
 	x.sendPage(status, view.Page{Template: "message", Title: title, Content: m})
 }

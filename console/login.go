@@ -18,7 +18,7 @@ func (x *exchange) askForToken(failed bool) {
 		x.refuse(http.StatusUnauthorized, errNoToken)
 		return
 	}
-	if findRoute(x.path) == nil { // the root is unknown, so the form might send the token elsewhere
+	if x.route == nil { // the root is unknown, so the form might send the token elsewhere
 		x.explain(http.StatusUnauthorized, http.StatusText(http.StatusNotFound), view.Message{Err: errNoPage})
 		return
 	}

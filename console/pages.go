@@ -84,7 +84,7 @@ func (x *exchange) lockPage() {
 	if x.opts.AllowRun && d.Job.InCron() {
 		content.Request = x.reader.Request(x.r.Context(), s, d.Job)
 	}
-	x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content})
+	x.sendLive(s, view.Page{Template: "lock", Title: d.Name, Content: content, AboutJobs: d.Job != nil})
 }
 
 func (x *exchange) clientPage() {

@@ -31,55 +31,34 @@ var errNoPage = errors.New("the console has no such page; if it is served below 
 // A route has the handlers of a path, by method.
 type route map[string]func(*exchange)
 
-// findRoute returns nil for an unknown path. All pages are directly below the root, so that
+const get, post = http.MethodGet, http.MethodPost
+
+// routes has the route of each path. All pages are directly below the root, so that
 // they can link to each other without knowing where the console is mounted.
-func findRoute(path string) route {
-	const get, post = http.MethodGet, http.MethodPost
-	switch path {
-	case "":
-		return route{get: (*exchange).listPage}
-	case "lock":
-		return route{get: (*exchange).lockPage}
-	case "client":
-		return route{get: (*exchange).clientPage}
-	case "jobs":
-		return route{get: (*exchange).jobsPage}
-	case "deadlocks":
-		return route{get: (*exchange).deadlocksPage}
-	case "doctor":
-		return route{get: (*exchange).doctorPage}
-	case "revoke":
-		return route{get: (*exchange).revokePage, post: (*exchange).revoke}
-	case "open":
-		return route{get: openLatch.confirm, post: openLatch.run}
-	case "reset":
-		return route{get: resetJob.confirm, post: resetJob.run}
-	case "pause":
-		return route{get: pauseJob.confirm, post: pauseJob.run}
-	case "resume":
-		return route{get: resumeJob.confirm, post: resumeJob.run}
-	case "run":
-		return route{get: (*exchange).runPage, post: (*exchange).runJob}
-	case "pause-jobs", "resume-jobs", "forget-jobs":
-		return route{get: (*exchange).confirmBatch, post: (*exchange).runBatch}
-	case "login":
-		return route{get: (*exchange).login, post: (*exchange).login}
-	case "logout":
-		return route{post: (*exchange).logout}
-	case "api/v1/locks":
-		return route{get: (*exchange).listJSON}
-	case "api/v1/lock":
-		return route{get: (*exchange).lockJSON}
-	case "api/v1/jobs":
-		return route{get: (*exchange).jobsJSON}
-	case "api/v1/doctor":
-		return route{get: (*exchange).doctorJSON}
-	case "metrics":
-		return route{get: (*exchange).metrics}
-	case "healthz":
-		return route{get: (*exchange).health}
-	}
-	return nil
+var routes = map[string]route{
+	"":              {get: (*exchange).listPage},
+	"lock":          {get: (*exchange).lockPage},
+	"client":        {get: (*exchange).clientPage},
+	"jobs":          {get: (*exchange).jobsPage},
+	"deadlocks":     {get: (*exchange).deadlocksPage},
+	"doctor":        {get: (*exchange).doctorPage},
+	"revoke":        {get: (*exchange).revokePage, post: (*exchange).revoke},
+	"open":          {get: openLatch.confirm, post: openLatch.run},
+	"reset":         {get: resetJob.confirm, post: resetJob.run},
+	"pause":         {get: pauseJob.confirm, post: pauseJob.run},
+	"resume":        {get: resumeJob.confirm, post: resumeJob.run},
+	"run":           {get: (*exchange).runPage, post: (*exchange).runJob},
+	"pause-jobs":    {get: (*exchange).confirmBatch, post: (*exchange).runBatch},
+	"resume-jobs":   {get: (*exchange).confirmBatch, post: (*exchange).runBatch},
+	"forget-jobs":   {get: (*exchange).confirmBatch, post: (*exchange).runBatch},
+	"login":         {get: (*exchange).login, post: (*exchange).login},
+	"logout":        {post: (*exchange).logout},
+	"api/v1/locks":  {get: (*exchange).listJSON},
+	"api/v1/lock":   {get: (*exchange).lockJSON},
+	"api/v1/jobs":   {get: (*exchange).jobsJSON},
+	"api/v1/doctor": {get: (*exchange).doctorJSON},
+	"metrics":       {get: (*exchange).metrics},
+	"healthz":       {get: (*exchange).health},
 }
 
 // ServeHTTP serves the routes that the package comment lists.
@@ -101,16 +80,17 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 
 	local := r.URL.Path
-	if findRoute(strings.TrimPrefix(local, "/")) == nil { // a page may have the name of the public path
+	if routes[strings.TrimPrefix(local, "/")] == nil { // a page may have the name of the public path
 		local = c.site.TrimPath(local)
 	}
 	x := &exchange{Console: c, w: w, r: r.WithContext(ctx), path: strings.TrimPrefix(local, "/"), noSlash: local == ""}
+	x.route = routes[x.path]
 	x.admitted = c.guard == nil || c.guard.Admits(r)
 	x.serve()
 }
 
 func (x *exchange) serve() {
-	route, method := findRoute(x.path), x.r.Method
+	method := x.r.Method
 	if method == http.MethodHead {
 		method = http.MethodGet
 	}
@@ -123,16 +103,16 @@ func (x *exchange) serve() {
 		x.askForToken(false)
 	case originErr != nil:
 		x.refuse(http.StatusForbidden, originErr)
-	case route == nil:
+	case x.route == nil:
 		x.refuse(http.StatusNotFound, errNoPage)
-	case route[method] == nil:
-		allowed := strings.Join(slices.Sorted(maps.Keys(route)), ", ")
+	case x.route[method] == nil:
+		allowed := strings.Join(slices.Sorted(maps.Keys(x.route)), ", ")
 		x.w.Header().Set("Allow", allowed)
 		x.refuse(http.StatusMethodNotAllowed, fmt.Errorf("this method is not allowed here; use %s", allowed))
 	case x.reader.Closed():
 		x.refuse(http.StatusServiceUnavailable, snapshot.ErrClosed)
 	case x.parseForm():
-		x.handleOnce(route[method])
+		x.handleOnce(x.route[method])
 	}
 }
 

@@ -23,7 +23,8 @@ func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total in
 		Groups []lockjson.CronGroup `json:"groups"`
 	}{newFreshness(s.ReadAt, s.Err), total, lockjson.NewCronGroups(s.GroupsOf(page))}
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
-		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(j.NextTick()), j.NextTicks(), j.Group.IsAbandoned()}
+		ticks := j.Timeline()
+		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(ticks.NextTick()), ticks.NextTicks(), j.Group.IsAbandoned()}
 		entry.Stored = lockjson.NewStoredInFull(*j.Record)
 		return []any{entry}
 	})

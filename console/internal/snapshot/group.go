@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -77,9 +78,7 @@ func (s *Snapshot) newGroup(l *Lock, shards []holdfast.Holder, old *Group) *Grou
 	}
 	g.Group = shardgroup.New(l.Holds, slices.DeleteFunc(shards, func(h holdfast.Holder) bool { return !alive[h.Owner] }))
 	if len(g.Unserved) > 0 && !g.Partial {
-		if g.UnservedSince = old.UnservedSince; g.UnservedSince.IsZero() {
-			g.UnservedSince = s.ReadAt
-		}
+		g.UnservedSince = cmp.Or(old.UnservedSince, s.ReadAt)
 	}
 	return g
 }

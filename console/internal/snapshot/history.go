@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -52,10 +53,7 @@ func idOf(h holdfast.Holder) holdID { return holdID{h.Name, h.Fingerprint, h.Tok
 func newHistory(now time.Time, bytes int) *history { return &history{since: now, free: bytes} }
 
 func newSpan(h holdfast.Holder, now time.Time) *Span {
-	if h.Since.IsZero() {
-		return &Span{Holder: h, Start: now, LastSeen: now}
-	}
-	return &Span{Holder: h, Start: h.Since, LastSeen: now}
+	return &Span{Holder: h, Start: cmp.Or(h.Since, now), LastSeen: now}
 }
 
 // update records the holds that a read has found.

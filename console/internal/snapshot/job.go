@@ -66,19 +66,11 @@ func (j *Job) origin() (group string, line int) {
 	return j.State.Group, j.State.Line
 }
 
-func (j *Job) timeline() timeline.Timeline {
+// Timeline returns the runs, gaps and next ticks of the job.
+func (j *Job) Timeline() timeline.Timeline {
 	s, _ := j.parse() // a program may describe its ticks in any way
 	return timeline.New(*j.Record, s, j.ReadAt)
 }
-
-// NextTick is [timeline.Timeline.NextTick].
-func (j *Job) NextTick() time.Time { return j.timeline().NextTick() }
-
-// NextTicks is [timeline.Timeline.NextTicks].
-func (j *Job) NextTicks() []time.Time { return j.timeline().NextTicks() }
-
-// Events is [timeline.Timeline.Events].
-func (j *Job) Events() []timeline.Event { return j.timeline().Events() }
 
 // Current is [timeline.Current].
 func (j *Job) Current() holdfast.RunInfo { return timeline.Current(*j.Record) }

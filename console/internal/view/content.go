@@ -130,6 +130,4 @@ type Login struct {
 type Message struct {
 	Err  error
 	Lock string // the name of the lock to link to, if any
-
-	AboutJobs bool
 }

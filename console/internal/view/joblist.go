@@ -85,11 +85,9 @@ type BatchFailure struct {
 }
 
 // InUse counts the jobs that have not been removed.
-func (b Batch) InUse() int { return b.count(func(j *snapshot.Job) bool { return !j.Removed }) }
-
-func (b Batch) count(match func(*snapshot.Job) bool) (n int) {
+func (b Batch) InUse() (n int) {
 	for _, j := range b.Jobs {
-		if match(j) {
+		if !j.Removed {
 			n++
 		}
 	}

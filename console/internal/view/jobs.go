@@ -27,14 +27,12 @@ var (
 		gapMark,
 		pauseMark,
 	}
-	rareMarks = []mark{{string(holdfast.RunStarted), "·", "unknown"}, {string(timeline.NoRun), "", ""}}
+	allMarks = slices.Concat(legend, []mark{{string(holdfast.RunStarted), "·", "unknown"}, {string(timeline.NoRun), "", ""}})
 )
 
 func markOf(o holdfast.Outcome) mark {
-	for _, marks := range [][]mark{legend, rareMarks} {
-		if i := slices.IndexFunc(marks, func(m mark) bool { return m.Word == string(o) }); i >= 0 {
-			return marks[i]
-		}
+	if i := slices.IndexFunc(allMarks, func(m mark) bool { return m.Word == string(o) }); i >= 0 {
+		return allMarks[i]
 	}
 	return mark{brief(string(o), 20), "?", "unknown"}
 }
@@ -53,7 +51,7 @@ const maxDetails = 200
 type runRows []runRow
 
 func newRunRows(j *snapshot.Job) (rows runRows) {
-	for _, e := range j.Events() {
+	for _, e := range j.Timeline().Events() {
 		row := runRow{Event: e, Mark: markOf(e.Outcome), Host: brief(e.Host, 64), Details: brief(timeline.Details(e.RunInfo), maxDetails)}
 		switch {
 		case e.Gap != nil && e.Gap.Paused:

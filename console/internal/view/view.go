@@ -9,7 +9,6 @@ import (
 	"encoding/base64"
 	"html/template"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,31 +27,16 @@ var files embed.FS
 
 // A Page is the input of Render.
 type Page struct {
-	Template string // the name of a file in templates, without its extension
-	Title    string
-	Content  any // what the template shows
+	Template  string // the name of a file in templates, without its extension
+	Title     string
+	Content   any  // what the template shows
+	AboutJobs bool // it is the list of jobs or the page of one
 
 	Root     string             // the relative URL of the console's root, ending in a slash
 	Store    string             // empty for a visitor who has not signed in
 	SignOut  bool               // show the button
 	Snapshot *snapshot.Snapshot // the source of the page's status and warnings; may be nil
 	Refresh  time.Duration      // 0 for a page that does not update itself
-}
-
-// AboutJobs reports whether p is the list of jobs or the page of one.
-func (p Page) AboutJobs() bool {
-	switch c := p.Content.(type) {
-	case Lock:
-		return c.Job != nil
-	case Message:
-		return c.AboutJobs
-	}
-	return p.Template == "batch" || IsJobPage(p.Template)
-}
-
-// IsJobPage reports whether all pages with this path are about jobs.
-func IsJobPage(path string) bool {
-	return strings.HasSuffix(path, "-jobs") || slices.Contains([]string{"jobs", "reset", "pause", "resume", "run"}, path)
 }
 
 // Render returns the HTML of p.
@@ -96,11 +80,11 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 
 		"text": Text, "brief": brief, "number": number, "count": count, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
-		"who": who, "kind": listing.Kind, "kindIn": kindIn, "holdState": lockjson.HoldState, "recordState": lockjson.RecordState,
+		"who": who, "kind": listing.Kind, "kindIn": kindIn, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 }, "ranges": shardgroup.Ranges,
 		"runs": newRunRows, "mark": markOf, "legend": func() []mark { return legend }, "schedule": splitSchedule,
 		"attempt": timeline.Attempt, "current": timeline.Current, "hasRun": timeline.HasRun, "isFailure": timeline.IsFailure,
-		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic, "registered": timeline.IsRegistered,
+		"isLastRun": timeline.IsLastRun, "periodic": timeline.IsPeriodic,
 		"output": outputText, "lastLine": lastLine, "pauseID": PauseID, "waitsForFailure": waitsForFailure, "runCommand": runCommand,
 		"replicaState": timeline.ReplicaState, "replicas": newReplicas, "base": path.Base,
 		"setting": shellquote.Setting, "silence": silence, "nonce": rand.Text, "requestMark": requestMark, "took": duration.Brief,
