@@ -11,6 +11,7 @@
 package otelmonitor
 
 import (
+	"cmp"
 	"context"
 
 	"go.opentelemetry.io/otel"
@@ -19,6 +20,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/monitor/internal/group"
 )
 
 // scope is the name of the instrumentation scope.
@@ -52,7 +54,8 @@ type Options struct {
 // A Monitor is a [holdfast.Monitor] that records OpenTelemetry metrics and spans. Any number
 // of clients may share one.
 type Monitor struct {
-	metrics *metrics
+	groupOf func(name string) string
+	groups  *group.Table
 	tracer  trace.Tracer
 }
 
@@ -60,17 +63,10 @@ type Monitor struct {
 // earlier measurements, such as the counters' initial zeros. If the provider rejects an
 // instrument, New passes the error to [otel.Handle].
 func New(o *Options) *Monitor {
-	if o == nil {
-		o = new(Options)
-	}
-	meters, tracers := o.MeterProvider, o.TracerProvider
-	if meters == nil {
-		meters = otel.GetMeterProvider()
-	}
-	if tracers == nil {
-		tracers = otel.GetTracerProvider()
-	}
-	return &Monitor{metrics: newMetrics(meters.Meter(scope), o.Group), tracer: tracers.Tracer(scope)}
+	o = cmp.Or(o, new(Options))
+	meter := cmp.Or(o.MeterProvider, otel.GetMeterProvider()).Meter(scope)
+	tracer := cmp.Or(o.TracerProvider, otel.GetTracerProvider()).Tracer(scope)
+	return &Monitor{groupOf: o.Group, groups: newMetrics(meter), tracer: tracer}
 }
 
 // Observe implements [holdfast.Monitor].
@@ -78,7 +74,7 @@ func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
 	if e.LockKind == "" { // the event concerns no lock
 		return
 	}
-	m.metrics.record(ctx, e)
+	m.groups.Get(m.groupOf, e.Name).Record(ctx, e)
 	// Without a parent, each wait and each hold would be a trace of its own.
 	if !trace.SpanContextFromContext(ctx).IsValid() {
 		return

@@ -1,6 +1,7 @@
 package prommonitor
 
 import (
+	"context"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -9,22 +10,11 @@ import (
 	"github.com/holdfast-go/holdfast/monitor/internal/group"
 )
 
-// series are the metrics of one group. They are created together, so that each exists at
-// zero and no event needs a lookup by labels.
-type series struct {
-	wait          [len(classify.Outcomes)]prometheus.Observer
-	hold          prometheus.Observer
-	held, waiting prometheus.Gauge
-	losses        [len(classify.Causes)]prometheus.Counter
-
-	acquireFailures, releaseFailures, renewalFailures, lateRenewals, blocked, deadlocks, leaks prometheus.Counter
-}
-
 // A collector has all metrics, so that they are registered in one step and the monitors of
 // a registry share one limit on groups.
 type collector struct {
 	vectors []prometheus.Collector
-	groups  *group.Table[*series]
+	groups  *group.Table
 }
 
 func newCollector(buckets []float64) *collector {
@@ -55,28 +45,36 @@ func newCollector(buckets []float64) *collector {
 	)
 	return &collector{
 		vectors: []prometheus.Collector{wait, hold, held, waiting, losses, requests, renewals, late, blocked, deadlocks, leaks},
-		groups: group.NewTable(func(label string) *series {
-			s := &series{
-				hold:            hold.WithLabelValues(label),
-				held:            held.WithLabelValues(label),
-				waiting:         waiting.WithLabelValues(label),
-				acquireFailures: requests.WithLabelValues("acquire", label),
-				releaseFailures: requests.WithLabelValues("release", label),
-				renewalFailures: renewals.WithLabelValues(label),
-				lateRenewals:    late.WithLabelValues(label),
-				blocked:         blocked.WithLabelValues(label),
-				deadlocks:       deadlocks.WithLabelValues(label),
-				leaks:           leaks.WithLabelValues(label),
+		groups: group.NewTable(func(label string) *group.Series {
+			s := &group.Series{
+				Hold:            recordIn(hold.WithLabelValues(label)),
+				Held:            addTo(held.WithLabelValues(label)),
+				Waiting:         addTo(waiting.WithLabelValues(label)),
+				AcquireFailures: addTo(requests.WithLabelValues("acquire", label)),
+				ReleaseFailures: addTo(requests.WithLabelValues("release", label)),
+				RenewalFailures: addTo(renewals.WithLabelValues(label)),
+				LateRenewals:    addTo(late.WithLabelValues(label)),
+				Blocked:         addTo(blocked.WithLabelValues(label)),
+				Deadlocks:       addTo(deadlocks.WithLabelValues(label)),
+				Leaks:           addTo(leaks.WithLabelValues(label)),
 			}
 			for i, outcome := range classify.Outcomes {
-				s.wait[i] = wait.WithLabelValues(outcome, label)
+				s.Wait[i] = recordIn(wait.WithLabelValues(outcome, label))
 			}
 			for i, cause := range classify.Causes {
-				s.losses[i] = losses.WithLabelValues(cause, label)
+				s.Losses[i] = addTo(losses.WithLabelValues(cause, label))
 			}
 			return s
 		}),
 	}
+}
+
+func addTo(c interface{ Add(float64) }) group.Counter {
+	return func(_ context.Context, n int64) { c.Add(float64(n)) }
+}
+
+func recordIn(h prometheus.Observer) group.Histogram {
+	return func(_ context.Context, seconds float64) { h.Observe(seconds) }
 }
 
 func (c *collector) Describe(ch chan<- *prometheus.Desc) {

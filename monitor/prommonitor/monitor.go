@@ -5,6 +5,7 @@
 package prommonitor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/monitor/internal/classify"
 	"github.com/holdfast-go/holdfast/monitor/internal/group"
 )
 
@@ -35,7 +35,7 @@ type Options struct {
 // may share one.
 type Monitor struct {
 	groupOf func(name string) string
-	groups  *group.Table[*series]
+	groups  *group.Table
 }
 
 // New registers the metrics and returns their monitor. Monitors with the same Registerer
@@ -45,13 +45,8 @@ type Monitor struct {
 // Like [prometheus.MustRegister], New panics if the Registerer has different metrics with
 // the same names.
 func New(o *Options) *Monitor {
-	if o == nil {
-		o = new(Options)
-	}
-	registerer := o.Registerer
-	if registerer == nil {
-		registerer = prometheus.DefaultRegisterer
-	}
+	o = cmp.Or(o, new(Options))
+	registerer := cmp.Or(o.Registerer, prometheus.DefaultRegisterer)
 	c := newCollector(o.Buckets)
 	if err := registerer.Register(c); err != nil {
 		already, _ := errors.AsType[prometheus.AlreadyRegisteredError](err)
@@ -64,43 +59,9 @@ func New(o *Options) *Monitor {
 }
 
 // Observe implements [holdfast.Monitor].
-func (m *Monitor) Observe(_ context.Context, e holdfast.Event) {
+func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
 	if e.LockKind == "" { // the event concerns no lock
 		return
 	}
-	s := m.groups.Get(m.groupOf, e.Name)
-	switch e.Kind {
-	case holdfast.Requested:
-		s.waiting.Inc()
-	case holdfast.Acquired, holdfast.Waited:
-		s.waiting.Dec()
-		s.wait[classify.OutcomeOf(e.Err)].Observe(e.Waited.Seconds())
-		if e.Kind == holdfast.Acquired && !e.Nested {
-			s.held.Inc()
-		}
-		if classify.Blocked(e.Err) {
-			s.blocked.Inc()
-		}
-	case holdfast.AcquireFailed:
-		s.acquireFailures.Inc()
-	case holdfast.Released:
-		if classify.ReleaseFailed(e) {
-			s.releaseFailures.Inc()
-		}
-	case holdfast.RenewalFailed:
-		s.renewalFailures.Inc()
-	case holdfast.RenewedLate:
-		s.lateRenewals.Inc()
-	case holdfast.Deadlocked:
-		s.deadlocks.Inc()
-	case holdfast.Leaked:
-		s.leaks.Inc()
-	}
-	if e.Ends {
-		s.held.Dec()
-		s.hold.Observe(e.Held.Seconds())
-		if cause, lost := classify.Loss(e); lost {
-			s.losses[cause].Inc()
-		}
-	}
+	m.groups.Get(m.groupOf, e.Name).Record(ctx, e)
 }

@@ -17,6 +17,7 @@
 package slogmonitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -42,10 +43,7 @@ func (m *Monitor) Observe(ctx context.Context, e holdfast.Event) {
 	if e.Kind == holdfast.Deadlocked && !m.deadlocks.IsNew(fmt.Sprint(e.Name, e.Err)) {
 		return
 	}
-	logger := m.logger
-	if logger == nil {
-		logger = slog.Default()
-	}
+	logger := cmp.Or(m.logger, slog.Default())
 	if level, message := describe(e); logger.Enabled(ctx, level) {
 		logger.LogAttrs(ctx, level, "holdfast: "+message, attributes(e)...)
 	}

@@ -91,9 +91,7 @@ func (c Cause) Planned() bool { return c == MaxHold || c == Closed }
 // a hold, although Unlock reports a known loss again.
 func Loss(e holdfast.Event) (Cause, bool) {
 	switch {
-	case !e.Ends:
-		return 0, false
-	case e.Err == nil:
+	case !e.Ends, e.Err == nil:
 		return 0, false
 	case errors.Is(e.Err, holdfast.ErrRevoked):
 		return Revoked, true

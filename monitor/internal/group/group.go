@@ -1,4 +1,5 @@
-// Package group limits the number of label values that a user's mapping of lock names creates.
+// Package group has the metrics of each group of locks. It limits the number of label values that a
+// user's mapping of lock names creates.
 package group
 
 import (
@@ -20,25 +21,25 @@ const (
 //
 // A group always gets the same series, because nothing is ever removed. A gauge therefore
 // falls in the group in which it rose.
-type Table[S any] struct {
-	create   func(label string) S
-	unnamed  S
-	overflow func() S
+type Table struct {
+	create   func(label string) *Series
+	unnamed  *Series
+	overflow func() *Series
 
-	mu    sync.Mutex                   // serializes additions
-	named atomic.Pointer[map[string]S] // replaced on each addition, so that readers need no lock
+	mu    sync.Mutex                         // serializes additions
+	named atomic.Pointer[map[string]*Series] // replaced on each addition, so that readers need no lock
 }
 
 // NewTable returns a table that has the group "". It calls create with valid UTF-8 for each
 // new group, possibly with the same label for several.
-func NewTable[S any](create func(label string) S) *Table[S] {
-	t := &Table[S]{create: create, unnamed: create(""), overflow: sync.OnceValue(func() S { return create(Overflow) })}
-	t.named.Store(&map[string]S{})
+func NewTable(create func(label string) *Series) *Table {
+	t := &Table{create: create, unnamed: create(""), overflow: sync.OnceValue(func() *Series { return create(Overflow) })}
+	t.named.Store(&map[string]*Series{})
 	return t
 }
 
 // Get returns the series for a lock's name. A nil groupOf puts all names in the group "".
-func (t *Table[S]) Get(groupOf func(name string) string, name string) S {
+func (t *Table) Get(groupOf func(name string) string, name string) *Series {
 	if groupOf == nil {
 		return t.unnamed
 	}
@@ -61,7 +62,7 @@ func (t *Table[S]) Get(groupOf func(name string) string, name string) S {
 }
 
 // find returns false if the group must be added.
-func (t *Table[S]) find(group string) (S, bool) {
+func (t *Table) find(group string) (*Series, bool) {
 	named := *t.named.Load()
 	s, ok := named[group]
 	if !ok && len(named) >= Max {
