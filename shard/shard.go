@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -158,19 +159,12 @@ func (g *Group) pause(ctx context.Context) bool {
 
 // sleep waits for d, and reports whether ctx is still alive.
 func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+	backoff.Sleep(ctx, d)
 	return ctx.Err() == nil
 }
 
-// A countError words the semaphore's LimitError in terms of shards.
-type countError struct{ limit *holdfast.LimitError }
-
-func (e countError) Unwrap() error { return e.limit }
-
-func (e countError) Error() string {
-	return fmt.Sprintf("it is running with %d shards, and this worker has %d; to change the number, stop all workers first",
-		e.limit.InUse, e.limit.Wanted)
+// countError words the semaphore's LimitError in terms of shards.
+func countError(limit *holdfast.LimitError) error {
+	err := fmt.Errorf("it is running with %d shards, and this worker has %d; to change the number, stop all workers first", limit.InUse, limit.Wanted)
+	return lockerr.Matching(err, limit)
 }

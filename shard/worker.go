@@ -55,7 +55,7 @@ func (w *worker) join(ctx context.Context) error {
 	// A stand-by polls, because a waiting call would look like a problem to operators.
 	permit, err := w.locks.Semaphore(w.name, w.shards, &holdfast.SemaphoreOptions{TTL: w.opts.TTL, Margin: w.opts.Margin}).TryAcquire(ctx, 1)
 	if limit, ok := errors.AsType[*holdfast.LimitError](err); ok {
-		return countError{limit}
+		return countError(limit)
 	}
 	if err != nil {
 		if err = w.tolerate(ctx, err); err == nil {

@@ -6,6 +6,7 @@
 package cronlock
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -60,11 +61,9 @@ func Wrap(locks *holdfast.Client, name string, o *Options, j cron.Job) cron.Job 
 // With AtLeast, a crash does not free the job earlier, except on SQLite. Redlock limits AtLeast to
 // its max_ttl, and etcd rounds AtLeast up, to at least two seconds.
 func Func(locks *holdfast.Client, name string, o *Options, fn func(ctx context.Context, lease *holdfast.Lease) error) cron.Job {
-	if o == nil {
-		o = new(Options)
-	}
+	o = cmp.Or(o, new(Options))
 	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast})
-	return &claimingJob{name: name, fn: fn, log: orDefault(o.Logger), guard: guard}
+	return &claimingJob{name: name, fn: fn, log: cmp.Or(o.Logger, cron.DefaultLogger), guard: guard}
 }
 
 type claimingJob struct {

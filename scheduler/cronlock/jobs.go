@@ -66,7 +66,7 @@ func NewJobs(c *cron.Cron, locks *holdfast.Client) *Jobs {
 // does not override the other day field.
 func (js *Jobs) Add(name, spec string, o *JobOptions, fn func(ctx context.Context, run *holdfast.Run) error) (cron.EntryID, error) {
 	o = cmp.Or(o, new(JobOptions))
-	log := orDefault(o.Logger)
+	log := cmp.Or(o.Logger, cron.DefaultLogger)
 	j, err := job.New(job.Config{
 		Locks: js.locks, Name: name, Func: fn,
 		Options: holdfast.OnceOptions{TTL: o.TTL, MaxHold: o.MaxHold, Wait: o.Wait, Attempts: o.Attempts},
@@ -114,11 +114,4 @@ func (js *Jobs) allowWaits() {
 	js.mu.Lock()
 	defer js.mu.Unlock()
 	js.waiting, js.endWaits = context.WithCancel(context.Background())
-}
-
-func orDefault(log cron.Logger) cron.Logger {
-	if log == nil {
-		return cron.DefaultLogger
-	}
-	return log
 }

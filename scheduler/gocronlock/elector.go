@@ -12,6 +12,7 @@ import (
 	"github.com/go-co-op/gocron/v2"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // retryInterval is the pause after a failed campaign or a lost term. It is also how long a campaign
@@ -65,9 +66,7 @@ type term struct {
 // start immediately. It fails if ctx is done, or with [holdfast.ErrInvalid], [holdfast.ErrKind] or
 // [holdfast.ErrClosed]. After any other failure, the Elector keeps trying.
 func NewElector(ctx context.Context, locks *holdfast.Client, name string, o *ElectorOptions) (*Elector, error) {
-	if o == nil {
-		o = new(ElectorOptions)
-	}
+	o = cmp.Or(o, new(ElectorOptions))
 	e := &Elector{
 		election: locks.Election(name, &holdfast.ElectionOptions{TTL: o.TTL, Patience: retryInterval}),
 		value:    o.Value,
@@ -140,16 +139,13 @@ func (e *Elector) startTask() (*term, error) {
 // the client. Shut the scheduler down first: runs of [Elector.Task] get only [holdfast.Lease.Margin]
 // to stop, and other jobs are not awaited.
 func (e *Elector) Close() error {
-	e.stop(closedError{})
+	e.stop(errClosed)
 	<-e.done
 	return e.resignErr
 }
 
-// closedError matches holdfast.ErrClosed, whose own message is about the client.
-type closedError struct{}
-
-func (closedError) Error() string { return "the elector is closed" }
-func (closedError) Unwrap() error { return holdfast.ErrClosed }
+// errClosed matches holdfast.ErrClosed, whose own message is about the client.
+var errClosed = lockerr.Matching(errors.New("the elector is closed"), holdfast.ErrClosed)
 
 // run continues from the outcome of the first attempt, until e or its client is closed.
 func (e *Elector) run(t *term, err error) {

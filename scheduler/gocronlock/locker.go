@@ -62,9 +62,7 @@ type Locker struct {
 // NewLocker returns a Locker for gocron.WithDistributedLocker or WithDistributedJobLocker. It
 // sends no request. An invalid argument is reported as [holdfast.ErrInvalid] by Lock.
 func NewLocker(locks *holdfast.Client, o *LockerOptions) *Locker {
-	if o == nil {
-		o = new(LockerOptions)
-	}
+	o = cmp.Or(o, new(LockerOptions))
 	guard := claim.NewGuard(locks, holdfast.MutexOptions{TTL: o.TTL, MaxHold: o.MaxHold, AtLeast: o.AtLeast})
 	return &Locker{prefix: o.Prefix, log: cmp.Or(o.Logger, slog.Default()), guard: guard}
 }
