@@ -45,8 +45,11 @@ type Store struct {
 	tasks      *task.Group
 	cells      cellTable
 	sweeper    sweeper
-	listed     listCache
 	waits      sync.Map // the time.Time at which each owner without Fair began to wait
+
+	// listed has the items that the last listing of each Space had to read one by one, as a
+	// map[string]Item that never changes. A console then reads only the records that have changed.
+	listed sync.Map
 
 	// slots limits the requests of Try and Wait. Renewals would otherwise queue behind
 	// thousands of them, in a connection pool or in the server.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -15,32 +14,12 @@ import (
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
-// A listCache has the items that the last listing of each space had to read one by one. A
-// console then reads only the records that have changed.
-type listCache struct {
-	mu    sync.Mutex
-	items map[Space]map[string]Item // by key; the inner maps never change
-}
-
-func (c *listCache) get(space Space) map[string]Item {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.items[space]
-}
-
-func (c *listCache) set(space Space, items map[string]Item) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.items == nil {
-		c.items = map[Space]map[string]Item{}
-	}
-	c.items[space] = items
-}
-
 // list returns the records that have holds or a value, sorted by name, and an error for each
 // damaged one. The timeout limits each request, unless it is 0.
 func (s *Store) list(ctx context.Context, space Space, timeout time.Duration) (records []*state.Tx, damaged []error, err error) {
-	known, read := s.listed.get(space), map[string]Item{}
+	last, _ := s.listed.Load(space)
+	known, _ := last.(map[string]Item)
+	read := map[string]Item{}
 	_, err = whileOpen(ctx, s, func(ctx context.Context) (any, error) {
 		return nil, s.eachPage(ctx, space, timeout, func(p Page, now state.Now) error {
 			if err := s.complete(ctx, p, known, timeout); err != nil {
@@ -68,7 +47,7 @@ func (s *Store) list(ctx context.Context, space Space, timeout time.Duration) (r
 	if err != nil {
 		return nil, nil, err
 	}
-	s.listed.set(space, read)
+	s.listed.Store(space, read)
 	slices.SortFunc(records, func(a, b *state.Tx) int { return strings.Compare(a.Name, b.Name) })
 	return records, damaged, nil
 }

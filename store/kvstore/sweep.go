@@ -54,11 +54,7 @@ func (w *sweeper) linger(ctx context.Context) {
 	w.mu.Lock()
 	started, done := w.started, w.done
 	w.mu.Unlock()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	case <-time.After(max(min(time.Until(started.Add(sweepLinger)), timeLeft(ctx)/2), 1)): // see backoff.Sleep
-	}
+	task.AwaitBriefly(ctx, done, min(time.Until(started.Add(sweepLinger)), timeLeft(ctx)/2))
 }
 
 func (s *Store) sweep(ctx context.Context, space Space) error {

@@ -55,7 +55,7 @@ type outlook struct {
 // Wait implements driver.Store.
 func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) error {
 	_, err := withCell(ctx, s, Locks, r.Name, func(ctx context.Context, c *cell) (any, error) {
-		if tx, _ := c.peek(); r.Queue && tx != nil && !tx.HasTicket(r.Owner) {
+		if tx, _ := c.peek(); r.Queue && tx != nil && tx.Place(r.Owner) < 0 {
 			return nil, c.waitForRoom(ctx, r)
 		}
 		return nil, c.follow(ctx, r.Owner, func(tx *state.Tx) outlook { return c.lookAhead(tx, r, b) })

@@ -35,9 +35,6 @@ func (tx *Tx) HasRoom(r driver.Request) bool {
 	return len(tx.Tickets) < MaxTickets && (r.Fair || loose < MaxLoose)
 }
 
-// HasTicket reports whether an owner is in the queue.
-func (tx *Tx) HasTicket(owner string) bool { return index(tx.Tickets, owner) >= 0 }
-
 // Place returns the index of an owner's ticket, or -1.
 func (tx *Tx) Place(owner string) int { return index(tx.Tickets, owner) }
 
