@@ -58,7 +58,7 @@ func (c config) open(ctx context.Context) (*backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &backend{api: &api.Client{Credentials: source, Server: cluster.Server, Timeout: c.timeout}, namespace: namespace}, nil
+	return &backend{api: &api.Client{Source: source, Server: cluster.Server, Timeout: c.timeout}, namespace: namespace}, nil
 }
 
 // New returns a lock client for a namespace of the API server at the URL server. The HTTP client
@@ -86,6 +86,6 @@ func NewStore(client *http.Client, server, namespace string, o *Options) (*kvsto
 		return nil, err
 	}
 	o = cmp.Or(o, &Options{})
-	b := &backend{api: &api.Client{Credentials: api.Borrow(client), Server: server, Timeout: o.Client.Timeout}, namespace: namespace}
+	b := &backend{api: &api.Client{Source: kubeconfig.Borrow(client), Server: server, Timeout: o.Client.Timeout}, namespace: namespace}
 	return kvstore.New(b, &kvstore.Options{ObservedExpiry: o.ObservedExpiry}), nil
 }

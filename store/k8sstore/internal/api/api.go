@@ -25,30 +25,9 @@ import (
 // maxReply is enough for a page of the largest Leases.
 const maxReply = 64 << 20
 
-// Credentials has the methods of kubeconfig.Source.
-type Credentials interface {
-	Current() kubeconfig.Access
-	Replace(ctx context.Context, failed kubeconfig.Access) (kubeconfig.Access, error)
-	Close()
-}
-
-// Borrow returns the Credentials of an HTTP client that adds its own.
-func Borrow(c *http.Client) Credentials {
-	return borrowed{HTTP: httpcall.New(c, httpcall.Settings{})}
-}
-
-type borrowed kubeconfig.Access
-
-func (b borrowed) Current() kubeconfig.Access { return kubeconfig.Access(b) }
-func (b borrowed) Close()                     {}
-
-func (b borrowed) Replace(context.Context, kubeconfig.Access) (kubeconfig.Access, error) {
-	return b.Current(), nil
-}
-
 // A Client is safe for concurrent use.
 type Client struct {
-	Credentials
+	*kubeconfig.Source
 	Server  string
 	Timeout time.Duration // of one request; 0 selects the default
 

@@ -3,6 +3,7 @@ package kubeconfig
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -48,6 +49,13 @@ func Open(ctx context.Context, c *Config) (*Source, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// Borrow returns the Source for an HTTP client that adds its own credentials.
+func Borrow(c *http.Client) *Source {
+	s := &Source{access: Access{HTTP: httpcall.New(c, httpcall.Settings{})}, tasks: task.NewGroup()}
+	s.tasks.Stop() // There is nothing to fetch.
+	return s
 }
 
 // Current returns the latest credentials. Only the server can tell whether they have expired.
