@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
-	"go.mongodb.org/mongo-driver/v2/mongo"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -20,27 +19,21 @@ func (c *Client) CheckCapitals(ctx context.Context) error {
 	if c.nameChecked.Load() || lockerr.IsPatient(ctx) {
 		return nil
 	}
-	var names []string
-	err := c.do(ctx, false, func(ctx context.Context, db *mongo.Database) error {
-		reply, err := database(db.Client(), "admin").RunCommand(ctx, bson.D{
-			{Key: "listDatabases", Value: 1},
-			{Key: "nameOnly", Value: true},
-			{Key: "filter", Value: bson.M{"name": bson.Regex{Pattern: "^" + regexp.QuoteMeta(db.Name()) + "$", Options: "i"}}},
-		}).Raw()
-		var list []struct{ Name string }
-		_ = reply.Lookup("databases").Unmarshal(&list) // A reply without the list proves nothing.
-		for _, entry := range list {
-			names = append(names, entry.Name)
-		}
-		return err
+	reply, err := c.ReadAdmin(ctx, bson.D{
+		{Key: "listDatabases", Value: 1},
+		{Key: "nameOnly", Value: true},
+		{Key: "filter", Value: bson.M{"name": bson.Regex{Pattern: "^" + regexp.QuoteMeta(c.Config.Database) + "$", Options: "i"}}},
 	})
+	type entry struct{ Name string }
+	var list []entry
+	_ = reply.Lookup("databases").Unmarshal(&list) // A reply without the list proves nothing.
 	switch {
-	case slices.Contains(names, c.Config.Database):
+	case slices.Contains(list, entry{c.Config.Database}):
 		c.nameChecked.Store(true)
 	case Code(err) != 0: // Locks must work without this command.
 		c.nameChecked.Store(lockerr.IsPermanentRefusal(err))
 		return nil
-	case len(names) > 0:
+	case len(list) > 0:
 		return c.otherCapitalsError()
 	}
 	return err
