@@ -82,12 +82,6 @@ func describe(err error) string {
 	return strings.Join(slices.Compact(lines), ", ")
 }
 
-// cause wraps a driver's error and shortens its text.
-type cause struct{ error }
-
-func (c cause) Error() string { return describe(c.error) }
-func (c cause) Unwrap() error { return c.error }
-
 // wrongPassword also recognizes the reply of PgBouncer, which has one code for all errors.
 func wrongPassword(err error) bool {
 	return sqlState(err) == "28P01" || sqlState(err) == "08P01" && strings.Contains(err.Error(), "authentication failed")
@@ -163,8 +157,10 @@ func classify(err error, sent bool) error {
 	if remedy != "" {
 		remedy = "; " + remedy
 	}
+	cause := lockerr.Matching(errors.New(describe(err)), err)
+	classified := fmt.Errorf("%w: %w%s", kind, cause, remedy)
 	if _, connecting := errors.AsType[*pgconn.ConnectError](err); connecting && (pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded)) {
-		return lockerr.WithSetting(fmt.Errorf("%w: %w%s", kind, cause{err}, remedy), connectSetting)
+		return lockerr.WithSetting(classified, connectSetting)
 	}
-	return fmt.Errorf("%w: %w%s", kind, cause{err}, remedy)
+	return classified
 }

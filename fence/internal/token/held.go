@@ -56,12 +56,7 @@ func AndHeld(l Lease, checked error) error {
 	case checked == nil:
 		return ended
 	case errors.Is(checked, ErrStale):
-		return staleAndEnded{checked, ended}
+		return lockerr.Matching(checked, ended)
 	}
 	return checked
 }
-
-type staleAndEnded struct{ stale, ended error }
-
-func (e staleAndEnded) Error() string   { return e.stale.Error() }
-func (e staleAndEnded) Unwrap() []error { return []error{e.stale, e.ended} }

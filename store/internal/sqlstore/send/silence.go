@@ -33,7 +33,7 @@ func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Stat
 		case !timedOut:
 		case !s.backend.OwnsPool():
 			if idle := s.backend.IdleConns(); hadIdle && idle > 0 {
-				return idlePoolError{err, idle}
+				return idlePoolError(err, idle)
 			}
 		case s.patient.Load() > 0: // That renewal keeps a connection, which a slow or full server might not replace.
 			s.backend.CloseIdle(0)
@@ -42,16 +42,9 @@ func (s *Sender) Renewal(renew func(context.Context, []*sqlstore.Op) error) Stat
 	})
 }
 
-// An idlePoolError replaces the text of a timeout whose retry will get another idle connection of
+// idlePoolError replaces the text of a timeout whose retry will get another idle connection of
 // the application's pool. The store must not close those.
-type idlePoolError struct {
-	error
-	idle int
-}
-
-func (e idlePoolError) Unwrap() error { return e.error }
-
-func (e idlePoolError) Error() string {
-	return fmt.Sprintf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
-		"if the server is healthy, open the store from a URL", e.idle)
+func idlePoolError(timeout error, idle int) error {
+	return lockerr.Matching(fmt.Errorf("a connection of the application's pool was silent, and its idle connections (%d) may be dead too; "+
+		"if the server is healthy, open the store from a URL", idle), timeout)
 }

@@ -102,9 +102,9 @@ func replacedWhileOpening(path string) error {
 // On an overloaded machine, a running process can keep the lock for seconds.
 func lockedError(path string, pid int, err error) error {
 	if filelock.IsStopped(pid) {
-		return &contextError{fmt.Sprintf("%s is locked by pid %d, which is stopped; resume or end that process", path, pid), err}
+		return contextError(fmt.Sprintf("%s is locked by pid %d, which is stopped; resume or end that process", path, pid), err)
 	}
-	return &contextError{fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err)}
+	return contextError(fmt.Sprintf("%s is locked by pid %d; try again when its write has ended", path, pid), errors.Join(ErrBusy, err))
 }
 
 // waitError returns the error for a wait whose context ended with err. The processes first and
@@ -116,23 +116,19 @@ func waitError(path string, first, last int, err error) error {
 	case last != 0:
 		return lockedError(path, last, err)
 	}
-	return &contextError{path + " is busy with other writers", errors.Join(ErrBusy, err)}
+	return contextError(path+" is busy with other writers", errors.Join(ErrBusy, err))
 }
 
-// contextError is an ErrUnavailable caused by a context that is done. It wraps the
+// contextError returns an ErrUnavailable caused by a context that is done. It wraps the
 // context's error but omits its text, because the engine reports that itself.
-type contextError struct {
-	msg string
-	err error
+func contextError(msg string, err error) error {
+	return lockerr.Matching(fmt.Errorf("%w: %s", driver.ErrUnavailable, msg), err)
 }
-
-func (e *contextError) Error() string   { return driver.ErrUnavailable.Error() + ": " + e.msg }
-func (e *contextError) Unwrap() []error { return []error{driver.ErrUnavailable, e.err} }
 
 // Interrupted returns the error for an action on path whose context ended with err.
 func Interrupted(path, action string, err error) error {
 	if errors.Is(err, context.Canceled) {
-		return &contextError{path + ": canceled while " + action, err}
+		return contextError(path+": canceled while "+action, err)
 	}
-	return &contextError{path + ": timed out while " + action, errors.Join(ErrBusy, err)}
+	return contextError(path+": timed out while "+action, errors.Join(ErrBusy, err))
 }
