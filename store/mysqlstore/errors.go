@@ -29,7 +29,6 @@ const (
 var (
 	errNoConnection = lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrNoConnection)
 	errConflict     = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrConflict)
-	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
 	errPoolFull     = errors.New("all connections of the sql.DB (SetMaxOpenConns) are in use; give Holdfast a pool of its own")
 	errReadOnly     = storeutil.Temporary("the server is read-only; connect to the primary")
 )
@@ -60,7 +59,7 @@ func (p *pool) classify(err error) error {
 	case class == errReadOnly:
 		p.reconnect()
 		return class
-	case class == errNoTable:
+	case class == sqlstore.ErrNoTable:
 		return class
 	case errorNumber(err) == erNoDatabase && !errors.As(err, new(notSentError)): // It was dropped.
 		return lockerr.Matching(fmt.Errorf("%w: %w; %s", class, err, remedy), sqlstore.ErrNoTable)
@@ -77,7 +76,7 @@ func classifyReply(number uint16) (remedy string, class error) {
 	case 1205, 1213, 1020, 1412, 1615, 3101: // lock timeout, deadlock, changed row or table, failed certification
 		return "", errConflict
 	case 1146:
-		return "", errNoTable
+		return "", sqlstore.ErrNoTable
 	case 1015, 1036, 1290, 1792, 1836, 1874:
 		return "", errReadOnly
 	case erAccessDenied, 1698:

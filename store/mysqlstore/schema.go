@@ -59,7 +59,7 @@ func (b *backend) Check(ctx context.Context) (version int, err error) {
 }
 
 func (b *backend) version(ctx context.Context) (version int, err error) {
-	missing := errNoTable
+	missing := sqlstore.ErrNoTable
 	err = b.query(ctx, plain("version", nil), func() { missing = nil }, &version)
 	return version, cmp.Or(err, missing)
 }
@@ -79,7 +79,7 @@ func (b *backend) checkShape(ctx context.Context) error {
 		return err
 	}
 	if len(shape) < 2 { // The table may appear between the reads of its columns and its engine.
-		return errNoTable
+		return sqlstore.ErrNoTable
 	}
 	for _, want := range requiredShape {
 		if !slices.Contains(shape, want) {
@@ -115,6 +115,9 @@ func (b *backend) databaseScript(ctx context.Context, explicit bool) (string, er
 	}
 	return b.table.createDatabase() + ";", nil
 }
+
+// Restrict does nothing. The doctor warns of the accounts that anybody can use.
+func (*backend) Restrict(context.Context) error { return nil }
 
 func (b *backend) CheckCreate(ctx context.Context) error {
 	if _, err := b.databaseScript(ctx, false); err != nil {

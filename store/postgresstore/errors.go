@@ -38,7 +38,6 @@ const (
 
 var (
 	errNoConnection = lockerr.Matching(storeutil.ErrRefusedForNow, lockerr.ErrNoConnection)
-	errNoTable      = fmt.Errorf("%w: %w", driver.ErrRefused, sqlstore.ErrNoTable)
 	errReadOnly     = storeutil.Temporary("the server is a replica, or the session is read-only; connect to the primary")
 )
 
@@ -113,7 +112,7 @@ func classify(err error, sent bool) error {
 	case is("40001", "40P01", "55P03"): // serialization failure, deadlock, lock timeout
 		return storeutil.Temporary("%w", sqlstore.ErrConflict)
 	case is("42P01"):
-		return errNoTable
+		return sqlstore.ErrNoTable
 	case is("25006"), errors.Is(err, pgconn.ErrReadOnlyConnection), errors.Is(err, pgconn.ErrStandbyConnection):
 		return errReadOnly
 	case wrongPassword(err):

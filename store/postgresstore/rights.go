@@ -3,15 +3,11 @@ package postgresstore
 import (
 	"context"
 	"strings"
-
-	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
 // anybody has the roles that Supabase and PostgREST give to anybody. They may get all rights on
 // each new table by default.
 var anybody = []string{"PUBLIC", "anon", "authenticated"}
-
-var _ sqlstore.Restricter = (*backend)(nil)
 
 // restrictAll closes the tables to anybody.
 func (t table) restrictAll() string { return t.restrict("") }
