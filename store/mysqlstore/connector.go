@@ -29,12 +29,11 @@ type connector struct {
 	nodeQuery string       // node.sql
 	cluster   *atomic.Bool // gets the result of hasSeveralPrimaries
 	lookup    func(ctx context.Context, host string) ([]string, error)
-	dial      func(ctx context.Context, network, addr string) (net.Conn, error)
 	first     atomic.Pointer[string] // the address after the latest that failed
 }
 
 func newConnector(cfg *config) (c *connector, err error) {
-	c = &connector{config: cfg, cluster: new(atomic.Bool), lookup: net.DefaultResolver.LookupHost, dial: new(net.Dialer).DialContext}
+	c = &connector{config: cfg, cluster: new(atomic.Bool), lookup: net.DefaultResolver.LookupHost}
 	switch {
 	case cfg.driver.User == "":
 		err = lockerr.Invalid("the URL has no user, and %s is empty; use the form %s", userEnv, urlForm)
@@ -190,7 +189,7 @@ func (c *connector) loginWithTLS(ctx context.Context, addr, password string, t *
 	d.TLS, d.AllowFallbackToPlaintext = t, c.tlsMode < tlsRequired
 	// The driver keeps the host's name for TLS.
 	d.DialFunc = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return c.dial(ctx, network, addr)
+		return new(net.Dialer).DialContext(ctx, network, addr)
 	}
 	inner, err := mysql.NewConnector(d)
 	if err != nil {

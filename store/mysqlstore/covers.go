@@ -99,7 +99,6 @@ func (b *backend) Covers(ctx context.Context, names []string) (covers []sqlstore
 	var last []byte
 	// Without a snapshot, the scan can miss a reader whose renewal moves it in the index.
 	err = b.query(ctx, call{file: "cover_read", macros: nameList(names), snapshot: true}, func() {
-		c.Left *= time.Microsecond
 		c.Excess, c.Reader = timeAndOwner(last)
 		covers = append(covers, c)
 	}, &c.Name, &c.State, &c.Owner, &c.Token, &c.Left, &c.Write, &c.Version, &last)

@@ -59,7 +59,7 @@ func (b *backend) grant(ctx context.Context, c call, ops []*sqlstore.Op, request
 	for _, op := range ops {
 		op.Applied = op.Applied && op.Row.State == state // An operator may have been faster.
 	}
-	if affected == 0 && !isLive(op.Row) {
+	if affected == 0 && !op.Row.Live() {
 		return b.checkVersionUnchanged(ctx)
 	}
 	return nil
@@ -143,10 +143,7 @@ func settleReleases(ops []*sqlstore.Op, affected int64) error {
 
 // readBack sets the results of ops after a write that affected the given number of rows.
 func (b *backend) readBack(ctx context.Context, ops []*sqlstore.Op, request, affected int64) error {
-	names := make([]string, len(ops))
-	for i, op := range ops {
-		names[i] = op.Name
-	}
+	names := sqlstore.DistinctNames(ops)
 	var (
 		row                       sqlstore.Row
 		writer                    int64
@@ -158,7 +155,6 @@ func (b *backend) readBack(ctx context.Context, ops []*sqlstore.Op, request, aff
 			return
 		}
 		op := ops[i]
-		row.Left *= time.Microsecond
 		op.Row, op.Applied, found = row, op.Applied || writer == request, true
 		skipped = skipped || !op.Applied && row.Owner == op.Owner && row.State == sqlstore.Held && row.Left > 0
 		if contended {
@@ -177,8 +173,6 @@ func (b *backend) readBack(ctx context.Context, ops []*sqlstore.Op, request, aff
 	return err
 }
 
-func isLive(r sqlstore.Row) bool { return r.State != sqlstore.Free && r.Left > 0 }
-
 func forNames(file string, names []string) call {
 	if len(names) == 1 {
 		return single(file, toHex(names[0]))
@@ -190,7 +184,6 @@ func (b *backend) Poll(ctx context.Context, names []string) (rows []sqlstore.Row
 	var row sqlstore.Row
 	for chunk := range slices.Chunk(names, sqlstore.MaxBatch) { // bounded by max_allowed_packet
 		err := b.query(ctx, forNames("poll", chunk), func() {
-			row.Left *= time.Microsecond
 			rows = append(rows, row)
 		}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Write, &row.Permits)
 		if err != nil {
@@ -212,7 +205,6 @@ func (b *backend) Inspect(ctx context.Context, name string) ([]sqlstore.Row, err
 func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlstore.Row, err error) {
 	var row sqlstore.Row
 	err = b.query(ctx, plain(file, nil, nameRange(name)...), func() {
-		row.Left, row.Age = row.Left*time.Microsecond, row.Age*time.Microsecond
 		rows = append(rows, row)
 	}, &row.Name, &row.State, &row.Owner, &row.Token, &row.Left, &row.Age, &row.Client, &row.Permits)
 	return rows, err

@@ -19,7 +19,6 @@ func (b *backend) Usage(ctx context.Context, names []string) (usages []sqlstore.
 	var u sqlstore.Usage
 	var first []byte
 	err = b.query(ctx, forNames("permit_usage", names), func() {
-		u.Left *= time.Microsecond
 		u.First.Left, u.First.Owner = timeAndOwner(first)
 		usages = append(usages, u)
 	}, &u.Name, &u.State, &u.Owner, &u.Token, &u.Left, &u.Write, &u.Permits, &first, &u.Expired)

@@ -148,7 +148,6 @@ func (b *backend) FindShared(ctx context.Context, ops []*sqlstore.Op) error {
 	var row sqlstore.Row
 	rows := make(map[int64]sqlstore.Row)
 	err := b.query(ctx, plain("shared_find", readerIDs(ops)), func() {
-		row.Left *= time.Microsecond
 		rows[id] = row
 	}, &id, &row.State, &row.Owner, &row.Token, &row.Left, &row.Permits)
 	if err == nil && len(rows) == 0 {

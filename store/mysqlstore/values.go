@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
@@ -20,7 +19,7 @@ func (b *backend) GetValues(ctx context.Context, names []string) (values []drive
 	)
 	err = b.query(ctx, forNames("values_get", names), func() {
 		if name != nil {
-			v.Name, v.Age = string(name), max(v.Age, 0)*time.Microsecond
+			v.Name, v.Age = string(name), max(v.Age, 0)
 			values = append(values, v)
 		}
 	}, &writable, &name, &v.Version, &v.Data, &v.Age)
@@ -33,7 +32,7 @@ func (b *backend) GetValues(ctx context.Context, names []string) (values []drive
 func (b *backend) ListValues(ctx context.Context) (values []driver.Value, err error) {
 	var v driver.Value
 	err = b.query(ctx, plain("values_list", nil), func() {
-		v.Age = max(v.Age, 0) * time.Microsecond
+		v.Age = max(v.Age, 0)
 		values = append(values, v)
 	}, &v.Name, &v.Version, &v.Data, &v.Age)
 	return values, err
