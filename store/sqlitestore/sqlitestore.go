@@ -59,14 +59,13 @@ func newStore(d statedir.Dir) *Store {
 		currentSem: make(chan struct{}, 1),
 	}
 	s.profile = s.Profile()
-	s.neighbors.attach(s.info, s.notify)
+	s.neighbors = neighbors{own: s, byPath: map[string]*neighbor{}}
 	return s
 }
 
 // Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.info, s.notify = info, notify
-	s.neighbors.attach(info, notify)
 }
 
 // Profile implements driver.Store.
