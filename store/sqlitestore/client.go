@@ -1,6 +1,7 @@
 package sqlitestore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -42,10 +43,7 @@ func New(o *Options) (*holdfast.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o == nil {
-		o = &Options{}
-	}
-	return holdfast.New(s, &o.Client)
+	return holdfast.New(s, &cmp.Or(o, &Options{}).Client)
 }
 
 // Open returns a client for a URL. It pings the store unless o.NoPing is set.
@@ -97,8 +95,6 @@ func userName() string {
 
 // stateDir returns the directory that o selects.
 func (o *Options) stateDir() (statedir.Dir, error) {
-	if o == nil {
-		o = &Options{}
-	}
+	o = cmp.Or(o, &Options{})
 	return statedir.Select(o.Dir, o.System)
 }

@@ -103,8 +103,5 @@ func (o *otherBootHolds) forget(name string) {
 
 // addSaturating returns now+d, limited to math.MaxInt64.
 func addSaturating(now int64, d time.Duration) int64 {
-	if int64(d) > math.MaxInt64-now {
-		return math.MaxInt64
-	}
-	return now + int64(d)
+	return now + min(int64(d), math.MaxInt64-now)
 }

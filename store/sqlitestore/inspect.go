@@ -103,7 +103,7 @@ func (s *Store) view(ctx context.Context, fn func(*database.Queries) error) erro
 	if odb := s.current.Load(); odb != nil && odb.db.Replaced() {
 		s.discardDB(ctx, odb) // a new connection would share its outdated index
 	}
-	return database.View(ctx, s.dir, s.done, fn)
+	return database.View(ctx, s.dir, s.closed.Done(), fn)
 }
 
 // inspection is the state of one call to Inspect or Tickets.

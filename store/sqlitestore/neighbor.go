@@ -123,7 +123,7 @@ func (n *neighbor) read(ctx context.Context, fn func(inspection) error) error {
 		if n.store.dir.Check() != nil { // No process can use that directory.
 			return nil
 		}
-		if n.db, err = database.Open(ctx, n.store.dir, n.store.done); err != nil {
+		if n.db, err = database.Open(ctx, n.store.dir, n.store.closed.Done()); err != nil {
 			return err
 		}
 	}

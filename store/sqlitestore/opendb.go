@@ -128,7 +128,7 @@ func (s *Store) open(ctx context.Context) (odb *openDB, err error) {
 	}
 	odb.notifier = filewatch.NewNotifier(s.dir, liveness.FileName(odb.liveness.ID), odb.onFile, s.notify)
 	odb.waits = newWaitSet(odb)
-	odb.db, err = database.Open(ctx, s.dir, s.done)
+	odb.db, err = database.Open(ctx, s.dir, s.closed.Done())
 	if err == nil {
 		err = odb.register(ctx)
 	}

@@ -3,7 +3,6 @@ package sqlitestore
 import (
 	"context"
 	"os"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,8 +22,8 @@ type Store struct {
 	info    driver.ClientInfo  // set by Attach, before any other method
 	notify  func(driver.Event) // set by Attach
 
-	done       chan struct{} // closed by Close
-	closeOnce  sync.Once
+	closed     context.Context // canceled by Close
+	markClosed context.CancelFunc
 	currentSem chan struct{}          // semaphore that serializes changes to current
 	current    atomic.Pointer[openDB] // nil until first used
 	otherBoot  otherBootHolds
@@ -55,9 +54,9 @@ func newStore(d statedir.Dir) *Store {
 		dir:        d,
 		timing:     defaultTiming,
 		notify:     func(driver.Event) {},
-		done:       make(chan struct{}),
 		currentSem: make(chan struct{}, 1),
 	}
+	s.closed, s.markClosed = context.WithCancel(context.Background())
 	s.profile = s.Profile()
 	s.neighbors = neighbors{own: s, byPath: map[string]*neighbor{}}
 	return s
@@ -100,7 +99,7 @@ func (s *Store) Inherit() []*os.File {
 func (s *Store) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), database.BusyTimeout)
 	defer cancel()
-	s.closeOnce.Do(func() { close(s.done) })
+	s.markClosed()
 	s.neighbors.close(ctx)
 	if err := s.lockCurrent(ctx); err != nil {
 		return err
@@ -113,11 +112,4 @@ func (s *Store) Close(ctx context.Context) error {
 	return odb.close(ctx)
 }
 
-func (s *Store) isClosed() bool {
-	select {
-	case <-s.done:
-		return true
-	default:
-		return false
-	}
-}
+func (s *Store) isClosed() bool { return s.closed.Err() != nil }

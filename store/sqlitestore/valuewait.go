@@ -39,7 +39,7 @@ func (s *Store) pause(ctx context.Context, touched <-chan struct{}, poll <-chan 
 	select {
 	case <-touched:
 	case <-poll:
-	case <-s.done:
+	case <-s.closed.Done():
 	case <-ctx.Done():
 	}
 	if s.isClosed() {

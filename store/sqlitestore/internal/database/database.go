@@ -10,7 +10,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/url"
 	"os"
 	"time"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/bootclock"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -269,19 +269,15 @@ func (d *DB) retry(ctx context.Context, done <-chan struct{}, p Priority, fn fun
 		if blocker < 0 {
 			blocker = d.guard.blocker()
 		}
-		t := time.NewTimer(delay/2 + rand.N(delay))
 		select {
 		case <-first:
-			t.Stop()
 			first, delay, limit = nil, minBackoff/2, maxBackoff
 			err = fn()
-		case <-t.C:
+		case <-time.After(task.Jitter(delay)):
 			err = fn()
 		case <-done:
-			t.Stop()
 			return driver.ErrClosed
 		case <-ctx.Done():
-			t.Stop()
 			return lockerr.WithSetting(waitError(d.path, blocker, d.guard.blocker(), ctx.Err()), BusyLimit.Setting)
 		}
 	}

@@ -2,11 +2,11 @@ package filewatch
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"unsafe"
 )
@@ -17,9 +17,8 @@ const Supported = true
 // watcher reports when chosen files in a directory are touched, or closed after being
 // open for writing. Liveness checks and the exits of other clients generate no events.
 type watcher struct {
-	dir     string
-	file    *os.File
-	closing atomic.Bool
+	dir  string
+	file *os.File
 
 	mu      sync.Mutex       // guards the following
 	names   map[int32]string // by watch descriptor
@@ -75,7 +74,7 @@ func (w *watcher) read(handle func(file string)) error {
 	buf := make([]byte, 4096)
 	for {
 		n, err := w.file.Read(buf)
-		if w.closing.Load() {
+		if errors.Is(err, os.ErrClosed) {
 			return nil
 		}
 		if err != nil {
@@ -102,7 +101,4 @@ func (w *watcher) parseEvents(b []byte, handle func(file string)) {
 	}
 }
 
-func (w *watcher) close() {
-	w.closing.Store(true)
-	_ = w.file.Close()
-}
+func (w *watcher) close() { _ = w.file.Close() }
