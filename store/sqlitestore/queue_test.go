@@ -201,8 +201,8 @@ func TestSweepRemovesPipes(t *testing.T) {
 	crash(t, qs[0].s)
 	qs[1].s.current.Load().liveness.Discard() // as if it had closed without removing its pipe
 	s.current.Load().sweep(t.Context())
-	if ids, err := pipe.Clients(s.dir); err != nil || len(ids) != 1 {
-		t.Errorf("pipes = %q, %v; want only the live client's", ids, err)
+	if ids := pipe.Clients(s.dir); len(ids) != 1 {
+		t.Errorf("pipes = %q; want only the live client's", ids)
 	}
 	wantRows(t, s, "tickets", 1)
 }

@@ -113,8 +113,8 @@ func TestTryTakesPermitsOfDeadHolders(t *testing.T) {
 	crash(t, ss[1])
 	mustPermit(t, ss[2], 2, 3, time.Hour)
 	wantUsed(t, ss[2], 3)
-	if ids, err := liveness.Clients(ss[2].dir); err != nil || len(ids) != 1 {
-		t.Errorf("liveness files = %q, %v; want only the live client's", ids, err)
+	if ids := liveness.Clients(ss[2].dir); len(ids) != 1 {
+		t.Errorf("liveness files = %q; want only the live client's", ids)
 	}
 }
 

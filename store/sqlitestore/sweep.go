@@ -20,17 +20,13 @@ func (odb *openDB) removeIfDead(ctx context.Context, id string) bool {
 	if id == "" || id == odb.liveness.ID {
 		return false
 	}
-	c := liveness.LockIfDead(odb.store.dir, id)
-	if c == nil {
-		return false
-	}
-	if odb.unregister(ctx, id) != nil {
-		c.Unlock()
-		return false
-	}
-	pipe.Remove(odb.store.dir, id)
-	c.Remove()
-	return true
+	return liveness.RemoveIfDead(odb.store.dir, id, func() error {
+		err := odb.unregister(ctx, id)
+		if err == nil {
+			pipe.Remove(odb.store.dir, id)
+		}
+		return err
+	})
 }
 
 func (odb *openDB) unregister(ctx context.Context, ids ...string) error {
@@ -73,28 +69,17 @@ func (odb *openDB) sweep(ctx context.Context) {
 		return
 	}
 	dir := odb.store.dir
-	odb.removeDeadClients(ctx)
+	for _, id := range liveness.Clients(dir) {
+		if ctx.Err() == nil {
+			odb.removeIfDead(ctx, id)
+		}
+	}
 	if closed := liveness.Closed(dir, idle); odb.unregister(ctx, closed...) == nil {
 		for _, id := range closed {
 			liveness.RemoveProxy(dir, id)
 		}
 	}
-	pipes, _ := pipe.Clients(dir) // A killed proxy leaves its pipe.
-	for _, id := range liveness.Closed(dir, pipes) {
+	for _, id := range liveness.Closed(dir, pipe.Clients(dir)) { // A killed proxy leaves its pipe.
 		pipe.Remove(dir, id)
-	}
-}
-
-// removeDeadClients calls removeIfDead for every liveness file.
-func (odb *openDB) removeDeadClients(ctx context.Context) {
-	ids, err := liveness.Clients(odb.store.dir)
-	if err != nil {
-		return
-	}
-	for _, id := range ids {
-		if ctx.Err() != nil {
-			return
-		}
-		odb.removeIfDead(ctx, id)
 	}
 }

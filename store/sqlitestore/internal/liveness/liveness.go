@@ -94,44 +94,35 @@ func (l *File) KeepUntilExit() { keptFiles.Store(l.file, nil) }
 // isLinked reports whether f's path still refers to f.
 func isLinked(f *os.File) bool { return statedir.IsFileAt(f, f.Name()) }
 
-// A DeadClient is a dead client's liveness file. It is locked while the client's rows
-// are deleted, so that a client that has just created the file cannot start using it.
-// The lock is shared, so several clients can detect the death at once.
-type DeadClient struct{ file *os.File }
-
-// LockIfDead locks the client's liveness file if the client is dead. It returns nil if
-// the client is alive or its state is unknown. A missing file does not prove death,
-// because a dead client's rows are always deleted before its file. The caller must
-// call Remove or Unlock on the result.
-func LockIfDead(d statedir.Dir, id string) *DeadClient {
+// RemoveIfDead removes the client's liveness file if the client is dead and deleteRows succeeds,
+// and reports whether it did. The file is locked while the rows are deleted, so that a client that
+// has just created it cannot start using it. The lock is shared, so several clients can detect the
+// death at once.
+func RemoveIfDead(d statedir.Dir, id string, deleteRows func() error) bool {
 	f := openUnlocked(d.File(FileName(id)))
 	if f == nil {
-		return nil
-	}
-	if !isLinked(f) {
-		_ = f.Close()
-		return nil
-	}
-	return &DeadClient{file: f}
-}
-
-// IsDead reports whether the client is known to be dead.
-func IsDead(d statedir.Dir, id string) bool {
-	c := LockIfDead(d, id)
-	if c == nil {
 		return false
 	}
-	c.Unlock()
+	defer f.Close()
+	if !isLinked(f) || deleteRows() != nil {
+		return false
+	}
+	_ = os.Remove(f.Name())
 	return true
 }
 
-// Unlock leaves the file for another client to remove.
-func (c *DeadClient) Unlock() { _ = c.file.Close() }
+// IsDead reports whether the client is known to be dead. A missing file does not prove death,
+// because a dead client's rows are always deleted before its file.
+func IsDead(d statedir.Dir, id string) bool { return isUnlocked(d.File(FileName(id))) }
 
-// Remove removes the file. The client's rows must be deleted first.
-func (c *DeadClient) Remove() {
-	_ = os.Remove(c.file.Name())
-	c.Unlock()
+// isUnlocked reports whether there is a file at path that no client has locked.
+func isUnlocked(path string) bool {
+	f := openUnlocked(path)
+	if f == nil {
+		return false
+	}
+	defer f.Close()
+	return isLinked(f)
 }
 
 // Closed returns those ids that have no liveness file, or are dead proxies. These clients are not
@@ -139,16 +130,8 @@ func (c *DeadClient) Remove() {
 func Closed(d statedir.Dir, ids []string) []string {
 	return slices.DeleteFunc(ids, func(id string) bool {
 		info, err := os.Lstat(d.File(FileName(id)))
-		return !errors.Is(err, fs.ErrNotExist) && (err != nil || info.Mode().IsRegular() || !isDeadProxy(d, id))
+		return !errors.Is(err, fs.ErrNotExist) && (err != nil || info.Mode().IsRegular() || !isUnlocked(d.File(proxyPrefix+id)))
 	})
-}
-
-func isDeadProxy(d statedir.Dir, id string) bool {
-	f := openUnlocked(d.File(proxyPrefix + id))
-	if f != nil {
-		_ = f.Close()
-	}
-	return f != nil
 }
 
 // RemoveProxy removes the files of a closed client, which only a dead proxy has. Its rows
@@ -159,4 +142,4 @@ func RemoveProxy(d statedir.Dir, id string) {
 }
 
 // Clients lists the clients that have a liveness file, whether they are alive or dead.
-func Clients(d statedir.Dir) ([]string, error) { return d.ClientIDs(filePrefix) }
+func Clients(d statedir.Dir) []string { return d.ClientIDs(filePrefix) }

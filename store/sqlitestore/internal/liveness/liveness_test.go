@@ -22,11 +22,8 @@ func TestLivenessRace(t *testing.T) {
 	for range 4 {
 		sweepers.Go(func() {
 			for ctx.Err() == nil {
-				ids, _ := Clients(d)
-				for _, id := range ids {
-					if c := LockIfDead(d, id); c != nil {
-						c.Remove()
-					}
+				for _, id := range Clients(d) {
+					RemoveIfDead(d, id, func() error { return nil })
 				}
 			}
 		})

@@ -87,4 +87,4 @@ func Send(d statedir.Dir, id string, m Message) error {
 func Remove(d statedir.Dir, id string) { _ = os.Remove(pipePath(d, id)) }
 
 // Clients lists the clients that have a pipe.
-func Clients(d statedir.Dir) ([]string, error) { return d.ClientIDs(filePrefix) }
+func Clients(d statedir.Dir) []string { return d.ClientIDs(filePrefix) }

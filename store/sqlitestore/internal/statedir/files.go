@@ -52,18 +52,15 @@ func (d Dir) Create(name string) (*os.File, error) {
 }
 
 // ClientIDs lists the clients that have a file whose name is prefix and their ID.
-func (d Dir) ClientIDs(prefix string) ([]string, error) {
-	entries, err := os.ReadDir(d.Path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	var ids []string
+// It lists none if the directory cannot be read.
+func (d Dir) ClientIDs(prefix string) (ids []string) {
+	entries, _ := os.ReadDir(d.Path)
 	for _, e := range entries {
 		if id, ok := strings.CutPrefix(e.Name(), prefix); ok {
 			ids = append(ids, id)
 		}
 	}
-	return ids, nil
+	return ids
 }
 
 // Open opens an existing file in a state directory. It does not follow a symbolic link, which
