@@ -169,7 +169,7 @@ func (odb *openDB) onFile(file string) {
 	if file == "" {
 		odb.waits.checkAll()
 	}
-	if file == "" || file == odb.notifier.OwnFile() {
+	if file == "" || file == liveness.FileName(odb.liveness.ID) {
 		odb.notifyRevoked()
 	}
 	odb.waits.onFile(file)

@@ -41,7 +41,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	g := driver.Grant{
 		Hold: driver.Hold{
 			Name: r.Name, Kind: r.Kind, Owner: r.Owner, Token: h.token,
-			TTL: r.TTL, NotAfter: r.NotAfter, Proof: proof(r),
+			TTL: r.TTL, NotAfter: r.NotAfter, Proof: r.Capacity, // for manyHolders
 		},
 		First: h.token - blockSize(r) + 1, Last: h.token,
 		Validity: driver.Validity{Sent: sent, TTL: ttl},
@@ -50,14 +50,6 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 		return driver.Grant{}, err
 	}
 	return g, nil
-}
-
-// proof returns the value of Hold.Proof: the capacity of a semaphore, or nil.
-func proof(r driver.Request) any {
-	if r.Kind == driver.Permit {
-		return r.Capacity
-	}
-	return nil
 }
 
 // acquire returns the hold and its remaining time. It retries after removing a holder

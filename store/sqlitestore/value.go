@@ -82,17 +82,11 @@ func (s *Store) ownValue(ctx context.Context, name string) (v driver.Value, err 
 		})
 		return v, err
 	}
-	err = s.withDB(ctx, func(odb *openDB) (err error) {
-		v, err = odb.value(ctx, name)
-		return err
-	})
-	return v, err
-}
-
-func (odb *openDB) value(ctx context.Context, name string) (v driver.Value, err error) {
-	err = odb.db.Read(ctx, func(q *database.Queries) (err error) {
-		v, err = readValue(q, odb.clock, name)
-		return err
+	err = s.withDB(ctx, func(odb *openDB) error {
+		return odb.db.Read(ctx, func(q *database.Queries) (err error) {
+			v, err = readValue(q, odb.clock, name)
+			return err
+		})
 	})
 	return v, err
 }

@@ -45,9 +45,6 @@ func NewNotifier(d statedir.Dir, ownFile string, dispatch func(file string), not
 	return &Notifier{dir: d, ownFile: ownFile, dispatch: dispatch, notify: notify}
 }
 
-// OwnFile returns the name of the file that n always watches.
-func (n *Notifier) OwnFile() string { return n.ownFile }
-
 // Start starts the watcher if necessary and reports whether it is running.
 func (n *Notifier) Start() bool {
 	n.mu.Lock()
