@@ -26,14 +26,10 @@ func (g *SQL) checkSQL(ctx context.Context, tx *sql.Tx, writer bool, lease Lease
 	if tx == nil {
 		return lockerr.Invalid("the transaction is nil; begin one, or pass that of an ORM to CheckTx")
 	}
-	return rollBackOnError(tx, g.checkForeign(ctx, tx, writer, lease))
-}
-
-func (g *SQL) checkForeign(ctx context.Context, tx sqltx.Tx, writer bool, lease Lease) error {
 	if err := token.Validate(lease); err != nil {
-		return err
+		return rollBackOnError(tx, err)
 	}
-	return token.AndHeld(lease, g.check(ctx, tx, writer, lease, snapshot.Ask))
+	return rollBackOnError(tx, token.AndHeld(lease, g.check(ctx, tx, writer, lease, snapshot.Ask)))
 }
 
 func rollBackOnError(tx sqltx.Tx, err error) error {
