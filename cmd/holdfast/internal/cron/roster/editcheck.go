@@ -104,7 +104,7 @@ func (c *editCheck) logWait(first *firstSeen, e Edit) {
 		first.logged = true
 		c.log(output.Event{
 			Event: "checking", Name: e.Job.Name,
-			Message: fmt.Sprintf("line %d may be an edit of %c; waiting up to %v to see whether the replica on host %c is live", e.Job.Line, e.Old, proofTime, e.host),
+			Message: fmt.Sprintf("line %d may be an edit of %q; waiting up to %v to see whether the replica on host %q is live", e.Job.Line, e.Old, proofTime, e.host),
 		})
 	}
 }
