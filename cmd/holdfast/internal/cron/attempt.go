@@ -37,13 +37,13 @@ func (f *follower) attempt() verdict {
 	}
 	queued := f.wait.enterQueue(f.ctx)
 	defer f.wait.leaveQueue()
-	if !f.jobs.TryAcquire() {
+	if !f.jobs.TryAcquire(1) {
 		f.blockedBy("this replica had no room within --max-jobs")
-		if !f.jobs.Acquire(queued) {
+		if f.jobs.Acquire(queued, 1) != nil {
 			return pending
 		}
 	}
-	defer f.jobs.Release()
+	defer f.jobs.Release(1)
 	f.blockedBy(busyStarting)
 	var seat *connlimit.Seat
 	if !f.job().Unlocked() { // Such a job has no connection of its own.
@@ -53,10 +53,10 @@ func (f *follower) attempt() verdict {
 		}
 		defer seat.Leave()
 	}
-	if !f.starting.Acquire(queued) {
+	if f.starting.Acquire(queued, 1) != nil {
 		return pending
 	}
-	started := sync.OnceFunc(f.starting.Release)
+	started := sync.OnceFunc(func() { f.starting.Release(1) })
 	defer started()
 	if time.Since(polled) > minPoll/10 {
 		if v := f.poll(f.daemonCtx); v != due {

@@ -1,13 +1,17 @@
 package cron
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
@@ -15,7 +19,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/losses"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
@@ -92,10 +95,10 @@ type Daemon struct {
 	latest   time.Time         // the latest reading of the clock, likewise
 	caughtUp chan struct{}     // closed after the catch-up of the latest load, likewise
 	tasks    sync.WaitGroup
-	running  sync.Map       // the names that have an attempt on this replica
-	jobs     sema.Semaphore // nil without MaxJobs
+	running  sync.Map // the names that have an attempt on this replica
+	jobs     *semaphore.Weighted
 	room     *connlimit.Room
-	starting sema.Semaphore
+	starting *semaphore.Weighted
 	spread   spread
 	member   *roster.Member
 	losses   *losses.Guard
@@ -119,7 +122,7 @@ var (
 
 // New returns a Daemon.
 func New(c Config) *Daemon {
-	d := &Daemon{Config: c, starting: make(sema.Semaphore, maxStarting)}
+	d := &Daemon{Config: c, starting: semaphore.NewWeighted(maxStarting)}
 	d.store = jobstore.New(c.Client, c.Log, func() { d.losses.NoteLoss() })
 	d.hook = alert.Hook{
 		Store: d.store, Tasks: &d.tasks, Host: c.Host, Now: c.Now, Log: c.Log, OnFailure: c.OnFailure,
@@ -128,9 +131,7 @@ func New(c Config) *Daemon {
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
 	d.member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
 	d.losses = losses.New(losses.Config{Group: c.Group, Store: d.store, Now: c.Now, Log: c.Log, Register: d.member.Repair})
-	if c.MaxJobs > 0 {
-		d.jobs = make(sema.Semaphore, c.MaxJobs)
-	}
+	d.jobs = semaphore.NewWeighted(int64(cmp.Or(c.MaxJobs, math.MaxInt)))
 	return d
 }
 

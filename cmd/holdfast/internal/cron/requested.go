@@ -31,13 +31,13 @@ func (d *Daemon) reserve(ctx context.Context, name string) (run inbox.Run, relea
 	if job == nil || d.member.Holds(job) {
 		return nil, nil
 	}
-	if !d.jobs.TryAcquire() {
+	if !d.jobs.TryAcquire(1) {
 		return nil, nil
 	}
 	return func(id string, startBy time.Time) jobrequest.Progress {
 		s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true, Request: id, StartBy: startBy.Unix()}
 		return d.runManual(ctx, s).progress()
-	}, d.jobs.Release
+	}, func() { d.jobs.Release(1) }
 }
 
 // refuseRequested returns why a requested run must not start any more, or the zero Result.

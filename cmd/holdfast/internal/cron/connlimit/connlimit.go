@@ -13,10 +13,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
+	"golang.org/x/sync/semaphore"
+
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -46,9 +48,9 @@ type Room struct {
 	count    func(context.Context) (driver.Connections, error)
 	takeTurn func(context.Context) bool
 	log      func(output.Event)
-	freed    sema.Signal // an attempt has started its job or has ended
+	freed    chan struct{} // an attempt has started its job or has ended
 
-	front       sema.Semaphore // held by the first attempt that waits; guards the fields below
+	front       *semaphore.Weighted // held by the first attempt that waits; guards the fields below
 	pausedUntil time.Time
 
 	mu       sync.Mutex // guards the fields below, and those of the seats
@@ -65,7 +67,7 @@ type Seat struct {
 
 // NewRoom returns an empty room. The function takeTurn reports whether it is this replica's turn.
 func NewRoom(count func(context.Context) (driver.Connections, error), takeTurn func(context.Context) bool, log func(output.Event)) *Room {
-	return &Room{count: count, takeTurn: takeTurn, log: log, freed: make(sema.Signal, 1), front: make(sema.Semaphore, 1), seats: map[*Seat]bool{}}
+	return &Room{count: count, takeTurn: takeTurn, log: log, freed: make(chan struct{}, 1), front: semaphore.NewWeighted(1), seats: map[*Seat]bool{}}
 }
 
 // Enter returns a seat once there is room, or else after limit. It returns nil if ctx is done.
@@ -73,8 +75,8 @@ func (r *Room) Enter(ctx context.Context, limit time.Duration) *Seat {
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	s := &Seat{room: r, asked: time.Now()}
-	if r.front.Acquire(waiting) {
-		defer r.front.Release()
+	if r.front.Acquire(waiting, 1) == nil {
+		defer r.front.Release(1)
 		for waiting.Err() == nil && !r.hasSpace(waiting, s) {
 			select {
 			case <-r.freed:
@@ -184,11 +186,11 @@ func (s *Seat) Start() {
 		return
 	}
 	s.room.change(func() { s.started = time.Now() })
-	s.room.freed.Give()
+	task.Signal(s.room.freed)
 }
 
 // Leave frees the seat.
 func (s *Seat) Leave() {
 	s.room.change(func() { delete(s.room.seats, s) })
-	s.room.freed.Give()
+	task.Signal(s.room.freed)
 }

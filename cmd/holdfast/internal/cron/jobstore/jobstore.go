@@ -13,8 +13,9 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/admin"
@@ -30,8 +31,8 @@ const maxReads = 4
 type Store struct {
 	client func() (*holdfast.Client, error)
 	log    func(output.Event)
-	reads  sema.Semaphore
-	writes sema.Semaphore
+	reads  *semaphore.Weighted
+	writes *semaphore.Weighted
 	warned sync.Map // see WarnAboutState
 	memory memory
 	onLoss func()
@@ -47,7 +48,7 @@ type Store struct {
 func New(client func() (*holdfast.Client, error), log func(output.Event), onLoss func()) *Store {
 	return &Store{
 		client: client, log: log, onLoss: onLoss,
-		noted: map[string]bool{}, reads: make(sema.Semaphore, maxReads), writes: make(sema.Semaphore, maxWrites),
+		noted: map[string]bool{}, reads: semaphore.NewWeighted(maxReads), writes: semaphore.NewWeighted(maxWrites),
 	}
 }
 
@@ -158,19 +159,19 @@ func (s *Store) StoredState(ctx context.Context, name string) (*record.JobState,
 	if err != nil {
 		return nil, err
 	}
-	if !s.reads.Acquire(ctx) {
-		return nil, ctx.Err()
+	if err := s.reads.Acquire(ctx, 1); err != nil {
+		return nil, err
 	}
-	defer s.reads.Release()
+	defer s.reads.Release(1)
 	return records.GetJob(ctx, name, 0)
 }
 
 func read[T any](ctx context.Context, s *Store, get func(*holdfast.Client) (T, error), showsOutage bool) (result T, _ error) {
 	asked := time.Now()
-	if !s.reads.Acquire(ctx) {
-		return result, ctx.Err()
+	if err := s.reads.Acquire(ctx, 1); err != nil {
+		return result, err
 	}
-	defer s.reads.Release()
+	defer s.reads.Release(1)
 	if changed, err := s.Outage(); err != nil && changed.After(asked) { // Do not wait for one timeout per job.
 		return result, err
 	}

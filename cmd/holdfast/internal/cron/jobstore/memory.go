@@ -121,10 +121,10 @@ func samePauses(a, b *admin.JobState) bool {
 
 // Restore writes back what the store has lost of a job, and reports whether that was anything.
 func (s *Store) Restore(ctx context.Context, name string) (lost bool, err error) {
-	if !s.reads.Acquire(ctx) {
-		return false, ctx.Err()
+	if err := s.reads.Acquire(ctx, 1); err != nil {
+		return false, err
 	}
-	defer s.reads.Release()
+	defer s.reads.Release(1)
 	return s.restore(ctx, name)
 }
 

@@ -55,10 +55,10 @@ func (s *Store) Write(running context.Context, name string, limit time.Duration,
 	defer release()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if !s.writes.Acquire(ctx) {
-		return ctx.Err()
+	if err := s.writes.Acquire(ctx, 1); err != nil {
+		return err
 	}
-	defer s.writes.Release()
+	defer s.writes.Release(1)
 	for {
 		c, err := s.client()
 		if err == nil {
@@ -84,10 +84,10 @@ func (s *Store) WarnAboutState(name, effect string, err error) {
 
 // NoteWait records that a tick waits, and does not retry in an outage.
 func (s *Store) NoteWait(ctx context.Context, name string, wait record.Wait) error {
-	if !s.writes.Acquire(ctx) {
-		return ctx.Err()
+	if err := s.writes.Acquire(ctx, 1); err != nil {
+		return err
 	}
-	defer s.writes.Release()
+	defer s.writes.Release(1)
 	return s.UpdateState(ctx, name, func(state *record.JobState, now time.Time) { state.NoteWait(wait, now) })
 }
 

@@ -25,11 +25,11 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/roster"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -63,9 +63,9 @@ type Config struct {
 type Guard struct {
 	config  Config
 	started time.Time
-	recheck sema.Signal // this replica must recheck
-	ask     sema.Signal // it must ask the others to
-	ended   sema.Signal // a tick has ended
+	recheck chan struct{} // this replica must recheck
+	ask     chan struct{} // it must ask the others to
+	ended   chan struct{} // a tick has ended
 
 	mu        sync.Mutex      // guards the fields below
 	seen      *record.Recheck // at the latest poll; nil before the first
@@ -82,7 +82,7 @@ type Guard struct {
 func New(c Config) *Guard {
 	return &Guard{
 		config: c, started: time.Now(),
-		recheck: make(sema.Signal, 1), ask: make(sema.Signal, 1), ended: make(sema.Signal, 1),
+		recheck: make(chan struct{}, 1), ask: make(chan struct{}, 1), ended: make(chan struct{}, 1),
 	}
 }
 
@@ -115,7 +115,7 @@ func (g *Guard) AskOthers(upTo time.Time) {
 func (g *Guard) askLocked(upTo time.Time) {
 	g.newcomer = g.newcomer && time.Now().Before(g.doubtEnd)
 	g.doubtEnd, g.doubted = time.Now().Add(answerTime), clock.Later(g.doubted, upTo)
-	g.ask.Give()
+	task.Signal(g.ask)
 }
 
 // NoteLoss is called for each record that the replica finds lost.
@@ -133,7 +133,7 @@ func (g *Guard) NoteLoss() {
 // NoteEnd is called when the replica has learned that a tick is over.
 func (g *Guard) NoteEnd() {
 	if g.config.Store.LosesOnRestart() {
-		g.ended.Give()
+		task.Signal(g.ended)
 	}
 }
 
@@ -155,14 +155,14 @@ func (g *Guard) NotePoll(inbox record.Record, err error) (soon bool) {
 		g.newcomer, g.doubtEnd = true, time.Now().Add(answerTime-inbox.Age)
 	case before == nil:
 	case *before != inbox.Recheck || afterOutage:
-		g.recheck.Give()
+		task.Signal(g.recheck)
 		goesOn := before.ID != "" && inbox.Recheck.Restoring != before.Restoring
 		if goesOn && time.Now().Before(g.doubtEnd) {
 			g.doubtEnd = time.Now().Add(answerTime)
 		}
 	}
 	if inbox.Recheck.ID == "" || inbox.HasOldNotices() {
-		g.ask.Give()
+		task.Signal(g.ask)
 	}
 	return time.Now().Before(g.doubtEnd)
 }
@@ -193,7 +193,7 @@ func (g *Guard) Run(ctx context.Context) {
 			continue
 		}
 		if !g.restore(ctx, all) {
-			g.recheck.Give()
+			task.Signal(g.recheck)
 			backoff.Sleep(ctx, repeatPause)
 		}
 	}

@@ -19,10 +19,10 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/sema"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -49,8 +49,8 @@ type Member struct {
 	id      string
 	started time.Time
 	table   atomic.Pointer[table] // the latest
-	changed sema.Signal           // the next beat has something new to say
-	beaten  sema.Signal
+	changed chan struct{}         // the next beat has something new to say
+	beaten  chan struct{}
 
 	gate      gate
 	announced atomic.Pointer[table] // a reload that is admitted, but not loaded yet
@@ -73,7 +73,7 @@ type view struct {
 
 // New returns a Member. Call Load before Run.
 func New(c Config) *Member {
-	return &Member{config: c, id: newID(), started: time.Now(), changed: make(sema.Signal, 1), beaten: make(sema.Signal, 1)}
+	return &Member{config: c, id: newID(), started: time.Now(), changed: make(chan struct{}, 1), beaten: make(chan struct{}, 1)}
 }
 
 // Load replaces the jobs. It must not be called concurrently with itself.
@@ -89,7 +89,7 @@ func (m *Member) Load(l Load) {
 	if next := m.announced.Load(); next != nil && next.Digest == t.Digest {
 		m.announced.CompareAndSwap(next, nil)
 	}
-	m.changed.Give()
+	task.Signal(m.changed)
 }
 
 // ID returns the replica's ID in its group.
@@ -101,7 +101,7 @@ func (m *Member) Job(name string) *crontab.Job { return m.table.Load().byName[na
 // SetRefused records whether the replica has refused the latest version of its file.
 func (m *Member) SetRefused(refused bool) {
 	if m.refused.Swap(refused) != refused {
-		m.changed.Give()
+		task.Signal(m.changed)
 	}
 }
 
@@ -111,7 +111,7 @@ func (m *Member) RequestPass() { m.passNeeded.Store(true) }
 // Repair is like RequestPass, but does not wait for the next beat.
 func (m *Member) Repair() {
 	m.RequestPass()
-	m.changed.Give()
+	task.Signal(m.changed)
 }
 
 // MayHaveOthers reports false if the group shows that all its other replicas have stopped. Their last
@@ -166,7 +166,7 @@ func (m *Member) keepBeating(running, requests context.Context) {
 		if errors.Is(m.beat(requests, false), holdfast.ErrUnavailable) {
 			pause = beatRetry
 		}
-		m.beaten.Give()
+		task.Signal(m.beaten)
 		select {
 		case <-time.After(pause):
 		case <-m.changed:
