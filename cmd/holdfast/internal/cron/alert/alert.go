@@ -3,7 +3,6 @@ package alert
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -120,34 +119,14 @@ func (r *Reporter) claim(key string, limit time.Duration) (first bool, err error
 	return first, err
 }
 
-// An outageReport counts the jobs that become overdue together while the store is unavailable.
-type outageReport struct {
-	mu   sync.Mutex
-	jobs int
-}
-
-// alertOutage makes one report for all of those jobs, which names the first.
+// alertOutage makes one report for the jobs that Hook.overdue counts, which names the first.
 func (r *Reporter) alertOutage(run holdfast.RunInfo) {
-	if r.outage.add() > 1 {
+	if r.overdue.Add(1) > 1 {
 		return
 	}
 	backoff.Sleep(r.daemonCtx, gatherTime)
-	if others := r.outage.take() - 1; others > 0 {
+	if others := int(r.overdue.Swap(0)) - 1; others > 0 {
 		run.Details += "; the same holds for " + output.Count(others, "other job")
 	}
 	r.OnFailure(r.name, run)
-}
-
-func (o *outageReport) add() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.jobs++
-	return o.jobs
-}
-
-func (o *outageReport) take() (jobs int) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	jobs, o.jobs = o.jobs, 0
-	return jobs
 }

@@ -3,6 +3,7 @@ package alert
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -25,7 +26,7 @@ type Hook struct {
 	Patience  time.Duration // how long a claim may take
 	HeadStart time.Duration // how long the replica of a failed run gets to report it
 
-	outage outageReport
+	overdue atomic.Int64 // counts the jobs that become overdue together while the store is unavailable
 }
 
 // A Reporter makes the reports of one job while the replica follows one of its ticks. It is safe
