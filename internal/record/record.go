@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Kind is the use of a name.
@@ -152,10 +153,5 @@ func (k Kind) String() string {
 
 // KindError returns an ErrKind that names both kinds.
 func KindError(inUse string, wanted Kind) error {
-	return kindError(fmt.Sprintf("the name is in use as %s, not as %v; choose another name", inUse, wanted))
+	return lockerr.Matching(fmt.Errorf("the name is in use as %s, not as %v; choose another name", inUse, wanted), driver.ErrKind)
 }
-
-type kindError string
-
-func (e kindError) Error() string { return string(e) }
-func (e kindError) Unwrap() error { return driver.ErrKind }

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/locker"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -42,7 +42,7 @@ func (f *follower) overlap(s Start, started func()) (Result, holdfast.RunInfo) {
 	options := &holdfast.OnceOptions{Clock: clockFunc(f.Now), Setup: holdfast.MaxPeriod, Program: locker.ProgramName(s.Job.Argv())}
 	claim, err := c.OnceAt(f.name, f.tick, options).TryStart(record.ForDaemon(context.WithoutCancel(f.daemonCtx)))
 	if err != nil {
-		return Result{Reason: err.Error(), Broken: jobstore.IsRefusal(err)}, holdfast.RunInfo{}
+		return Result{Reason: err.Error(), Broken: lockerr.IsPermanentRefusal(err)}, holdfast.RunInfo{}
 	}
 	s.Token = claim.Token()
 	r, run := f.track(f.daemonCtx, s, func() {

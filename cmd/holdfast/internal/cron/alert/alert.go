@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Outcomes of a tick that had no attempt.
@@ -52,7 +52,7 @@ func (r *Reporter) alertOnce(key string, run holdfast.RunInfo, own bool) {
 		}
 		switch first, err := r.claim(key, r.Patience); {
 		case err == nil && !first:
-		case err == nil || jobstore.IsRefusal(err):
+		case err == nil || lockerr.IsPermanentRefusal(err):
 			r.OnFailure(r.name, run)
 		case run.Outcome == Overdue:
 			r.alertOutage(run)

@@ -195,11 +195,6 @@ func asOutage(err error) error {
 	return err
 }
 
-// IsRefusal reports whether the store has rejected a request for good.
-func IsRefusal(err error) bool {
-	return errors.Is(err, holdfast.ErrRefused) && !errors.Is(err, driver.ErrTemporary)
-}
-
 // Outage returns the cause of the present outage or nil, and when the store last failed or came back.
 func (s *Store) Outage() (changed time.Time, failure error) {
 	s.mu.Lock()

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/task"
 )
@@ -119,7 +120,7 @@ func (m *Member) Repair() {
 func (m *Member) MayHaveOthers(ctx context.Context) bool {
 	g, err := m.config.Store.Group(ctx, m.config.Group)
 	if err != nil || g == nil {
-		return !jobstore.IsRefusal(err)
+		return !lockerr.IsPermanentRefusal(err)
 	}
 	return slices.ContainsFunc(g.Replicas, func(r record.Replica) bool { return r.ID != m.id && !r.Stopped })
 }
