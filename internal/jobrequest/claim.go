@@ -6,6 +6,8 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -90,4 +92,15 @@ func Continue(ctx context.Context, c *holdfast.Client, job, id string, p Progres
 		all[0] = p.applyTo(all[0])
 		return all
 	})
+}
+
+// Retry repeats the report of an outcome while the store is down, for at most MaxOutage.
+func Retry(ctx context.Context, report func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, MaxOutage)
+	defer cancel()
+	for ; ; backoff.Sleep(ctx, time.Second) {
+		if err := report(ctx); err == nil || ctx.Err() != nil || lockerr.IsPermanent(err) {
+			return err
+		}
+	}
 }

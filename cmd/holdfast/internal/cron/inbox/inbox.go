@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -167,30 +168,24 @@ func (s *Server) take(ctx context.Context, job string, claim *jobrequest.Claim) 
 	}
 	s.Log(output.Event{Event: "requested", Name: job, Manual: true, Message: fmt.Sprintf("%.100q has asked for a manual run", r.By)})
 	startBy := claim.StartBy()
-	stopBeating := keepClaim(context.WithoutCancel(ctx), claim)
+	beats := task.NewGroup()
+	beats.Go(func() { keepClaim(beats.Context(), claim) })
 	end := run(r.ID, startBy)
-	stopBeating()
+	beats.Stop()
+	beats.Wait()
 	if err := report(ctx, claim, end); err != nil {
 		s.Log(output.Event{Event: "warning", Name: job, Manual: true, Message: "the requester may not learn the outcome: " + err.Error()})
 	}
 	return end.State, nil
 }
 
-// keepClaim gives signs of life until stop is called.
-func keepClaim(ctx context.Context, claim *jobrequest.Claim) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var beats sync.WaitGroup
-	beats.Go(func() {
-		for pause := jobrequest.BeatInterval; ctx.Err() == nil; {
-			backoff.Sleep(ctx, pause)
-			if pause = jobrequest.BeatInterval; claim.Report(ctx, jobrequest.Progress{State: jobrequest.Running}) != nil {
-				pause = retryPause
-			}
+// keepClaim gives signs of life until ctx is done.
+func keepClaim(ctx context.Context, claim *jobrequest.Claim) {
+	for pause := jobrequest.BeatInterval; ctx.Err() == nil; {
+		backoff.Sleep(ctx, pause)
+		if pause = jobrequest.BeatInterval; claim.Report(ctx, jobrequest.Progress{State: jobrequest.Running}) != nil {
+			pause = retryPause
 		}
-	})
-	return func() {
-		cancel()
-		beats.Wait()
 	}
 }
 
@@ -198,13 +193,5 @@ func keepClaim(ctx context.Context, claim *jobrequest.Claim) (stop func()) {
 func report(running context.Context, claim *jobrequest.Claim, end jobrequest.Progress) error {
 	ctx, release := jobstore.Outlast(running)
 	defer release()
-	ctx, cancel := context.WithTimeout(ctx, jobrequest.MaxOutage)
-	defer cancel()
-	for {
-		err := claim.Report(ctx, end)
-		if err == nil || ctx.Err() != nil || lockerr.IsPermanent(err) {
-			return err
-		}
-		backoff.Sleep(ctx, retryPause)
-	}
+	return jobrequest.Retry(ctx, func(ctx context.Context) error { return claim.Report(ctx, end) })
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -17,8 +16,8 @@ import (
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/jobrequest"
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const variable = "HOLDFAST_CRON_REPORTS"
@@ -45,9 +44,8 @@ type Reporter struct {
 	out   *output.Printer
 	store *connect.Store // nil until the first report
 
-	stopBeats context.CancelFunc // nil until the job has started
-	beats     sync.WaitGroup
-	end       holdfast.RunInfo
+	beats *task.Group // nil until the job has started
+	end   holdfast.RunInfo
 }
 
 // Load takes the reports out of the environment, where the job must not find the URL of --ping.
@@ -67,10 +65,9 @@ func (r *Reporter) Start(token int64) {
 	if r.Locked {
 		r.Run.Token, r.Run.Started = token, time.Now()
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	r.stopBeats = cancel
+	r.beats = task.NewGroup()
 	r.beats.Go(func() {
-		for ; ctx.Err() == nil; backoff.Sleep(ctx, jobrequest.BeatInterval) {
+		for ctx := r.beats.Context(); ctx.Err() == nil; backoff.Sleep(ctx, jobrequest.BeatInterval) {
 			if r.orphaned() {
 				_ = r.report(ctx, r.Run, 0) // The next beat tries again.
 			}
@@ -86,10 +83,10 @@ func (r *Reporter) Finish(e output.Event) {
 
 // Close reports the end of a run that exits with code. It waits for the store until ctx is done.
 func (r *Reporter) Close(ctx context.Context, code int, retried bool) {
-	if r.stopBeats == nil {
+	if r.beats == nil {
 		return
 	}
-	r.stopBeats()
+	r.beats.Stop()
 	r.beats.Wait()
 	if !r.orphaned() {
 		return
@@ -97,13 +94,7 @@ func (r *Reporter) Close(ctx context.Context, code int, retried bool) {
 	result := ping.Result{Succeeded: r.end.Outcome == holdfast.RunSucceeded, Code: code, Retried: retried}
 	r.Ping.End(result, func(text string) { r.out.Warnf("%s", text) })
 
-	ctx, cancel := context.WithTimeout(ctx, jobrequest.MaxOutage)
-	defer cancel()
-	err := r.report(ctx, r.end, code)
-	for err != nil && ctx.Err() == nil && !lockerr.IsPermanent(err) {
-		backoff.Sleep(ctx, time.Second)
-		err = r.report(ctx, r.end, code)
-	}
+	err := jobrequest.Retry(ctx, func(ctx context.Context) error { return r.report(ctx, r.end, code) })
 	if err != nil {
 		r.out.Warnf("the outcome of this run may not be on record: %v", err)
 	}
