@@ -140,13 +140,6 @@ func (f *follower) noteOwnRun(run holdfast.RunInfo) {
 	f.store.NoteRun(f.name, run)
 }
 
-// noteEnd makes the replica watch for a loss of the tick, which another replica may not have seen yet.
-func (f *follower) noteEnd() {
-	if !f.job().Each {
-		f.losses.NoteEnd()
-	}
-}
-
 func (d *Daemon) connections(ctx context.Context) (driver.Connections, error) {
 	c, err := d.Client()
 	if err != nil {

@@ -52,7 +52,9 @@ func (f *follower) follow() {
 			v = f.attempt()
 		}
 		if v == settled {
-			f.noteEnd()
+			if !f.job().Each { // Watch for a loss of the tick, which another replica may not have seen yet.
+				f.losses.NoteEnd()
+			}
 			return
 		}
 		f.reportUnstarted()

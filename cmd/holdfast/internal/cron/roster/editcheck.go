@@ -117,6 +117,9 @@ func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, repli
 	if g == nil || err != nil {
 		return s, nil, outageOf(ctx, err)
 	}
+	for _, r := range g.Replicas {
+		replicas = append(replicas, keyOf(r))
+	}
 	var registered []string
 	mustList := false
 	for _, r := range g.Replicas {
@@ -124,7 +127,7 @@ func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, repli
 			continue
 		}
 		if r.Crontab == digest && r.IsLive(time.Now()) { // Another replica with this file adds nothing.
-			return &survey{group: c.group}, keysOf(g), nil
+			return &survey{group: c.group}, replicas, nil
 		}
 		if c.firstSeen[keyOf(r)] == nil {
 			c.firstSeen[keyOf(r)] = &firstSeen{at: time.Now(), seen: r.Seen}
@@ -143,14 +146,7 @@ func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, repli
 		c.states, c.listedFor = c.withOwnJobs(states), registered
 	}
 	s.states = c.states
-	return s, keysOf(g), nil
-}
-
-func keysOf(g *record.GroupState) (all []replicaKey) {
-	for _, r := range g.Replicas {
-		all = append(all, keyOf(r))
-	}
-	return all
+	return s, replicas, nil
 }
 
 // withOwnJobs adds what this replica knows without the right to list: any other with its crontab has its jobs.
