@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -86,7 +87,7 @@ func UnwrapEnv(env []string) []string {
 
 // Events returns the child's end of the pipe. Once the daemon is gone, it writes to standard error.
 func Events() io.Writer {
-	closeOnExec(eventsFD)
+	syscall.CloseOnExec(eventsFD)
 	return events{os.NewFile(eventsFD, "events")}
 }
 

@@ -2,11 +2,10 @@ package ping
 
 import (
 	"context"
-	"crypto/rand"
-	"fmt"
 	"net/http"
 	"strconv"
 	"time"
+	"uuid"
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
 )
@@ -43,7 +42,7 @@ func (r Result) suffix() string {
 // A Run is a job's run whose start is being reported, or has been.
 type Run struct {
 	url       *URL
-	id        string // lets the monitor pair the signals of runs that overlap
+	id        string // lets the monitor pair the signals of runs that overlap; Healthchecks accepts only a UUID
 	transport http.RoundTripper
 	warn      func(text string)
 
@@ -53,13 +52,15 @@ type Run struct {
 
 // Start reports the start of a run in the background. The caller must call End. Each report that
 // fails is passed to warn, which may be called on another goroutine.
-func (u *URL) Start(warn func(text string)) *Run { return u.start(newTransport(), newUUID(), warn) }
+func (u *URL) Start(warn func(text string)) *Run {
+	return u.start(newTransport(), uuid.NewV4().String(), warn)
+}
 
 // A Handover identifies a run, so that another process can report its end. It may be zero.
 type Handover struct{ URL, ID string }
 
 // NewHandover returns the Handover of a run that has not started yet.
-func (u *URL) NewHandover() Handover { return Handover{u.url.String(), newUUID()} }
+func (u *URL) NewHandover() Handover { return Handover{u.url.String(), uuid.NewV4().String()} }
 
 // StartAs is like Start, for the run of h.
 func (u *URL) StartAs(h Handover, warn func(text string)) *Run {
@@ -118,13 +119,4 @@ func (r *Run) sendWithRetries(ctx context.Context, suffix string) *failure {
 
 func (r *Run) send(ctx context.Context, suffix string) *failure {
 	return post(ctx, r.transport, r.url.endpoint(suffix, r.id))
-}
-
-// newUUID returns a random UUID. Healthchecks accepts no other form of run ID.
-func newUUID() string {
-	var b [16]byte
-	rand.Read(b[:])
-	b[6] = b[6]&0x0f | 0x40 // the version
-	b[8] = b[8]&0x3f | 0x80 // the variant
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"uuid"
 )
 
 const (
@@ -88,7 +89,7 @@ func TestSignalsOfARun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m, begin := c.monitor, time.Now()
-				run := mustParse(t, testURL).start(m, newUUID(), m.warn)
+				run := mustParse(t, testURL).start(m, uuid.NewV4().String(), m.warn)
 				if time.Since(begin) > 0 {
 					t.Error("the start has waited for the monitor")
 				}
