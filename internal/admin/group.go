@@ -9,18 +9,10 @@ import (
 // A Replica is one "holdfast cron" of a group.
 // Anyone who can write to the store controls its strings.
 type Replica struct {
-	Host    string
-	PID     int
-	Version string
-	Started time.Time // on its own clock
-	Seen    time.Time // its last sign of life, likewise
-	Jobs    int
-
-	// Crontab is the same for the replicas whose jobs have the same names, schedules and flags.
-	Crontab string
+	record.Replica
 
 	// A replica that is neither live nor stopped has been silent for two minutes.
-	Live, Stopped bool
+	Live bool
 
 	// ReloadRefused means that it keeps an earlier crontab, because the file has errors or looks
 	// damaged.
@@ -49,10 +41,7 @@ func newJobGroup(g *record.GroupState, now time.Time) *jobGroup {
 	}
 	group := &jobGroup{GroupState: g}
 	for _, r := range g.Replicas {
-		group.replicas = append(group.replicas, Replica{
-			Host: r.Host, PID: r.PID, Version: r.Version, Started: r.Started, Seen: r.Seen, Jobs: r.Jobs, Crontab: r.Crontab,
-			Live: r.IsLive(now), Stopped: r.Stopped, ReloadRefused: r.Refused,
-		})
+		group.replicas = append(group.replicas, Replica{Replica: r, Live: r.IsLive(now), ReloadRefused: r.Refused})
 	}
 	return group
 }

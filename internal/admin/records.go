@@ -62,12 +62,7 @@ type Record struct {
 }
 
 // A WaitingTick is a tick that has needed an attempt for more than a few seconds.
-type WaitingTick struct {
-	Tick   time.Time
-	Since  time.Time // on the clock of Host
-	Host   string    // of the replica that recorded the wait first
-	Reason string    // the obstacle at that time
-}
+type WaitingTick = record.Wait
 
 // Runs returns up to 20 runs of a Once, beginning with LastRun. The earlier ones lack PID,
 // Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200

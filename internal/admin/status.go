@@ -39,8 +39,8 @@ func (found *Record) describeJob(r record.Record, last holdfast.RunInfo, state *
 	found.Orphaned = found.group != nil && !found.Removed && found.group.Lacks(state, now)
 	if found.Removed {
 		found.Due, found.Overdue, found.Failed = time.Time{}, false, false
-	} else if w := state.Wait; found.stillWaits(w, now) {
-		found.Waiting = WaitingTick{Tick: w.Tick, Since: w.Since, Host: w.Host, Reason: w.Reason}
+	} else if found.stillWaits(state.Wait, now) {
+		found.Waiting = state.Wait
 	}
 }
 

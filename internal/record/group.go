@@ -49,8 +49,8 @@ type Replica struct {
 	Host    string    `json:"host,omitempty"`
 	PID     int       `json:"pid,omitempty"`
 	Version string    `json:"version,omitempty"`
-	Started time.Time `json:"started"`
-	Seen    time.Time `json:"seen"`
+	Started time.Time `json:"started"` // on its own clock
+	Seen    time.Time `json:"seen"`    // its last sign of life, likewise
 	Crontab string    `json:"crontab"` // the Digest of the one that it has
 	Jobs    int       `json:"jobs"`
 	Each    int       `json:"each,omitempty"`    // those of Jobs that have --each

@@ -65,10 +65,10 @@ type JobState struct {
 type Wait struct {
 	Tick     time.Time `json:"tick"`
 	Attempts int       `json:"attempts,omitempty"` // those that the tick has had
-	Since    time.Time `json:"since"`
-	Until    time.Time `json:"until"` // when the replicas give it up
-	Host     string    `json:"host,omitempty"`
-	Reason   string    `json:"reason,omitempty"`
+	Since    time.Time `json:"since"`              // on the clock of Host
+	Until    time.Time `json:"until"`              // when the replicas give it up
+	Host     string    `json:"host,omitempty"`     // of the replica that recorded the wait first
+	Reason   string    `json:"reason,omitempty"`   // the obstacle at that time
 }
 
 // IsFor reports whether the wait is for the attempt of tick that follows the given number.
