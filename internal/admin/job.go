@@ -151,11 +151,7 @@ func (j *Job) checkClock(ctx context.Context) error {
 }
 
 func (j *Job) update(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {
-	err := j.client.records().CheckJob(j.name)
-	if err == nil {
-		err = j.client.records().UpdateJob(ctx, j.name, patience, change)
-	}
-	return j.wrap(ctx, op, err)
+	return j.wrap(ctx, op, j.client.records().UpdateJob(ctx, j.name, patience, change))
 }
 
 func (j *Job) operate(ctx context.Context, op string, change func(s *record.JobState, now time.Time)) error {

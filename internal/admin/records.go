@@ -120,12 +120,7 @@ func (c Client) findRecord(ctx context.Context, name string) (Record, error) {
 
 // Records returns all records, sorted by name. It may omit very recent ones. Options.Timeout
 // limits each request.
-func (c Client) Records(ctx context.Context) ([]Record, error) {
-	all, err := c.listRecords(ctx)
-	return all, c.wrap(ctx, "list records", "", err)
-}
-
-func (c Client) listRecords(ctx context.Context) (all []Record, err error) {
+func (c Client) Records(ctx context.Context) (all []Record, err error) {
 	stored, err := c.records().List(ctx)
 	stored, states, groupStates := record.SplitStates(stored)
 	groups := make(map[string]*jobGroup, len(groupStates))
@@ -139,13 +134,13 @@ func (c Client) listRecords(ctx context.Context) (all []Record, err error) {
 		}
 		found, err := c.describeRecord(ctx, r, states[r.Name], group)
 		if err != nil {
-			return nil, err
+			return nil, c.wrap(ctx, "list records", "", err)
 		}
 		if found.Kind != "" {
 			all = append(all, found)
 		}
 	}
-	return all, err
+	return all, c.wrap(ctx, "list records", "", err)
 }
 
 // describeRecord returns the zero Record if r has nothing to show. The state and the group may be nil.

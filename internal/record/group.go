@@ -192,14 +192,12 @@ func (g *GroupState) Has(job *JobState, now time.Time) bool {
 
 // CanServe reports whether a live replica has the job, or is loading and may have it.
 func (g *GroupState) CanServe(job *JobState, now time.Time) bool {
-	return g.anyLive(now, func(r Replica) bool {
-		return r.Loading || slices.Contains(job.Crontabs, r.Crontab)
-	})
+	return g.Has(job, now) || g.isLoading(now)
 }
 
 // Lacks reports whether replicas are live, and none of them can have the job.
 func (g *GroupState) Lacks(job *JobState, now time.Time) bool {
-	return g.HasLiveReplica(now) && !g.Has(job, now) && !g.isLoading(now)
+	return g.HasLiveReplica(now) && !g.CanServe(job, now)
 }
 
 // AgreesOn reports whether the live replicas that have the job, of which there is at least one, all

@@ -228,8 +228,8 @@ func (s *JobState) IsEmpty() bool {
 	return s.Schedule == "" && len(s.Pauses) == 0 && len(s.Runs) == 0 && s.Failure.Outcome == ""
 }
 
-// SplitStates takes the states of jobs and groups out of a sorted list, and returns them by name. A job
-// that has only a state gets a record without a kind.
+// SplitStates takes the states of jobs and groups out of a list, and returns them by name. It sorts
+// the rest by name. A job that has only a state gets a record without a kind.
 func SplitStates(all []Record) (rest []Record, states map[string]*JobState, groups map[string]*GroupState) {
 	states, groups, named := map[string]*JobState{}, map[string]*GroupState{}, map[string]bool{}
 	for _, r := range all {

@@ -34,13 +34,11 @@ func (s *Store) FindGroup(ctx context.Context, state *JobState) (*GroupState, er
 	if state == nil || !s.canHaveGroup(state.Group) {
 		return nil, nil
 	}
-	switch g, err := s.GetGroup(ctx, state.Group); {
-	case err == nil:
-		return g, nil
-	case mayPass(ctx, err):
-		return nil, err
+	g, err := s.GetGroup(ctx, state.Group)
+	if err != nil && !mayPass(ctx, err) {
+		return nil, nil
 	}
-	return nil, nil
+	return g, err
 }
 
 func (s *Store) canHaveGroup(name string) bool {
@@ -54,9 +52,6 @@ func mayPass(ctx context.Context, err error) bool {
 
 // OperateJob is like UpdateJob, for an operator's change that the job's replicas should know of soon.
 func (s *Store) OperateJob(ctx context.Context, name string, patience time.Duration, change func(s *JobState, now time.Time)) error {
-	if err := s.CheckJob(name); err != nil {
-		return err
-	}
 	group := ""
 	err := s.UpdateJob(ctx, name, patience, func(state *JobState, now time.Time) {
 		group = cmp.Or(state.Group, group)

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -29,6 +27,8 @@ type Store struct {
 func NewStore(e *engine.Engine, s driver.Store) *Store {
 	p := s.Profile()
 	r := &Store{engine: e, store: s, fragile: p.Has(driver.LosesOnRestart)}
+	r.watches.all = map[watchKey]*watch{}
+	r.turns.all = map[string]*turn{}
 	if p.Values != driver.NoValues {
 		r.values, _ = s.(driver.ValueStore)
 		r.atomic = r.values != nil && p.Values == driver.AtomicValues
@@ -132,7 +132,7 @@ func (s *Store) Find(ctx context.Context, name string) (r Record, err error) {
 	return r, err
 }
 
-// List returns the readable records, sorted by name.
+// List returns the readable records.
 func (s *Store) List(ctx context.Context) (all []Record, err error) {
 	var latches []driver.Latch
 	if s.values != nil {
@@ -147,7 +147,6 @@ func (s *Store) List(ctx context.Context) (all []Record, err error) {
 	for _, l := range latches {
 		all = append(all, latchRecord(l))
 	}
-	slices.SortStableFunc(all, func(a, b Record) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil
 }
 

@@ -36,9 +36,6 @@ func (s *turnSet) take(ctx context.Context, name string) (end func(), err error)
 func (s *turnSet) addUser(name string, n int) *turn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.all == nil {
-		s.all = map[string]*turn{}
-	}
 	if s.all[name] == nil {
 		s.all[name] = &turn{taken: make(chan struct{}, 1)}
 	}

@@ -18,6 +18,9 @@ func (s *Store) GetJob(ctx context.Context, name string, patience time.Duration)
 
 // UpdateJob changes the state of the named job. See update for the rule that change must follow.
 func (s *Store) UpdateJob(ctx context.Context, name string, patience time.Duration, change func(s *JobState, now time.Time)) error {
+	if err := s.CheckJob(name); err != nil {
+		return err
+	}
 	return s.update(ctx, JobPrefix+name, Job, patience, func(r *Record, now time.Time) (ttl time.Duration, changed bool) {
 		r.Job = cmp.Or(r.Job, new(JobState))
 		before, _ := json.Marshal(r.Job)

@@ -129,9 +129,6 @@ func (s *Store) join(src Source) (*watch, *reading) {
 			stop()
 			return nil, nil
 		}
-		if ws.all == nil {
-			ws.all = map[watchKey]*watch{}
-		}
 		ws.all[key] = w
 	}
 	w.followers++
