@@ -46,19 +46,14 @@ func (in *inspector) findTargets(ctx context.Context, args []string) (s selectio
 		}
 	}
 	if isLiteral(args) {
-		return s, true, cmp.Or(in.checkName(ctx, args[0]), in.unknownJobError(ctx, args[0]))
+		_, err = in.Record(ctx, args[0]) // It fails for a name that the store cannot have.
+		return s, true, cmp.Or(err, in.unknownJobError(ctx, args[0]))
 	}
 	s, err = in.readJobs(ctx, nameMatcher(args))
 	if err == nil && len(args) > 0 && len(s.jobs) == 0 {
 		err = exit.Errorf(exit.NotHeld, "no job matches %q%s", args[0], in.Store.LocationSuffix())
 	}
 	return s, false, err
-}
-
-// checkName returns the error for a name that the store cannot have.
-func (in *inspector) checkName(ctx context.Context, name string) error {
-	_, err := in.Record(ctx, name)
-	return err
 }
 
 // confirm lists the jobs and asks, unless --yes has answered.
@@ -115,7 +110,7 @@ func (in *jobsCommand) changeAll(ctx context.Context, action jobbatch.Action, jo
 			action.Done(), len(done), output.Count(len(jobs), "job"), tried-len(done), len(jobs)-tried)
 	}
 	if in.JSON && len(done) > 0 {
-		err = cmp.Or(err, in.printChanged(ctx, action, done))
+		err = cmp.Or(err, in.printChanged(ctx, action, done, changed))
 	}
 	return err
 }
@@ -128,7 +123,7 @@ func failureCode(err error) int {
 }
 
 // printChanged prints forgotten jobs as they were, like unlock --reset, and others as they are now.
-func (in *jobsCommand) printChanged(ctx context.Context, action jobbatch.Action, jobs []admin.Record) error {
+func (in *jobsCommand) printChanged(ctx context.Context, action jobbatch.Action, jobs []admin.Record, changed map[string]bool) error {
 	if action == jobbatch.Forget {
 		objects := output.JobsJSON(jobs, nil, false)
 		for i := range objects {
@@ -136,11 +131,7 @@ func (in *jobsCommand) printChanged(ctx context.Context, action jobbatch.Action,
 		}
 		return output.WriteRecords(objects...)
 	}
-	names := map[string]bool{}
-	for _, r := range jobs {
-		names[r.Name] = true
-	}
-	s, err := in.readJobs(ctx, func(name string) bool { return names[name] })
+	s, err := in.readJobs(ctx, func(name string) bool { return changed[name] })
 	if err != nil {
 		return fmt.Errorf("the change was made, but the jobs cannot be shown: %w", err)
 	}

@@ -27,16 +27,6 @@ func recordList(r admin.Record) []admin.Record {
 	return []admin.Record{r}
 }
 
-// optionalRecord is like Record, but only warns about a failure, which must not hide the
-// state of the lock.
-func (in *inspector) optionalRecord(ctx context.Context, name string) admin.Record {
-	r, err := in.Record(ctx, name)
-	if err != nil {
-		in.Out.Warnf("a leader, last run or latch may be missing: %v", err)
-	}
-	return r
-}
-
 // deadlocks returns the store's deadlocks if there are holds that could be in one. A failure
 // must not hide the state of the locks.
 func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder, warnf func(string, ...any)) output.Deadlocks {

@@ -3,6 +3,7 @@ package inspectcmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -66,10 +67,11 @@ func (in *jobsCommand) run(c *cobra.Command, args []string) error {
 	switch err := cmp.Or(in.Resolve(c), checkPattern(args), in.checkState(c), actionErr); {
 	case err != nil:
 		return err
+	case in.runNow && in.state != "":
+		return exit.Usagef("--run and --state cannot be used together")
+	case in.runNow && (len(args) == 0 || args[0] == ""):
+		return exit.Usagef("no job is named; give a NAME that holdfast jobs lists")
 	case in.runNow:
-		if err := in.checkRun(args); err != nil {
-			return err
-		}
 		return in.WithStore(ctx, func() error { return in.runJob(ctx, args[0]) })
 	case in.replicas:
 		return in.WithStore(ctx, func() error { return in.printReplicas(ctx, args) })
@@ -83,14 +85,9 @@ func (in *jobsCommand) run(c *cobra.Command, args []string) error {
 
 // action returns "" if the flags ask for a list or a run.
 func (in *jobsCommand) action() (jobbatch.Action, error) {
-	var given []string
 	flags := map[string]bool{"pause": in.pause, "resume": in.resume, "forget": in.forget, "replicas": in.replicas, "run": in.runNow}
-	for flag, set := range flags {
-		if set {
-			given = append(given, flag)
-		}
-	}
-	slices.Sort(given)
+	maps.DeleteFunc(flags, func(_ string, set bool) bool { return !set })
+	given := slices.Sorted(maps.Keys(flags))
 	switch {
 	case len(given) > 1:
 		return "", exit.Usagef("--%s and --%s cannot be used together", given[0], given[1])
@@ -129,8 +126,9 @@ func (in *jobsCommand) printJobs(ctx context.Context, args []string) error {
 		err = in.showText(nil, s.jobs[0], nil, nil)
 	default:
 		err = output.Write(output.JobList(s.jobs, output.StdoutWidth()))
-		in.explainWaits(s.jobs)
-		in.explainOrphans(s.jobs)
+		in.explainJobs(filter(s.jobs, timeline.IsWaiting), output.DescribeWait, "%d more are waiting; holdfast jobs NAME has the obstacle of each")
+		orphans := filter(s.jobs, func(r admin.Record) bool { return r.Overdue && r.Orphaned })
+		in.explainJobs(orphans, output.DescribeOrphan, "no live replica has %d more of the overdue jobs")
 	}
 	if width := output.StdoutWidth(); width > 0 && len(s.groups) > 0 && !in.Quiet {
 		in.Out.PrintTable("\n" + output.ReplicaList(s.groups, width))
@@ -161,23 +159,13 @@ func (in *jobsCommand) printReplicas(ctx context.Context, args []string) error {
 // maxNotes limits the sentences of one sort below a list.
 const maxNotes = 10
 
-func (in *inspector) explainWaits(jobs []admin.Record) {
-	waiting := filter(jobs, timeline.IsWaiting)
-	for _, r := range waiting[:min(len(waiting), maxNotes)] {
-		in.Out.Warnf("%s", output.DescribeWait(r))
+// explainJobs describes the first jobs, and gives the number of the others to restFormat.
+func (in *inspector) explainJobs(jobs []admin.Record, describe func(admin.Record) string, restFormat string) {
+	for _, r := range jobs[:min(len(jobs), maxNotes)] {
+		in.Out.Warnf("%s", describe(r))
 	}
-	if more := len(waiting) - maxNotes; more > 0 {
-		in.Out.Warnf("%d more are waiting; holdfast jobs NAME has the obstacle of each", more)
-	}
-}
-
-func (in *inspector) explainOrphans(jobs []admin.Record) {
-	orphans := filter(jobs, func(r admin.Record) bool { return r.Overdue && r.Orphaned })
-	for _, r := range orphans[:min(len(orphans), maxNotes)] {
-		in.Out.Warnf("%s", output.DescribeOrphan(r))
-	}
-	if more := len(orphans) - maxNotes; more > 0 {
-		in.Out.Warnf("no live replica has %d more of the overdue jobs", more)
+	if more := len(jobs) - maxNotes; more > 0 {
+		in.Out.Warnf(restFormat, more)
 	}
 }
 

@@ -21,17 +21,6 @@ import (
 // withdrawLimit is how long the store may delay the exit after a signal.
 const withdrawLimit = 3 * time.Second
 
-// checkRun returns an error unless the arguments suit --run.
-func (in *jobsCommand) checkRun(args []string) error {
-	switch {
-	case in.state != "":
-		return exit.Usagef("--run and --state cannot be used together")
-	case len(args) == 0 || args[0] == "":
-		return exit.Usagef("no job is named; give a NAME that holdfast jobs lists")
-	}
-	return nil
-}
-
 // runJob implements --run. A signal ends the wait.
 func (in *jobsCommand) runJob(ctx context.Context, name string) error {
 	s, err := in.readJob(ctx, name)

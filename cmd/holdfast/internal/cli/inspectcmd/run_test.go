@@ -96,6 +96,8 @@ func TestRunRefusesWhatIsNoJobOfCron(t *testing.T) {
 		wantFailure(t, in.runJob(t.Context(), "shop/*"), exit.Usage, "one job and no pattern")
 		wantFailure(t, in.runJob(t.Context(), "a"), exit.NotHeld, `did you mean "shop/a"?`)
 		wantFailure(t, in.runJob(t.Context(), "shop/each"), exit.NotHeld, "--each or @reboot")
-		wantFailure(t, in.checkRun(nil), exit.Usage, "no job is named")
+		jobs := NewJobs(in.Out)
+		must(t, jobs.ParseFlags([]string{"--run", "--store=memory:"}))
+		wantFailure(t, jobs.RunE(jobs, nil), exit.Usage, "no job is named")
 	})
 }

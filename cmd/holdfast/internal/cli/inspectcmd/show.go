@@ -59,7 +59,11 @@ func (in *inspector) showLock(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	ws, r := in.Waiters(ctx, name), in.optionalRecord(ctx, name)
+	ws := in.Waiters(ctx, name)
+	r, err := in.Record(ctx, name)
+	if err != nil { // That must not hide the state of the lock.
+		in.Out.Warnf("a leader, last run or latch may be missing: %v", err)
+	}
 	deadlocks := in.deadlocks(ctx, hs, in.Out.Warnf)
 	switch {
 	case len(hs) == 0:
