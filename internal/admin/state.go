@@ -23,9 +23,6 @@ type JobState struct {
 	// Runs has the manual and overlapping runs and the failures to start, the latest first. Only
 	// the last 20 are kept, and those in progress.
 	Runs []holdfast.RunInfo
-
-	// LastFailure is the latest run of any sort that was reported as failed or interrupted.
-	LastFailure holdfast.RunInfo
 }
 
 // Paused reports whether the job is paused. The state may be nil.
@@ -41,9 +38,6 @@ func newJobState(s *record.JobState, now time.Time) JobState {
 	state.Pauses = s.PausesAt(now)
 	for _, r := range s.Runs {
 		state.Runs = append(state.Runs, newJobRun(r, now))
-	}
-	if s.Failure.Outcome != "" {
-		state.LastFailure = newJobRun(s.Failure, now)
 	}
 	return state
 }

@@ -50,11 +50,14 @@ func TestStoredFormatOfJobState(t *testing.T) {
 		e.must(errorOf(c.net.Put(e.Context(), driver.Put{Name: "holdfast:job:k", Version: 2, Data: []byte(data)})))
 		want := admin.JobState{
 			Schedule: "s", Registered: now, Due: now, Pauses: record.Pauses{{Since: now, Host: "h"}},
-			Runs:        []holdfast.RunInfo{{Token: 4, Attempt: 1, Manual: true, Started: now, Took: 5, Outcome: holdfast.RunSucceeded}},
-			LastFailure: holdfast.RunInfo{Tick: now, Overlapping: true, Started: now, Outcome: holdfast.RunFailed, Details: "t", Output: "o"},
+			Runs: []holdfast.RunInfo{{Token: 4, Attempt: 1, Manual: true, Started: now, Took: 5, Outcome: holdfast.RunSucceeded}},
 		}
 		if got, err := admin.Of(c.Client).Job("k").State(e.Context()); !reflect.DeepEqual(got, want) {
 			e.Errorf("the state was read as %+v, %v", got, err)
+		}
+		failure := holdfast.RunInfo{Tick: now, Overlapping: true, Started: now, Outcome: holdfast.RunFailed, Details: "t", Output: "o"}
+		if got, err := admin.Of(c.Client).Record(e.Context(), "k"); got.LastFailure != failure {
+			e.Errorf("the failure was read as %+v, %v", got.LastFailure, err)
 		}
 	})
 }

@@ -60,8 +60,8 @@ func TestFailureByAWrongClockHidesNoLaterRun(t *testing.T) {
 		e.runTick(c, nil)
 		e.wantJob(c, "")
 		e.runByHand(c, holdfast.RunFailed)
-		if r := e.wantJob(c, "failed"); !r.State.LastFailure.Started.Equal(time.Now()) {
-			t.Errorf("the last failure is %+v", r.State.LastFailure)
+		if r := e.wantJob(c, "failed"); !r.LastFailure.Started.Equal(time.Now()) {
+			t.Errorf("the last failure is %+v", r.LastFailure)
 		}
 	})
 }
