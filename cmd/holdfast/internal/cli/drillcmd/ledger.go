@@ -52,7 +52,7 @@ type tally struct {
 
 	erased  int // leases that the store no longer had, although their time was not up
 	expired int // leases that could not be renewed in time
-	stalled int // leases that expired because of a stall
+	inStall int // leases that expired because of a stall
 
 	guarded bool // the store has refused grants for a time, so that holders could return
 
@@ -196,7 +196,7 @@ func (l *ledger) noteLoss(t *tenure, err error) {
 		l.tally.erased++
 		cause = "the store no longer had it"
 	case l.health.causedByStall(l.health.plan.ttl):
-		l.tally.stalled++
+		l.tally.inStall++
 		return
 	default:
 		l.tally.expired++

@@ -42,7 +42,7 @@ func (r result) severity() holdfast.Severity {
 		return holdfast.Critical
 	case r.lost() > 0, r.stranded > 0, r.unfinished:
 		return holdfast.Warning
-	case r.interruptions == 0, r.blurred, r.stalled > 0, r.unsettled, r.stillQuarantined, r.neededTTL() > 0:
+	case r.interruptions == 0, r.blurred, r.inStall > 0, r.unsettled, r.stillQuarantined, r.neededTTL() > 0:
 		return holdfast.Unchecked
 	}
 	return holdfast.Fine
@@ -93,7 +93,7 @@ func (r result) advice() (list []string) {
 		"Restart one server at a time, and continue when holdfast doctor reports that it votes again.")
 	add(r.leftLocks, "Some of the drill's own locks, %s:*, may stay for their TTL.", r.prefix)
 	add(r.starved, "The drill itself was suspended or starved for %s, which is not counted against the store.", seconds(r.stalled))
-	add(r.stalled > 0, "Leases that ran out because of that: %d.", r.stalled)
+	add(r.inStall > 0, "Leases that ran out because of that: %d.", r.inStall)
 
 	switch severity := r.severity(); {
 	case severity == holdfast.Fine:
@@ -106,7 +106,7 @@ func (r result) advice() (list []string) {
 		list = append(list, "The drill saw no interruption, so it cannot tell whether anything was tested. A very brief one can pass unseen.")
 	case r.unsettled:
 		list = append(list, "The drill ended too soon after an interruption to tell what that did. Repeat it, and let it run longer.")
-	case !r.blurred && r.stalled == 0:
+	case !r.blurred && r.inStall == 0:
 		list = append(list, "No lease was lost, but at another moment the same pause may end some. The drill cannot tell that this TTL is enough.")
 	default:
 		list = append(list, "The drill therefore cannot tell what the interruption did. Repeat it on a machine that is not busy.")

@@ -345,10 +345,17 @@ func TestStallDoesNotExplainTheLeasesThatALongOutageEnded(t *testing.T) {
 			time.Sleep(defaultTTL)
 		})
 		o.want(holdfast.Warning, "suspended or starved")
-		if o.expired < len(slotTags) || o.stalled > 0 {
+		if o.expired < len(slotTags) || o.inStall > 0 {
 			s.Errorf("want only expired leases, got %+v", o.tally)
 		}
 	})
+}
+
+func TestOnlyAStallThatEndsLeasesLeavesTheResultOpen(t *testing.T) {
+	r := result{ttl: defaultTTL, interruptions: 1, longestPause: time.Second, stalled: 200 * time.Millisecond}
+	outcome{t: t, result: r}.want(holdfast.Fine)
+	r.inStall = 3
+	outcome{t: t, result: r}.want(holdfast.Unchecked, "ran out because of that: 3.")
 }
 
 func TestSuspendIsNotBlamedOnTheStore(t *testing.T) {
