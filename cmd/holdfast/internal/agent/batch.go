@@ -147,12 +147,12 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
 		}
-		return a.renewID(o.ID)
+		return a.renew(o.ID)
 	case "stall":
 		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
 		}
-		return a.stallID(o.ID)
+		return a.stall(o.ID)
 	case "release":
 		var outcome report
 		if p := o.read(&outcome); p != nil {
@@ -201,11 +201,18 @@ func (a *Agent) confirmOrPostpone(ctx context.Context, caller string, c *call, p
 	if p := c.awaitResult(ctx, patience); p != nil {
 		return released(p)
 	}
+	if caller == "" { // A single request has waited as long as it may.
+		return 0, nil, errUnconfirmed
+	}
 	return a.postpone(caller, c, c.retired)
 }
 
 // postpone answers an operation whose call will be reported to the caller once done is closed.
+// A single request has no caller, and is just repeated.
 func (a *Agent) postpone(caller string, c *call, done <-chan struct{}) (int, any, *problem) {
+	if caller == "" {
+		return http.StatusAccepted, c.waitReply(), nil
+	}
 	poller, p := a.pollerOf(caller)
 	if p != nil {
 		return 0, nil, p

@@ -2,7 +2,6 @@ package agent
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -24,18 +23,14 @@ func isID(s string) bool {
 // The decoder would replace such bytes, and so change a name.
 var errNotUTF8 = invalid("the body is not UTF-8")
 
+var errNoObject = invalid("the body is not a JSON object")
+
 // A requestBody is a pointer to the fields of a request.
 type requestBody interface{ check() *problem }
 
 type noFields struct{}
 
 func (noFields) check() *problem { return nil }
-
-// readRequest decodes and checks a request for a lease.
-func readRequest(r *http.Request, body requestBody) (id string, p *problem) {
-	id = r.PathValue("id")
-	return id, cmp.Or(checkID("ID", id), readBody(r, body))
-}
 
 func checkID(what, id string) *problem {
 	if !isID(id) {
@@ -91,7 +86,7 @@ func decode(text []byte, body requestBody) *problem {
 		return body.check()
 	}
 	if text[0] != '{' {
-		return invalid("the body is not a JSON object")
+		return errNoObject
 	}
 	d := decoders.Get().(*decoder)
 	d.text.Reset(text)

@@ -18,12 +18,12 @@ import (
 type endpoint func(*Agent, *http.Request) (status int, body any, p *problem)
 
 var routes = map[string]endpoint{
-	"PUT /v1/leases/{id}":         (*Agent).acquire,
-	"POST /v1/leases/{id}/renew":  (*Agent).renew,
-	"POST /v1/leases/{id}/stall":  (*Agent).stall,
-	"POST /v1/leases/{id}/detach": (*Agent).detach,
-	"PUT /v1/leases/{id}/adopt":   (*Agent).adopt,
-	"DELETE /v1/leases/{id}":      (*Agent).release,
+	"PUT /v1/leases/{id}":         single("acquire", pollLimit),
+	"POST /v1/leases/{id}/renew":  single("renew", 0),
+	"POST /v1/leases/{id}/stall":  single("stall", 0),
+	"POST /v1/leases/{id}/detach": single("detach", pollLimit),
+	"PUT /v1/leases/{id}/adopt":   single("adopt", pollLimit),
+	"DELETE /v1/leases/{id}":      single("release", releaseLimit),
 	"GET /v1/leader":              (*Agent).leader,
 	"GET /v1/holders":             (*Agent).holders,
 	"POST /v1/batch":              (*Agent).batch,
@@ -69,56 +69,29 @@ func reply(w http.ResponseWriter, status int, body any) {
 	_ = json.NewEncoder(w).Encode(body) // The caller repeats a request whose reply is lost.
 }
 
-func (a *Agent) acquire(r *http.Request) (int, any, *problem) {
-	s := defaultSpec
-	id, p := readRequest(r, &s)
-	if p != nil {
-		return 0, nil, p
+// single returns the endpoint for a request that is one operation, and waits for at most patience.
+// It has no caller that polls, so nothing is postponed.
+func single(op string, patience time.Duration) endpoint {
+	return func(a *Agent, r *http.Request) (int, any, *problem) {
+		id := r.PathValue("id")
+		text, p := readText(r, maxBodyBytes)
+		if string(text) == "null" { // Only in a batch does this stand for no body.
+			p = errNoObject
+		}
+		if p := cmp.Or(checkID("ID", id), p); p != nil {
+			return 0, nil, p
+		}
+		return a.perform(r.Context(), &batch{}, operation{Op: op, ID: id, Body: text}, patience)
 	}
-	return a.awaitGrant(r.Context(), id, s)
 }
 
-func (a *Agent) awaitGrant(ctx context.Context, id string, s spec) (int, any, *problem) {
-	c, p := a.join(id, s, origin{})
-	if p != nil {
-		return 0, nil, p
-	}
-	g, p := c.finishPoll(ctx, c.beginPoll(), pollLimit)
-	if g == nil {
-		return http.StatusAccepted, c.waitReply(), p
-	}
-	return http.StatusOK, g, nil
-}
-
-func (a *Agent) renew(r *http.Request) (int, any, *problem) {
-	id, p := readRequest(r, &noFields{})
-	if p != nil {
-		return 0, nil, p
-	}
-	return a.renewID(id)
-}
-
-func (a *Agent) renewID(id string) (int, any, *problem) {
+func (a *Agent) renew(id string) (int, any, *problem) {
 	c, p := a.find(id, false)
 	if p != nil {
 		return 0, nil, asGone(p)
 	}
 	g, p := c.promise(false)
 	return http.StatusOK, g, p
-}
-
-func (a *Agent) release(r *http.Request) (int, any, *problem) {
-	var outcome report
-	id, p := readRequest(r, &outcome)
-	if p != nil {
-		return 0, nil, p
-	}
-	c, p := a.findToRelease(id, outcome)
-	if c == nil {
-		return released(asGone(p))
-	}
-	c.end(errReleased, outcome)
-	return released(cmp.Or(c.awaitResult(r.Context(), releaseLimit), errUnconfirmed))
 }
 
 // released returns the reply to a release, given how the lease has ended.

@@ -46,15 +46,6 @@ func (s spec) adopt(ctx context.Context, locks *holdfast.Client) (*holdfast.Leas
 	return locks.Adopt(context.WithoutCancel(ctx), s.handle, &holdfast.AdoptOptions{TTL: s.TTL.duration(), MaxHold: s.MaxHold.duration()})
 }
 
-func (a *Agent) adopt(r *http.Request) (int, any, *problem) {
-	var body adoption
-	id, p := readRequest(r, &body)
-	if p != nil {
-		return 0, nil, p
-	}
-	return a.awaitGrant(r.Context(), id, body.spec())
-}
-
 // expireAdoptionLocked handles an adoption whose caller is silent. Unlike a waiter, that caller cannot
 // start again, so it has one TTL to return. The lock would have stayed for that long anyway.
 func (c *call) expireAdoptionLocked() {
@@ -72,21 +63,6 @@ func (c *call) expireAdoptionLocked() {
 
 type detachReply struct {
 	Handle holdfast.Handle `json:"handle"`
-}
-
-func (a *Agent) detach(r *http.Request) (int, any, *problem) {
-	id, p := readRequest(r, &noFields{})
-	if p != nil {
-		return 0, nil, p
-	}
-	c, p := a.find(id, false)
-	if c != nil {
-		p = c.detach(r.Context(), pollLimit)
-	}
-	if p == nil {
-		return http.StatusAccepted, nil, nil
-	}
-	return detached(p)
 }
 
 // detached returns the reply to a request for a handle, given how the lease has ended.

@@ -8,15 +8,7 @@ import (
 // passes, the caller stops renewing, which alone frees the lock when its promise ends. A stall
 // also ends the lease at once, so that observers see no leader and operators see the cause.
 
-func (a *Agent) stall(r *http.Request) (int, any, *problem) {
-	id, p := readRequest(r, &noFields{})
-	if p != nil {
-		return 0, nil, p
-	}
-	return a.stallID(id)
-}
-
-func (a *Agent) stallID(id string) (int, any, *problem) {
+func (a *Agent) stall(id string) (int, any, *problem) {
 	c, p := a.find(id, false)
 	if p != nil {
 		return 0, nil, asGone(p)
