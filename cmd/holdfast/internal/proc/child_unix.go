@@ -115,27 +115,26 @@ func (c *Child) failStart(s Spec, err error) error {
 func (c *Child) readStatuses() {
 	defer close(c.statuses)
 	for {
-		ws, err := c.watchdog.Next()
-		switch sig, signaled := errors.AsType[watchdog.Signaled](err); {
-		case errors.Is(err, watchdog.ErrExpired):
-			c.statuses <- Status{Expired: true}
-		case signaled:
-			c.statuses <- Status{Signal: syscall.Signal(sig)}
-		case errors.Is(err, watchdog.ErrTerm):
-			c.statuses <- Status{Term: toWatchdog}
-		case errors.Is(err, watchdog.ErrTermAlone):
-			c.statuses <- Status{Term: toWatchdog | noWitness}
-		case errors.Is(err, watchdog.ErrWitnessTerm):
-			c.statuses <- Status{Term: toWitness}
-		case errors.Is(err, watchdog.ErrChildless):
-			c.childless.Store(true)
-			c.statuses <- Status{}
+		switch m, err := c.watchdog.Next(); {
 		case err != nil:
 			c.adopts.Store(false)
 			c.statuses <- Status{Unguarded: true, Exited: true, Code: killedCode}
 			return
+		case m.Kind == watchdog.MsgExpired:
+			c.statuses <- Status{Expired: true}
+		case m.Kind == watchdog.MsgSignaled:
+			c.statuses <- Status{Signal: syscall.Signal(m.Value)}
+		case m.Kind == watchdog.MsgTerm && m.Value == 0:
+			c.statuses <- Status{Term: toWatchdog}
+		case m.Kind == watchdog.MsgTerm:
+			c.statuses <- Status{Term: toWatchdog | noWitness}
+		case m.Kind == watchdog.MsgWitnessTerm:
+			c.statuses <- Status{Term: toWitness}
+		case m.Kind == watchdog.MsgChildless:
+			c.childless.Store(true)
+			c.statuses <- Status{}
 		default:
-			status := statusOf(ws)
+			status := statusOf(syscall.WaitStatus(m.Value))
 			c.reaped.Store(status.Exited)
 			c.statuses <- status
 		}
@@ -287,17 +286,17 @@ func (c *Child) tree(s Scope) tree.Tree {
 
 // Close ends the helper processes and reclaims the terminal. If restore is set, it
 // also restores the terminal's modes, which a killed command cannot do.
-func (c *Child) Close(restore bool) { c.close(restore, c.watchdog.Dismiss) }
+func (c *Child) Close(restore bool) { c.close(restore, watchdog.MsgDismiss) }
 
 // Leave is like Close, but Spec.Inherit stays open for as long as a descendant may need it. It needs
 // Spec.Server.
-func (c *Child) Leave(restore bool) { c.close(restore, c.watchdog.Leave) }
+func (c *Child) Leave(restore bool) { c.close(restore, watchdog.MsgLeave) }
 
-func (c *Child) close(restore bool, endWatchdog func()) {
+func (c *Child) close(restore bool, how watchdog.Kind) {
 	signal.Stop(c.changes)
 	c.relay.disable()
 	c.tty.close(c.pid, restore)
-	endWatchdog()
+	c.watchdog.Dismiss(how)
 	for range c.statuses {
 	}
 	c.Reap() // Continues a stopped watchdog.

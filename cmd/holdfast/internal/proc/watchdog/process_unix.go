@@ -49,7 +49,7 @@ func (p *process) run() {
 		return
 	}
 	if !c.Deadline.IsZero() && time.Until(c.Deadline) <= 0 {
-		send(p.reports, msgExpired, 0)
+		send(p.reports, MsgExpired, 0)
 		return
 	}
 	if p.options = c.Options; c.Server {
@@ -58,14 +58,14 @@ func (p *process) run() {
 	pid, err := start(c)
 	if err != nil {
 		errno, _ := err.(syscall.Errno)
-		send(p.reports, msgFailed, int64(errno))
+		send(p.reports, MsgFailed, int64(errno))
 		return
 	}
 	p.job = tree.Tree{Command: pid, OwnGroup: c.OwnGroup}
 	if c.OwnGroup {
 		defer killGroupOnExit(pid)()
 	}
-	send(p.reports, msgStarted, int64(pid))
+	send(p.reports, MsgStarted, int64(pid))
 	go p.reap()
 	go p.forward(sigs)
 	if dismissed := p.watch(c.Deadline); !dismissed && c.KeepFiles {
@@ -89,13 +89,13 @@ func (p *process) forward(sigs <-chan os.Signal) {
 	for s := range sigs {
 		switch server := p.options.Server; {
 		case server && s == syscall.SIGTERM && p.witness.running():
-			send(p.reports, msgTerm, 0)
+			send(p.reports, MsgTerm, 0)
 		case server && s == syscall.SIGTERM:
-			send(p.reports, msgTerm, 1)
+			send(p.reports, MsgTerm, 1)
 		case server && p.exited.Load():
 		default:
 			n := s.(syscall.Signal)
-			send(p.reports, msgSignaled, int64(n)) // Must precede the exit status that the signal causes.
+			send(p.reports, MsgSignaled, int64(n)) // Must precede the exit status that the signal causes.
 			p.signal(n)
 		}
 	}
@@ -137,7 +137,7 @@ func (p *process) reap() {
 	}
 	// The caller need not search for processes if it learns first that there are none.
 	childless := p.reapOthers(syscall.WNOHANG)
-	send(p.reports, msgStatus, int64(status))
+	send(p.reports, MsgStatus, int64(status))
 	if !childless {
 		p.reapOthers(0)
 	}
@@ -158,7 +158,7 @@ func (p *process) awaitExit() (status syscall.WaitStatus, _ error) {
 			p.witness.stop()
 			return status, nil
 		default:
-			send(p.reports, msgStatus, int64(status))
+			send(p.reports, MsgStatus, int64(status))
 		}
 	}
 }
@@ -172,7 +172,7 @@ func (p *process) reapOthers(options int) (childless bool) {
 		case err == syscall.EINTR:
 		case err == syscall.ECHILD && p.childless != nil:
 			close(p.childless)
-			send(p.reports, msgChildless, 0)
+			send(p.reports, MsgChildless, 0)
 			return true
 		case err != nil || pid == 0:
 			return false
@@ -184,7 +184,7 @@ func (p *process) reapOthers(options int) (childless bool) {
 
 func (p *process) checkWitness(pid int, status syscall.WaitStatus) {
 	if p.witness.sawTerm(pid, status) {
-		send(p.reports, msgWitnessTerm, 0)
+		send(p.reports, MsgWitnessTerm, 0)
 	}
 }
 
@@ -201,8 +201,8 @@ func (p *process) watch(deadline time.Time) (dismissed bool) {
 			job.SkipDaemons = true
 			job.Kill() // The inherited files stay open meanwhile.
 			return false
-		case m.Kind == msgDismiss, m.Kind == msgLeave:
-			return m.Kind == msgDismiss
+		case m.Kind == MsgDismiss, m.Kind == MsgLeave:
+			return m.Kind == MsgDismiss
 		}
 		deadline = fromMonotonic(m.Value)
 	}
@@ -226,7 +226,7 @@ func (p *process) expireAt(deadline time.Time) (stop func() bool) {
 		return func() bool { return true }
 	}
 	return time.AfterFunc(time.Until(deadline), func() {
-		send(p.reports, msgExpired, 0)
+		send(p.reports, MsgExpired, 0)
 		p.tree().Kill()
 	}).Stop
 }

@@ -17,36 +17,38 @@ import (
 // other than Linux a waiting run may start an upgraded executable.
 const processName = tree.WatchdogName
 
-type message struct {
-	Kind  kind
+// A Message passes between the watchdog and its caller.
+type Message struct {
+	Kind  Kind
 	Value int64
 }
 
-type kind int64
+// A Kind says what a message means, and what its value is.
+type Kind int64
 
 const (
 	// To the watchdog:
-	msgDeadline kind = iota // a reading of monotonic
-	msgDismiss
+	MsgDeadline Kind = iota // a reading of monotonic
+	MsgDismiss
 
 	// From the watchdog:
-	msgStarted // the process ID
-	msgFailed  // an errno
-	msgStatus  // a wait status
-	msgExpired
-	msgSignaled // the signal
+	MsgStarted  // the process ID
+	MsgFailed   // an errno
+	MsgStatus   // a wait status
+	MsgExpired  // the watchdog starts to kill the command; the exit status follows
+	MsgSignaled // the signal that the watchdog forwards
 
 	// Only for a server, except the last:
-	msgLeave       // to the watchdog
-	msgTerm        // the watchdog has received SIGTERM; 1 if it has no witness
-	msgWitnessTerm // SIGTERM has ended the witness
-	msgChildless
+	MsgLeave       // to the watchdog
+	MsgTerm        // the watchdog has received SIGTERM; 1 if it has no witness
+	MsgWitnessTerm // SIGTERM has ended the witness
+	MsgChildless   // no descendant is left; if the command leaves none, this precedes its exit status
 )
 
 // send ignores errors, because each side detects the other's exit when it reads.
-func send(w io.Writer, k kind, value int64) { w.Write(appendNumbers(nil, int64(k), value)) }
+func send(w io.Writer, k Kind, value int64) { w.Write(appendNumbers(nil, int64(k), value)) }
 
-func receive(r io.Reader) (m message, err error) {
+func receive(r io.Reader) (m Message, err error) {
 	err = readNumbers(r, (*int64)(&m.Kind), &m.Value)
 	return m, err
 }

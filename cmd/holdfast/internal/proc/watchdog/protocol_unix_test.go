@@ -16,14 +16,14 @@ func TestProtocolKeepsItsReleasedForm(t *testing.T) {
 	c := Command{Path: "/a", Args: []string{"a", ""}, Env: []string{"B=c"}, OwnGroup: true, SignalGroup: true}
 	var b bytes.Buffer
 	sendCommand(&b, c)
-	send(&b, msgStatus, -2)
+	send(&b, MsgStatus, -2)
 	if b.String() != want {
 		t.Errorf("sent %q, want %q", &b, want)
 	}
 	if got, err := receiveCommand(&b); err != nil || !reflect.DeepEqual(got, c) {
 		t.Errorf("receiveCommand = %+v, %v; want %+v", got, err, c)
 	}
-	if got, err := receive(&b); err != nil || got != (message{msgStatus, -2}) {
+	if got, err := receive(&b); err != nil || got != (Message{MsgStatus, -2}) {
 		t.Errorf("receive = %+v, %v; want the status -2", got, err)
 	}
 }

@@ -12,25 +12,10 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc/tree"
 )
 
-// Errors of Start and Next.
+// Errors of Start.
 var (
 	ErrExpired = errors.New("the watchdog's deadline passed")
 	ErrDied    = errors.New("the watchdog process died")
-)
-
-// ErrChildless is an event of Next. If the command leaves no process, it precedes the exit status.
-var ErrChildless = errors.New("the command and all its descendants have exited")
-
-// Signaled is an event of Next. It has the signal that the watchdog forwards.
-type Signaled syscall.Signal
-
-func (Signaled) Error() string { return "the watchdog forwards a signal" }
-
-// Events that Next returns only with Options.Server.
-var (
-	ErrTerm        = errors.New("the watchdog received SIGTERM")
-	ErrTermAlone   = errors.New("the watchdog received SIGTERM and has no witness")
-	ErrWitnessTerm = errors.New("the witness received SIGTERM")
 )
 
 // Command describes a command to start.
@@ -70,13 +55,20 @@ func Start(self string, c Command) (*Watchdog, error) {
 		return nil, errors.New("cannot start the watchdog process: " + err.Error())
 	}
 	sendCommand(w.requests, c)
-	pid, err := w.next()
-	if err != nil {
-		w.close()
-		return nil, err
+	m, err := w.Next()
+	switch {
+	case err != nil:
+		err = ErrDied
+	case m.Kind == MsgExpired:
+		err = ErrExpired
+	case m.Kind == MsgFailed:
+		err = syscall.Errno(m.Value)
+	default:
+		w.CommandPID = int(m.Value)
+		return w, nil
 	}
-	w.CommandPID = int(pid)
-	return w, nil
+	w.close()
+	return nil, err
 }
 
 func (w *Watchdog) spawn(self string, c Command) (err error) {
@@ -123,50 +115,18 @@ func inheritable(f *os.File) (int, error) {
 	return syscall.Dup(int(f.Fd()))
 }
 
-// Next waits until the command stops or exits. It returns ErrExpired when the watchdog
-// starts to kill the command; the exit status follows.
+// Next waits for a report. It fails once the watchdog has died or is dismissed.
 // Next may run concurrently with the other methods.
-func (w *Watchdog) Next() (syscall.WaitStatus, error) {
-	status, err := w.next()
-	return syscall.WaitStatus(status), err
-}
-
-func (w *Watchdog) next() (int64, error) {
-	m, err := receive(w.reports)
-	switch {
-	case err != nil:
-		return 0, ErrDied
-	case m.Kind == msgExpired:
-		return 0, ErrExpired
-	case m.Kind == msgSignaled:
-		return 0, Signaled(m.Value)
-	case m.Kind == msgTerm && m.Value == 0:
-		return 0, ErrTerm
-	case m.Kind == msgTerm:
-		return 0, ErrTermAlone
-	case m.Kind == msgWitnessTerm:
-		return 0, ErrWitnessTerm
-	case m.Kind == msgChildless:
-		return 0, ErrChildless
-	case m.Kind == msgFailed:
-		return 0, syscall.Errno(m.Value)
-	}
-	return m.Value, nil
-}
+func (w *Watchdog) Next() (Message, error) { return receive(w.reports) }
 
 // SetDeadline sets when the watchdog kills the command and its descendants. The zero
 // time means never.
-func (w *Watchdog) SetDeadline(t time.Time) { send(w.requests, msgDeadline, toMonotonic(t)) }
+func (w *Watchdog) SetDeadline(t time.Time) { send(w.requests, MsgDeadline, toMonotonic(t)) }
 
-// Dismiss makes the watchdog exit and leave any remaining processes running.
-func (w *Watchdog) Dismiss() {
-	send(w.requests, msgDismiss, 0)
-	w.close()
-}
-
-// Leave is like Dismiss, but the watchdog first applies Options.KeepFiles.
-func (w *Watchdog) Leave() {
-	send(w.requests, msgLeave, 0)
+// Dismiss makes the watchdog exit and leave any remaining processes running. how is MsgDismiss, or
+// MsgLeave if it must first apply Options.KeepFiles.
+func (w *Watchdog) Dismiss(how Kind) {
+	send(w.requests, how, 0)
 	w.close()
 }
 
