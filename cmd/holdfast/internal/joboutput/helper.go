@@ -7,6 +7,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
 
 // helperName is argv[0] of a process that passes on the output of work that a job has left behind.
@@ -14,7 +16,7 @@ import (
 const helperName = "lock-output"
 
 func startHelper(label Label, streams [2]*stream) error {
-	p, err := os.StartProcess(executable(), []string{helperName, label.Format, label.Name, label.Tick.Format(time.RFC3339)}, &os.ProcAttr{
+	p, err := os.StartProcess(proc.Executable(), []string{helperName, label.Format, label.Name, label.Tick.Format(time.RFC3339)}, &os.ProcAttr{
 		Dir: "/", Files: []*os.File{nil, streams[0].log, streams[1].log, streams[0].r, streams[1].r},
 	})
 	if err != nil {

@@ -5,7 +5,6 @@ package proc
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"os/signal"
 	"sync/atomic"
 	"syscall"
@@ -85,19 +84,6 @@ func Start(s Spec, sigs chan os.Signal) (*Child, error) {
 		c.relay.ensureRunning()
 	}
 	return c, nil
-}
-
-// Executable returns this program's path. It prefers one that still works after the
-// file is replaced or removed.
-func Executable() string {
-	if self := "/proc/self/exe"; isRegular(self) {
-		return self
-	}
-	path, err := os.Executable()
-	if err != nil {
-		path, _ = exec.LookPath(os.Args[0]) // Starting the watchdog reports a failure.
-	}
-	return path
 }
 
 func (c *Child) failStart(s Spec, err error) error {

@@ -70,12 +70,6 @@ func openFiles(pid int) (map[string]bool, error) {
 
 // userOf returns the ID of the user who owns a process's new sockets, or "" if that is unknown.
 func userOf(pid int) string {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	for line := range strings.Lines(string(status)) {
-		const fileSystemUID = 4
-		if f := strings.Fields(line); len(f) > fileSystemUID && f[0] == "Uid:" {
-			return f[fileSystemUID]
-		}
-	}
-	return ""
+	_, fileSystemUID, _ := strings.CutLast(statusField(pid, "Uid"), "\t")
+	return fileSystemUID
 }

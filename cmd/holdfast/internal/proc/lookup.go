@@ -42,6 +42,19 @@ func LookPath(name string) (string, error) {
 	return "", exit.Errorf(exit.NotExecutable, "command %q cannot be executed: %v", name, errors.Unwrap(err))
 }
 
+// Executable returns this program's path. It prefers one that still works after the
+// file is replaced or removed.
+func Executable() string {
+	if self := "/proc/self/exe"; isRegular(self) {
+		return self
+	}
+	path, err := os.Executable()
+	if err != nil {
+		path, _ = exec.LookPath(os.Args[0]) // Starting the watchdog reports a failure.
+	}
+	return path
+}
+
 func isRegular(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()

@@ -2,8 +2,8 @@ package proc
 
 import (
 	"bytes"
+	"context"
 	"net"
-	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -41,19 +41,11 @@ func RelayNotices(target string) (addr string, stop func()) {
 
 // listenForNotices lets the kernel choose an abstract address, which needs no writable directory.
 func listenForNotices() (*net.UnixConn, error) {
-	fd, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_DGRAM|syscall.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return nil, err
+	passCredentials := func(_, _ string, socket syscall.RawConn) (err error) {
+		socket.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_PASSCRED, 1) })
+		return err
 	}
-	f := os.NewFile(uintptr(fd), "notices")
-	defer f.Close()
-	if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_PASSCRED, 1); err != nil {
-		return nil, err
-	}
-	if err := syscall.Bind(fd, &syscall.SockaddrUnix{}); err != nil {
-		return nil, err
-	}
-	conn, err := net.FileConn(f)
+	conn, err := (&net.ListenConfig{Control: passCredentials}).ListenPacket(context.Background(), "unixgram", "")
 	if err != nil {
 		return nil, err
 	}

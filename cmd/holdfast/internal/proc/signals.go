@@ -15,7 +15,8 @@ import (
 func CatchSignals() chan os.Signal {
 	sigs := make(chan os.Signal, 16)
 	catch(sigs, append(terminatingSignals(), forwardOnlySignals()...))
-	catchSIGPIPE()
+	// A broken pipe on standard error must not kill this process and, with it, the command.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	catching.Go(func() { catch(sigs, realTimeSignals()) })
 	return sigs
 }

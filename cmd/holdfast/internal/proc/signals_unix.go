@@ -5,7 +5,6 @@ package proc
 import (
 	"cmp"
 	"os"
-	"os/signal"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -38,10 +37,6 @@ func Terminating(s os.Signal) (syscall.Signal, bool) {
 	}
 	return n, ok
 }
-
-// catchSIGPIPE prevents a broken pipe on standard error from killing this process
-// and, with it, the command.
-func catchSIGPIPE() { signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) }
 
 // SignalName returns the conventional name of s, such as SIGTERM.
 func SignalName(s os.Signal) string {

@@ -20,7 +20,5 @@ func Terminating(s os.Signal) (syscall.Signal, bool) {
 	return n, ok
 }
 
-func catchSIGPIPE() {}
-
 // SignalName returns a description of s.
 func SignalName(s os.Signal) string { return s.String() }

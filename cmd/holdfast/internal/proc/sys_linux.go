@@ -1,9 +1,9 @@
 package proc
 
 import (
-	"bytes"
 	"os"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -12,14 +12,16 @@ import (
 // getTermios is the ioctl that reads a terminal's modes.
 const getTermios = unix.TCGETS
 
+// statusField returns a value in a process's file status, or "" if that is unknown.
+func statusField(pid int, name string) string {
+	status, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
+	_, rest, _ := strings.Cut(string(status), "\n"+name+":\t")
+	value, _, _ := strings.Cut(rest, "\n")
+	return value
+}
+
 func ignoresSignal(pid int, sig syscall.Signal) bool {
-	status, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
-	if err != nil {
-		return false
-	}
-	_, rest, _ := bytes.Cut(status, []byte("\nSigIgn:\t"))
-	line, _, _ := bytes.Cut(rest, []byte("\n"))
-	mask, err := strconv.ParseUint(string(line), 16, 64)
+	mask, err := strconv.ParseUint(statusField(pid, "SigIgn"), 16, 64)
 	return err == nil && mask&(1<<(sig-1)) != 0
 }
 

@@ -18,7 +18,7 @@ func AdoptOrphans() bool {
 
 // ChildrenOf returns the children of a process's main thread. Some kernels do not list them.
 func ChildrenOf(pid int) (pids []int, known bool) {
-	if !canList() {
+	if !CanList() {
 		return nil, false
 	}
 	id := strconv.Itoa(pid)
@@ -29,8 +29,9 @@ func ChildrenOf(pid int) (pids []int, known bool) {
 	return pids, err == nil
 }
 
-// canList reports whether /proc is mounted and belongs to this PID namespace.
-var canList = sync.OnceValue(func() bool {
+// CanList reports whether processes can be listed: /proc is mounted and belongs to this PID
+// namespace. If not, a Tree is just the command and its own group, with any helpers in it.
+var CanList = sync.OnceValue(func() bool {
 	self, _ := os.Readlink("/proc/self")
 	return self == strconv.Itoa(os.Getpid())
 })

@@ -8,7 +8,8 @@ func AdoptOrphans() bool { return false }
 // ChildrenOf is implemented only on Linux.
 func ChildrenOf(int) (pids []int, known bool) { return nil, false }
 
-func canList() bool { return false }
+// CanList is implemented only on Linux.
+func CanList() bool { return false }
 
 func list() []int { return nil }
 

@@ -26,10 +26,6 @@ type process struct {
 	envSize                     int // in bytes; -1 if it is unknown, as during an exec
 }
 
-// CanList reports whether processes can be listed. If not, a Tree is just the command
-// and its own group, with any helpers in it.
-func CanList() bool { return canList() }
-
 // AfterExit returns the tree of a command that has been reaped. Once its group is empty, the
 // system can give its ID to a stranger.
 func (t Tree) AfterExit() Tree {
@@ -71,7 +67,7 @@ func (t Tree) List(match func(Process) bool) []Process {
 	found := t.find(match)
 	if len(found) == 0 && t.OwnGroup {
 		// The list of processes may hide those of other users.
-		if err := syscall.Kill(-t.Command, 0); err == syscall.EPERM || err == nil && !canList() {
+		if err := syscall.Kill(-t.Command, 0); err == syscall.EPERM || err == nil && !CanList() {
 			return []Process{{}}
 		}
 	}
@@ -95,7 +91,7 @@ func (t Tree) Contains(pid int) bool {
 	if pid <= 0 {
 		return false
 	}
-	if !canList() {
+	if !CanList() {
 		group, err := syscall.Getpgid(pid)
 		return err == nil && (pid == t.Command || t.inGroup(process{group: group}))
 	}
@@ -106,7 +102,7 @@ func (t Tree) Contains(pid int) bool {
 func (t Tree) inGroup(p process) bool { return t.OwnGroup && p.group == t.Command }
 
 func (t Tree) members() (found []process) {
-	if !canList() {
+	if !CanList() {
 		if !t.OwnGroup && t.Contains(t.Command) {
 			return []process{{pid: t.Command}}
 		}
