@@ -3,6 +3,8 @@ package daemon
 import (
 	"sync"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 )
 
 // A cachedCheck runs a costly check only when asked, and one at a time.
@@ -11,38 +13,31 @@ type cachedCheck struct {
 	maxAge   time.Duration // of a result
 	patience time.Duration // after this time, a caller gets the previous result
 
-	mu      sync.Mutex    // guards the fields below
-	running chan struct{} // nil unless the check runs; closed at its end
-	ended   time.Time
-	err     error
+	running singleflight.Group
+	ended   time.Time // only for refresh
+
+	mu  sync.Mutex // guards err
+	err error
 }
 
 // result returns the latest result. It is nil until the first check has ended.
 func (c *cachedCheck) result() error {
-	if done := c.refresh(); done != nil {
-		select {
-		case <-done:
-		case <-time.After(c.patience):
-		}
+	select {
+	case <-c.running.DoChan("", c.refresh):
+	case <-time.After(c.patience):
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err
 }
 
-// refresh starts the check if it is due, and returns c.running.
-func (c *cachedCheck) refresh() <-chan struct{} {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.running == nil && time.Since(c.ended) >= c.maxAge {
-		c.running = make(chan struct{})
-		go func() {
-			err := c.check()
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			close(c.running)
-			c.running, c.ended, c.err = nil, time.Now(), err
-		}()
+// refresh runs the check if it is due.
+func (c *cachedCheck) refresh() (any, error) {
+	if time.Since(c.ended) >= c.maxAge {
+		err := c.check()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.ended, c.err = time.Now(), err
 	}
-	return c.running
+	return nil, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -98,10 +99,6 @@ func all(jobs []func()) func() {
 
 // spend waits for d, give or take a quarter, or until ctx is done.
 func spend(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d*3/4 + rand.N(d/2)):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	backoff.Sleep(ctx, d*3/4+rand.N(d/2))
+	return context.Cause(ctx)
 }

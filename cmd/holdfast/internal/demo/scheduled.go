@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -18,10 +19,7 @@ func scheduled(name, spec string, fn func(context.Context, *holdfast.Lease) erro
 		}
 		tick := s.Tick(time.Now())
 		err = runTick(ctx, c.OnceAt(name, tick, nil), fn)
-		select {
-		case <-time.After(time.Until(tick.Next)):
-		case <-ctx.Done():
-		}
+		backoff.Sleep(ctx, time.Until(tick.Next))
 		return err
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/nesting"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/wait"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
@@ -39,14 +40,8 @@ type progress struct {
 // run updates the status line on each tick. It polls less and less often, because
 // hundreds of runs may be waiting.
 func (p *progress) run(ctx context.Context) {
-	t := time.NewTimer(wait.FirstPollDelay)
-	defer t.Stop()
-	for tick, due := 0, 0; ; tick++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
+	backoff.Sleep(ctx, wait.FirstPollDelay)
+	for tick, due := 0, 0; ctx.Err() == nil; tick++ {
 		if name := p.current(); name != p.name {
 			p.name, p.last, due = name, output.Blockers{}, tick
 		}
@@ -55,7 +50,7 @@ func (p *progress) run(ctx context.Context) {
 		} else if p.poll(ctx) {
 			due = tick + min(2*tick+2, maxPollTicks)
 		}
-		t.Reset(pollInterval)
+		backoff.Sleep(ctx, pollInterval)
 	}
 }
 

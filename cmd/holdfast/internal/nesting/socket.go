@@ -95,14 +95,13 @@ type Request struct {
 func Listen(fingerprints ...string) (_ <-chan Request, stop func()) {
 	requests := make(chan Request)
 	ctx, cancel := context.WithCancel(context.Background())
-	var listeners []net.Listener
 	var wg sync.WaitGroup
 	for _, fingerprint := range fingerprints {
 		l, err := net.Listen("unix", address(fingerprint))
 		if err != nil {
 			continue
 		}
-		listeners = append(listeners, l)
+		context.AfterFunc(ctx, func() { l.Close() })
 		wg.Go(func() {
 			defer l.Close()
 			for {
@@ -120,9 +119,6 @@ func Listen(fingerprints ...string) (_ <-chan Request, stop func()) {
 		})
 	}
 	return requests, func() {
-		for _, l := range listeners {
-			l.Close()
-		}
 		cancel()
 		wg.Wait()
 	}

@@ -42,9 +42,9 @@ func catch(sigs chan<- os.Signal, list []os.Signal) {
 // stop returns, signals stay in sigs for the next reader.
 func CancelOnSignal(sigs <-chan os.Signal) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	quit, done := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
+	quit := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Go(func() {
 		for {
 			select {
 			case s := <-sigs:
@@ -56,10 +56,10 @@ func CancelOnSignal(sigs <-chan os.Signal) (ctx context.Context, stop func()) {
 				return
 			}
 		}
-	}()
+	})
 	return ctx, func() {
 		close(quit)
-		<-done
+		watching.Wait()
 	}
 }
 

@@ -2,6 +2,7 @@ package wait
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
@@ -18,14 +19,11 @@ func (w *Waiter) ShowProgress(ctx context.Context, poll func(context.Context)) (
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		poll(ctx)
-	}()
+	var polling sync.WaitGroup
+	polling.Go(func() { poll(ctx) })
 	return func() {
 		cancel()
-		<-done
+		polling.Wait()
 		w.Out.ClearStatus()
 	}
 }

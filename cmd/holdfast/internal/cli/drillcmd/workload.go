@@ -202,10 +202,8 @@ func (w *workload) await(t *tenure, d time.Duration) bool {
 	if d == 0 {
 		return true
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return true
 	case <-t.lease.Context().Done():
 	case <-w.running.Done():
