@@ -13,107 +13,85 @@ import (
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
 )
 
-// String returns a string flag whose value the help shows as placeholder.
-func String(p *string, placeholder string) pflag.Value { return &stringValue{p, placeholder} }
-
-type stringValue struct {
-	value       *string
-	placeholder string
+// A value is a flag that parses and formats its variable with two functions.
+type value[T any] struct {
+	variable    *T
+	placeholder string // for the help
+	parse       func(string) (T, error)
+	format      func(T) string
 }
 
-func (t *stringValue) Type() string { return t.placeholder }
+func (v value[T]) Type() string { return v.placeholder }
 
-func (t *stringValue) String() string { return *t.value }
+func (v value[T]) String() string { return v.format(*v.variable) }
 
-func (t *stringValue) Set(s string) error {
-	*t.value = s
-	return nil
+func (v value[T]) Set(s string) error {
+	parsed, err := v.parse(s)
+	if err == nil {
+		*v.variable = parsed
+	}
+	return err
+}
+
+// String returns a string flag whose value the help shows as placeholder.
+func String(p *string, placeholder string) pflag.Value {
+	parse := func(s string) (string, error) { return s, nil }
+	return value[string]{p, placeholder, parse, func(s string) string { return s }}
 }
 
 // Duration returns a flag for a positive duration.
-func Duration(p *time.Duration) pflag.Value { return (*durationValue)(p) }
+func Duration(p *time.Duration) pflag.Value {
+	return value[time.Duration]{p, "DUR", parsePositive, formatDuration}
+}
 
-type durationValue time.Duration
+func parsePositive(s string) (time.Duration, error) {
+	d, err := duration.Parse(s)
+	if err == nil && d <= 0 {
+		return 0, errors.New("must be positive")
+	}
+	return d, err
+}
 
-func (d *durationValue) Type() string { return "DUR" }
-
-func (d *durationValue) String() string {
-	if *d == 0 {
+func formatDuration(d time.Duration) string {
+	if d == 0 {
 		return ""
 	}
-	return duration.Format(time.Duration(*d))
+	return duration.Format(d)
 }
-
-func (d *durationValue) Set(s string) error {
-	v, err := duration.Parse(s)
-	if err != nil {
-		return err
-	}
-	if v <= 0 {
-		return errors.New("must be positive")
-	}
-	*d = durationValue(v)
-	return nil
-}
-
-// Period is like Duration, but recognizes a schedule and says that it is not a period.
-func Period(p *time.Duration) pflag.Value { return periodValue{(*durationValue)(p)} }
-
-type periodValue struct{ *durationValue }
 
 // schedule matches the schedules of cron and systemd, and a time of day.
 var schedule = lazyregexp.New(`(?i)[@*:]|^\s*[a-z]+ly\s*$|^\s*[\d,/-]+(\s+[\d,/-]+){2}`)
 
-func (p periodValue) Set(s string) error {
-	if schedule().MatchString(s) {
-		return errors.New("expected a period such as 1h or 1d, not a schedule; use --schedule for a cron expression")
+// Period is like Duration, but recognizes a schedule and says that it is not a period.
+func Period(p *time.Duration) pflag.Value {
+	parse := func(s string) (time.Duration, error) {
+		if schedule().MatchString(s) {
+			return 0, errors.New("expected a period such as 1h or 1d, not a schedule; use --schedule for a cron expression")
+		}
+		return parsePositive(s)
 	}
-	return p.durationValue.Set(s)
+	return value[time.Duration]{p, "DUR", parse, formatDuration}
 }
 
 // Wait returns a flag for the limit of a wait. As in flock(1), a number means seconds. The advice
-// is for a value that is too low.
+// is for a value that is too low. In flock's -w, zero means no wait. Elsewhere it often means no limit.
 func Wait(p *time.Duration, allowZero bool, advice string) pflag.Value {
-	return waitValue{(*durationValue)(p), allowZero, advice}
-}
-
-type waitValue struct {
-	*durationValue
-	allowZero bool // In flock's -w, zero means no wait. Elsewhere it often means no limit.
-	advice    string
-}
-
-func (w waitValue) Set(s string) error {
-	if s = strings.TrimSpace(s); strings.Trim(s, "-.0123456789") == "" {
-		s += "s"
+	parse := func(s string) (time.Duration, error) {
+		if s = strings.TrimSpace(s); strings.Trim(s, "-.0123456789") == "" {
+			s += "s"
+		}
+		d, err := duration.Parse(s)
+		if err == nil && (d < 0 || d == 0 && !allowZero) {
+			return 0, errors.New("must be positive; " + advice)
+		}
+		return d, err
 	}
-	v, err := duration.Parse(s)
-	if err != nil {
-		return err
-	}
-	if v < 0 || v == 0 && !w.allowZero {
-		return errors.New("must be positive; " + w.advice)
-	}
-	*w.durationValue = durationValue(v)
-	return nil
+	return value[time.Duration]{p, "DUR", parse, formatDuration}
 }
 
 // Count returns a flag for a number from 1 to max.
-func Count(p *int, max int, placeholder string) pflag.Value { return &countValue{p, max, placeholder} }
-
-type countValue struct {
-	value       *int
-	max         int
-	placeholder string
-}
-
-func (c *countValue) Type() string { return c.placeholder }
-
-func (c *countValue) String() string { return strconv.Itoa(*c.value) }
-
-func (c *countValue) Set(s string) (err error) {
-	*c.value, err = ParseCount(s, 1, c.max)
-	return err
+func Count(p *int, max int, placeholder string) pflag.Value {
+	return value[int]{p, placeholder, func(s string) (int, error) { return ParseCount(s, 1, max) }, strconv.Itoa}
 }
 
 // ParseCount parses a whole number from min to max.

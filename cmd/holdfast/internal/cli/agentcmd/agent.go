@@ -66,7 +66,6 @@ func NewAgent(out *output.Printer) *cobra.Command {
 			help.Notes:       agentNotes,
 			help.SeeAlso:     "stores",
 		},
-		DisableFlagsInUseLine: true,
 		RunE: func(c *cobra.Command, args []string) error {
 			s.version = c.Root().Version
 			setGCPercent(quietGCPercent)

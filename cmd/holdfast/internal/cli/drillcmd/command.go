@@ -66,8 +66,7 @@ func NewDrill(out *output.Printer) *cobra.Command {
 			help.Notes:   drillNotes,
 			help.SeeAlso: "stores",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := d.resolve(c, args); err != nil {
 				return err

@@ -35,8 +35,7 @@ func NewAcquire(out *output.Printer) *cobra.Command {
 			help.Notes:       acquireNotes,
 			help.SeeAlso:     "stores handles events",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := d.parse(c, args); err != nil {
 				return exit.Wrap(err)

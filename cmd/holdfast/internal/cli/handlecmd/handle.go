@@ -91,9 +91,8 @@ func newHandleCmd(out *output.Printer, use func(context.Context, *holdfast.Clien
 		})
 	}
 	c := &cobra.Command{
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
-		RunE:                  func(c *cobra.Command, args []string) error { return exit.Wrap(run(c, args)) },
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(c *cobra.Command, args []string) error { return exit.Wrap(run(c, args)) },
 	}
 	in.Register(c)
 	in.RegisterJSON(c)

@@ -75,7 +75,6 @@ func (s subcommand) newCmd(out *output.Printer) *cobra.Command {
 			help.Notes:       s.notes,
 			help.SeeAlso:     "stores latches",
 		},
-		DisableFlagsInUseLine: true,
 		ValidArgsFunction: func(c *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
 			names := lookup.New(out)
 			names.Flags = l.StoreFlags

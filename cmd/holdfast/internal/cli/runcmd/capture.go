@@ -5,8 +5,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -26,13 +24,6 @@ type jobOutput struct {
 	label   string
 	keep    bool
 	capture *joboutput.Capture // nil if the job inherits the descriptors
-}
-
-func (o *jobOutput) register(f *pflag.FlagSet) {
-	f.StringVar(&o.label, cronchild.LabelFlag, "", "")
-	f.BoolVar(&o.keep, cronchild.KeepOutputFlag, false, "")
-	f.Lookup(cronchild.LabelFlag).Hidden = true
-	f.Lookup(cronchild.KeepOutputFlag).Hidden = true
 }
 
 // startCapture gives the job pipes if a flag needs them. Unless it fails, call closeCapture.

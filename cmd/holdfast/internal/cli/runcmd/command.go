@@ -35,8 +35,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 			help.Notes:       runNotes,
 			help.SeeAlso:     "stores kinds schedule attempts every signals lost-lock environment nesting events flock",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     completeRun,
+		ValidArgsFunction: completeRun,
 		RunE: func(c *cobra.Command, args []string) error {
 			if r.Flags.FromCron() {
 				out.Redirect(cronchild.Events())
@@ -54,14 +53,12 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f := c.Flags()
 	r.Flags.Register(f)
 	f.Int64Var(&r.Flags.CronTick, cronchild.TickFlag, 0, "")
-	f.Lookup(cronchild.TickFlag).Hidden = true
 	f.DurationVar(&r.Flags.CronTTL, cronchild.TTLFlag, 0, "")
-	f.Lookup(cronchild.TTLFlag).Hidden = true
 	f.StringVar(&r.Flags.CronSettle, cronchild.SettleFlag, "", "")
-	f.Lookup(cronchild.SettleFlag).Hidden = true
 	f.Int64Var(&r.startBy, cronchild.StartByFlag, 0, "")
-	f.Lookup(cronchild.StartByFlag).Hidden = true
-	r.output.register(f)
+	f.StringVar(&r.output.label, cronchild.LabelFlag, "", "")
+	f.BoolVar(&r.output.keep, cronchild.KeepOutputFlag, false, "")
+	f.VisitAll(func(f *pflag.Flag) { f.Hidden = f.Usage == "" }) // Those without a text are for the cron daemon.
 	r.ping.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerSignals(f)

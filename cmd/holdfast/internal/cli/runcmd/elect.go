@@ -38,8 +38,7 @@ func NewElect(out *output.Printer) *cobra.Command {
 			help.Notes:       electNotes,
 			help.SeeAlso:     "stores elections signals environment events",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     completeRun,
+		ValidArgsFunction: completeRun,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := cmp.Or(r.parse(c, args), r.resolveValue(c)); err != nil {
 				return exit.Wrap(err)

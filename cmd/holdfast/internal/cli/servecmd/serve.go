@@ -49,10 +49,9 @@ func NewServe(out *output.Printer) *cobra.Command {
 			help.Notes:   serveNotes,
 			help.SeeAlso: "stores console",
 		},
-		DisableFlagsInUseLine: true,
-		Args:                  cmdline.RejectArgs,
-		ValidArgsFunction:     cobra.NoFileCompletions,
-		RunE:                  func(c *cobra.Command, _ []string) error { return exit.Wrap(s.run(c)) },
+		Args:              cmdline.RejectArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(c *cobra.Command, _ []string) error { return exit.Wrap(s.run(c)) },
 	}
 	s.Register(c)
 	f := c.Flags()

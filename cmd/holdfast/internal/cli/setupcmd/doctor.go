@@ -30,8 +30,7 @@ func NewDoctor(out *output.Printer) *cobra.Command {
 			help.Notes:   doctorNotes,
 			help.SeeAlso: "stores",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			return exit.Wrap(d.diagnose(c, args))
 		},

@@ -53,8 +53,7 @@ func NewInit(out *output.Printer) *cobra.Command {
 			help.Notes:   initNotes,
 			help.SeeAlso: "stores setup",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
+		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			return exit.Wrap(in.run(c, args))
 		},
