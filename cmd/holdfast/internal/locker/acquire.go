@@ -169,28 +169,20 @@ func (l *Locker) tryOrWait(ctx context.Context) (leases []*holdfast.Lease, err e
 
 // reportHeld prints the holder and returns the exit code for a held lock.
 func (l *Locker) reportHeld(ctx context.Context, err error, waited time.Duration) error {
-	code := l.HeldCode(exit.Code(err))
 	held, ok := errors.AsType[*holdfast.HeldError](err)
 	if !ok {
 		held = &holdfast.HeldError{Name: l.Name}
 	}
 	b := l.currentBlockers(ctx, held)
 	e := b.Event("held", held.Name)
-	e.Waited, e.Code = lockjson.Seconds(waited), &code
 	e.Tick, e.StandingBy = l.Flags.Tick.Time.UTC(), !l.NoWait && l.standsBy()
-	if held.Erased {
-		e.StaysOutUntil = held.Until.UTC()
-	}
-	l.Out.Emit(e)
+	text := fmt.Sprintf("lock %q %s %s", held.Name, b.Verb(), b.ForWaiter())
 	switch {
-	case l.Out.JSON:
 	case held.Erased:
-		l.Out.Infof("held", "gave up while %s%s (%s)", output.DescribeStayingOut(held.Name, held.Until), l.notRun(), l.Describe(waited))
+		e.StaysOutUntil = held.Until.UTC()
+		text = "gave up while " + output.DescribeStayingOut(held.Name, held.Until)
 	case e.StandingBy:
-		l.Out.Infof("held", "stopped standing by for %q, because %s before an attempt succeeded%s (%s)",
-			held.Name, l.describeStandByEnd(held), l.notRun(), l.Describe(waited))
-	default:
-		l.Out.Infof("held", "lock %q %s %s%s (%s)", held.Name, b.Verb(), b.ForWaiter(), l.notRun(), l.Describe(waited))
+		text = fmt.Sprintf("stopped standing by for %q, because %s before an attempt succeeded", held.Name, l.describeStandByEnd(held))
 	}
-	return exit.Silent(code)
+	return l.ReportHeld(e, text+l.notRun(), exit.Code(err), waited)
 }

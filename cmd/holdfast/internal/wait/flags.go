@@ -47,14 +47,6 @@ func (w *Waiter) Resolve(c *cobra.Command) error {
 	return w.StoreFlags.Resolve(c)
 }
 
-// HeldCode returns the exit code for a held lock or a closed latch.
-func (w *Waiter) HeldCode(defaultCode int) int {
-	if w.heldExit.Given {
-		return w.heldExit.Code
-	}
-	return defaultCode
-}
-
 // flockAlias maps the long flags of flock(1) to their equivalents in "holdfast run".
 func flockAlias(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	switch name {

@@ -5,7 +5,6 @@ package wait
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/store/sqlitestore"
 )
 
@@ -161,10 +161,28 @@ func WithFlagLimits(err error, patience string) error {
 	return lockerr.Matching(errors.New(text), err)
 }
 
-// Describe says how long the subcommand has waited, for a message about a held lock.
-func (w *Waiter) Describe(waited time.Duration) string {
-	if w.NoWait {
-		return "--no-wait"
+// ReportHeld reports a held lock or a closed latch, as the event e or as text. It returns an error
+// with the exit code, which --held-exit replaces.
+func (w *Waiter) ReportHeld(e output.Event, text string, code int, waited time.Duration) error {
+	if w.heldExit.Given {
+		code = w.heldExit.Code
 	}
-	return fmt.Sprintf("waited %s", duration.Brief(waited))
+	e.Code, e.Waited = &code, lockjson.Seconds(waited)
+	switch {
+	case w.Out.JSON:
+		w.Out.Emit(e)
+	case w.NoWait:
+		w.Out.Infof("held", "%s (--no-wait)", text)
+	default:
+		w.Out.Infof("held", "%s (waited %s)", text, duration.Brief(waited))
+	}
+	return exit.Silent(code)
+}
+
+// GiveUp is like ReportHeld for a wait that --wait or --no-wait ends now.
+func (w *Waiter) GiveUp(e output.Event, text string) error {
+	if w.NoWait {
+		return w.ReportHeld(e, text, exit.Held, time.Since(w.Start))
+	}
+	return w.ReportHeld(e, text, exit.Timeout, time.Since(w.Start))
 }

@@ -177,17 +177,7 @@ func (l *latcher) wait(ctx context.Context) error {
 	case count == 0:
 		return l.report(0)
 	}
-	code, waited := l.HeldCode(exit.Timeout), time.Since(l.Start)
-	if l.NoWait {
-		code = l.HeldCode(exit.Held)
-	}
-	e := l.event("held", count)
-	e.Code = &code
-	l.Out.Emit(e)
-	if !l.Out.JSON {
-		l.Out.Infof("held", "latch %q is closed with a count of %d (%s)", l.name, count, l.Describe(waited))
-	}
-	return exit.Silent(code)
+	return l.GiveUp(l.event("held", count), fmt.Sprintf("latch %q is closed with a count of %d", l.name, count))
 }
 
 // awaitOpen returns the count that remains when the wait ends.

@@ -96,7 +96,7 @@ func (r *runner) pollTurns(ctx context.Context, turns *nesting.Turns) error {
 		}
 		waited := time.Since(start)
 		if r.givesUp(busy, waited) {
-			return r.reportBusy(busy)
+			return r.GiveUp(r.busyEvent("held", busy), fmt.Sprintf("%v; %s did not run", busy, r.argv[0]))
 		}
 		if waited >= wait.FirstPollDelay && !shown {
 			shown = true
@@ -146,21 +146,6 @@ func (r *runner) showBusy(busy *nesting.BusyError) {
 	if r.Out.ShowsProgress() && !r.Out.JSON {
 		r.Out.SetStatus(fmt.Sprintf("waiting, because %v", busy))
 	}
-}
-
-// reportBusy returns the exit code for a held lock.
-func (r *runner) reportBusy(busy *nesting.BusyError) error {
-	code := r.HeldCode(exit.Timeout)
-	if r.NoWait {
-		code = r.HeldCode(exit.Held)
-	}
-	e := r.busyEvent("held", busy)
-	e.Code = &code
-	r.Out.Emit(e)
-	if !r.Out.JSON {
-		r.Out.Infof("held", "%v; %s did not run (%s)", busy, r.argv[0], r.Describe(time.Since(r.Start)))
-	}
-	return exit.Silent(code)
 }
 
 func (r *runner) busyEvent(event string, busy *nesting.BusyError) output.Event {
