@@ -37,25 +37,25 @@ func (l *Locker) startFunc(start startFunc) lockFunc {
 		if l.Flags.FromCron() {
 			ctx = record.ForDaemon(ctx)
 		}
-		if l.Run, err = l.startOrResume(ctx, start); err != nil {
-			return nil, l.explainStart(err)
+		l.Run, err = l.startOrResume(ctx, start)
+		warnings, err := l.Flags.judge(ctx, l.Store.Client, l.Run, err, l.notRun())
+		if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
+			err = l.reportSkipped(skip, len(warnings) > 0)
 		}
-		for _, text := range l.Flags.runWarnings(ctx, l.Store.Client, l.Run) {
+		for _, text := range warnings {
 			l.Out.WarnOnce(text)
+		}
+		if err != nil {
+			return nil, l.explainStart(err)
 		}
 		return l.Run.Lease, nil
 	})
 }
 
-// explainStart reports the results that only a [holdfast.Once] has, and returns other errors as
+// explainStart restates the errors that only a [holdfast.Once] has, and returns other errors as
 // they are.
 func (l *Locker) explainStart(err error) error {
-	err = l.Flags.checkSkip(err)
-	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
-		return l.reportSkipped(skip)
-	}
-	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
-		l.warnAboutSchedule(exhausted.Last)
+	if _, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
 		return exit.Errorf(exit.Exhausted, "%w%s", err, l.notRun())
 	}
 	if cause, ok := strings.CutSuffix(err.Error(), resetCommand); ok && errors.Is(err, holdfast.ErrRefused) {
@@ -64,29 +64,15 @@ func (l *Locker) explainStart(err error) error {
 	return err
 }
 
-// warnAboutSchedule warns if the last run had another schedule, which can skip or repeat ticks.
-func (l *Locker) warnAboutSchedule(last holdfast.RunInfo) {
-	if l.Flags.Schedule == nil {
-		return
-	}
-	if text := l.Flags.Schedule.Disagreement(last); text != "" {
-		l.Out.WarnOnce(text)
-	}
-}
-
 // reportSkipped ends a run that is not due. An ordinary skip prints text only to a terminal,
-// because cron mails any output. One that may have lost work is reported even with --quiet.
-func (l *Locker) reportSkipped(skip *holdfast.NotDueError) error {
+// because cron mails any output. One that may have lost work has warnings instead, even with --quiet.
+func (l *Locker) reportSkipped(skip *holdfast.NotDueError, hasWarnings bool) error {
 	text := fmt.Sprintf("%v%s", skip, l.notRun())
 	l.Out.Emit(output.Event{
 		Event: "skipped", Name: l.Name, Due: new(lockjson.Time(skip.Due)), Tick: skip.Tick.UTC(), Overtaken: skip.Overtaken, Message: text,
 	})
-	switch warnings := l.Flags.skipWarnings(skip, text); {
-	case len(warnings) > 0:
-		for _, warning := range warnings {
-			l.Out.WarnOnce(warning)
-		}
-	case l.Out.JSON:
+	switch {
+	case hasWarnings, l.Out.JSON:
 	case isPaused(skip):
 		l.Out.Infof("skipped", "%s", text)
 	case l.Out.ShowsProgress():

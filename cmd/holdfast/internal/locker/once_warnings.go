@@ -23,15 +23,20 @@ func JudgeTick(ctx context.Context, locks *holdfast.Client, spec string, start t
 		return nil, err
 	}
 	f := &Flags{Schedule: ticks, Tick: ticks.Tick(start), spec: spec, start: start}
+	return f.judge(ctx, locks, run, err, "")
+}
+
+// judge is JudgeTick for any job. notRun ends the text about a skip.
+func (f *Flags) judge(ctx context.Context, locks *holdfast.Client, run *holdfast.Run, err error, notRun string) (warnings []string, _ error) {
 	if err == nil {
 		return f.runWarnings(ctx, locks, run), nil
 	}
 	err = f.checkSkip(err)
-	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok {
-		warnings = nonEmpty(ticks.Disagreement(exhausted.Last))
+	if exhausted, ok := errors.AsType[*holdfast.ExhaustedError](err); ok && f.Schedule != nil {
+		warnings = nonEmpty(f.Schedule.Disagreement(exhausted.Last)) // Another schedule can skip or repeat ticks.
 	}
 	if skip, ok := errors.AsType[*holdfast.NotDueError](err); ok {
-		warnings = f.skipWarnings(skip, skip.Error())
+		warnings = f.skipWarnings(skip, skip.Error()+notRun)
 	}
 	return warnings, err
 }
