@@ -21,7 +21,7 @@ var hostile = holdfast.Holder{
 // Text from the store cannot control the terminal or forge a message.
 func TestHostileHolder(t *testing.T) {
 	p, _ := newTestPrinter()
-	line, err := jsonLine(lockjson.NewHold(hostile, time.Now()))
+	line, err := JSONLine(lockjson.NewHold(hostile, time.Now()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestUnknownHolder(t *testing.T) {
 	if got := table(listRows([]Entry{{Holds: []holdfast.Holder{h}}}, time.Now())[1:], 0); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	line, err := jsonLine(lockjson.NewHold(h, time.Now()))
+	line, err := JSONLine(lockjson.NewHold(h, time.Now()))
 	want = `{"name":"k","kind":"mutex","state":"held","holder":{"owner":"12345678"},"fingerprint":"0123456789abcdef","waiters_unknown":true}` + "\n"
 	if err != nil || line != want {
 		t.Errorf("got %s, %v, want %s", line, err, want)

@@ -27,7 +27,7 @@ func NewHolds(hs []holdfast.Holder) []lockjson.Hold {
 func WriteRecords[T any](rs ...T) error {
 	var b strings.Builder
 	for _, r := range rs {
-		line, err := jsonLine(r)
+		line, err := JSONLine(r)
 		if err != nil {
 			return err
 		}
@@ -36,8 +36,8 @@ func WriteRecords[T any](rs ...T) error {
 	return Write(b.String())
 }
 
-// jsonLine encodes v as one line that is safe to print on a terminal.
-func jsonLine(v any) (string, error) {
+// JSONLine encodes v as one line that is safe to print on a terminal.
+func JSONLine(v any) (string, error) {
 	b, err := json.Marshal(v)
 	return string(escapeJSON(b)) + "\n", err
 }

@@ -1,7 +1,6 @@
 package output
 
 import (
-	"encoding/json"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -15,11 +14,11 @@ import (
 func LeaderLine(name string, l holdfast.Leader, asJSON bool) string {
 	switch {
 	case asJSON:
-		line, _ := json.Marshal(struct { // these types cannot fail
+		line, _ := JSONLine(struct { // these types cannot fail
 			Name   string           `json:"name"`
 			Leader *lockjson.Leader `json:"leader,omitempty"`
 		}{name, lockjson.NewLeader(l)})
-		return string(escapeJSON(line)) + "\n"
+		return line
 	case l.Token == 0:
 		return "\n"
 	case l.Value == "" || !utf8.ValidString(l.Value) || strings.ContainsFunc(l.Value, Unprintable):

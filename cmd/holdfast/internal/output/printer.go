@@ -149,13 +149,6 @@ func (p *Printer) PrintTable(table string) {
 	fmt.Fprint(p.w, table)
 }
 
-// PrintRecord prints a record as WriteRecords does, for a result that standard output did not take.
-func (p *Printer) PrintRecord(record any) {
-	if line, err := jsonLine(record); err == nil {
-		p.PrintTable(line)
-	}
-}
-
 // CanConfirm reports whether the user can see and answer a prompt.
 func CanConfirm() bool {
 	return term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))

@@ -1,7 +1,6 @@
 package output
 
 import (
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -130,17 +129,4 @@ func wrapWords(text string, width int) (lines []string) {
 		}
 	}
 	return lines
-}
-
-// ReportJSON formats findings as one JSON object per line.
-func ReportJSON(findings []holdfast.Finding, sanitize func(string) string) string {
-	var b strings.Builder
-	for _, f := range findings {
-		line, err := json.Marshal(f)
-		if err != nil {
-			panic(err) // Encoding a Finding cannot fail.
-		}
-		b.WriteString(sanitize(string(escapeJSON(line))) + "\n")
-	}
-	return b.String()
 }

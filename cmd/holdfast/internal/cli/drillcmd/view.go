@@ -86,12 +86,8 @@ func (v *view) write(text string) {
 }
 
 func (v *view) writeRecord(record any) {
-	if v.err == nil {
-		v.err = output.WriteRecords(record)
-	}
-	if v.err != nil {
-		v.out.PrintRecord(record)
-	}
+	line, _ := output.JSONLine(record) // Events and results cannot fail.
+	v.write(line)
 }
 
 // end prints the last events and the result. It returns the failure of standard output, if any.

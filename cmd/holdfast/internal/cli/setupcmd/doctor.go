@@ -75,7 +75,7 @@ func (d *doctor) printFindings(findings []holdfast.Finding) error {
 	}
 	switch {
 	case d.JSON:
-		return output.Write(output.ReportJSON(findings, d.Out.Sanitize))
+		return output.WriteRecords(findings...)
 	case len(findings) == 0:
 		return nil
 	}

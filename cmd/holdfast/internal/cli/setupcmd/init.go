@@ -90,9 +90,17 @@ func (in *initializer) run(c *cobra.Command, args []string) error {
 	})
 }
 
+// readyResult is the JSON output of init.
+type readyResult struct {
+	Ready    bool   `json:"ready"`
+	Store    string `json:"store"`
+	Location string `json:"location"`
+	Place    string `json:"place,omitempty"`
+}
+
 func (in *initializer) reportReady() error {
 	if in.JSON {
-		return output.Write(output.ReadyJSON(in.Store.Client.Store(), in.Out.Sanitize(in.Store.Address()), admin.Of(in.Store.Client).Place()))
+		return output.WriteRecords(readyResult{true, in.Store.Client.Store(), in.Out.Sanitize(in.Store.Address()), admin.Of(in.Store.Client).Place()})
 	}
 	in.Out.Infof("ready", "the store is ready%s", in.Store.LocationSuffix())
 	return nil
