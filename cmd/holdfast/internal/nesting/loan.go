@@ -96,12 +96,15 @@ func checkOuterPermits(ctx context.Context, client *holdfast.Client, held []Lock
 // verifyNesting checks the entries of held until the store confirms one. It starts
 // with the requested name and continues from the innermost lock outward.
 func verifyNesting(ctx context.Context, client *holdfast.Client, held []Lock, name string) (nesting, error) {
-	order := slices.Clone(held)
-	slices.Reverse(order)
-	slices.SortStableFunc(order, func(a, b Lock) int {
-		return rank(a, name) - rank(b, name)
-	})
-	for _, o := range order {
+	var same, others []Lock
+	for _, o := range slices.Backward(held) {
+		if o.Name == name {
+			same = append(same, o)
+		} else {
+			others = append(others, o)
+		}
+	}
+	for _, o := range append(same, others...) {
 		until, ok, err := o.verify(ctx, client)
 		rejected := errors.Is(err, holdfast.ErrKind) || lockerr.IsPermanentRefusal(err)
 		if rejected && o.Name != name {
@@ -118,11 +121,4 @@ func verifyNesting(ctx context.Context, client *holdfast.Client, held []Lock, na
 		}
 	}
 	return nesting{}, nil
-}
-
-func rank(o Lock, name string) int {
-	if o.Name == name {
-		return 0
-	}
-	return 1
 }

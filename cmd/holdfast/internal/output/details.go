@@ -52,7 +52,7 @@ func sharedDetails(hs []holdfast.Holder, store string, sanitize func(string) str
 	for i, h := range hs {
 		rows = append(rows, []string{
 			strconv.Itoa(i + 1), cmp.Or(silenceNote(h), lockjson.HoldState(h)), quoteField(h.Host), formatInt(h.PID), NewHolder(h).what(),
-			formatSince(h.Since, now), FormatTimeLeft(h), formatToken(h), h.Fingerprint,
+			formatSince(h.Since, now), FormatTimeLeft(h), formatInt(h.Token), h.Fingerprint,
 		})
 	}
 	if sum.Kind == KindPermit {
@@ -139,7 +139,7 @@ func describeToken(h holdfast.Holder) string {
 	if h.Foreign {
 		return "unknown: the holder does not use Holdfast"
 	}
-	return formatToken(h)
+	return formatInt(h.Token)
 }
 
 func describeExpiry(h holdfast.Holder) string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -54,14 +53,6 @@ func (h *Holder) programSuffix() string { return who.Program(h.Program, h.Label,
 // verbatim leaves text to the Printer, which sanitizes whole lines.
 func verbatim(text string) string { return text }
 
-// silentFor returns how long the holder of hold has been silent, or "" if it is not.
-func silentFor(hold holdfast.Holder) string {
-	if hold.SilentSince.IsZero() {
-		return ""
-	}
-	return duration.Brief(time.Since(hold.SilentSince))
-}
-
 // silenceNote fills the column NOTE for the holds of one lock. It gives the longest silence.
 func silenceNote(hs ...holdfast.Holder) string {
 	silent := slices.DeleteFunc(slices.Clone(hs), func(h holdfast.Holder) bool { return h.SilentSince.IsZero() })
@@ -69,10 +60,11 @@ func silenceNote(hs ...holdfast.Holder) string {
 		return ""
 	}
 	first := slices.MinFunc(silent, func(a, b holdfast.Holder) int { return a.SilentSince.Compare(b.SilentSince) })
+	longest := duration.Brief(time.Since(first.SilentSince))
 	if len(hs) == 1 {
-		return "silent for " + silentFor(first)
+		return "silent for " + longest
 	}
-	return fmt.Sprintf("%d silent for up to %s", len(silent), silentFor(first))
+	return fmt.Sprintf("%d silent for up to %s", len(silent), longest)
 }
 
 func (h *Holder) sinceSuffix() string {
@@ -80,12 +72,4 @@ func (h *Holder) sinceSuffix() string {
 		return ""
 	}
 	return " since " + formatTime(time.DateTime, h.Since, time.Now())
-}
-
-// formatToken returns a dash if the hold has no token, as with other libraries.
-func formatToken(hold holdfast.Holder) string {
-	if hold.Token == 0 {
-		return "-"
-	}
-	return strconv.FormatInt(hold.Token, 10)
 }

@@ -74,7 +74,7 @@ func recordRow(r admin.Record, now time.Time) []string {
 	process.Token = recordToken(r)
 	return []string{
 		quoteField(r.Name), state, quoteCell(process.Host), formatInt(process.PID), what,
-		formatSince(process.Since, now), left, "-", quoteField(listing.Kind(r.Kind)), formatToken(process), note,
+		formatSince(process.Since, now), left, "-", quoteField(listing.Kind(r.Kind)), formatInt(process.Token), note,
 	}
 }
 
@@ -98,14 +98,12 @@ func recordNote(r admin.Record) string {
 // recordDetails formats a record without a hold for "holdfast show".
 func recordDetails(r admin.Record, store string, sanitize func(string) string) string {
 	state := quoteCell(recordState(r))
+	var process [][2]string
 	if r.Kind == KindOnce {
-		state = jobState(r)
+		state, process = jobState(r), newJob(r).processFields()
 	}
 	fields := [][2]string{{"name", quoteField(r.Name)}, {"state", state}, {"kind", listing.Kind(r.Kind)}}
-	if r.Kind == KindOnce {
-		fields = append(fields, newJob(r).processFields()...)
-	}
-	return formatFields(sanitize, slices.Concat(fields, recordFields(r), [][2]string{{"store", store}}))
+	return formatFields(sanitize, slices.Concat(fields, process, recordFields(r), [][2]string{{"store", store}}))
 }
 
 // recordFields returns the fields of r that a hold lacks.

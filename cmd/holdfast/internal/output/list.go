@@ -117,7 +117,7 @@ func holdRow(e Entry, now time.Time) []string {
 	}
 	return []string{
 		quoteField(h.Name), lockjson.HoldState(h), quoteField(h.Host), formatInt(h.PID), what, formatSince(h.Since, now),
-		FormatTimeLeft(h), formatWaiters(h), shownKind(h, e.Record), formatToken(h), note,
+		FormatTimeLeft(h), formatWaiters(h), shownKind(h, e.Record), formatInt(h.Token), note,
 	}
 }
 
@@ -128,10 +128,10 @@ func formatWaiters(h holdfast.Holder) string {
 	return strconv.Itoa(h.Waiters)
 }
 
-// formatInt formats n, or a dash for 0.
-func formatInt(n int) string {
+// formatInt formats n, or a dash for 0, such as the token of another library's hold.
+func formatInt[T int | int64](n T) string {
 	if n == 0 {
 		return "-"
 	}
-	return strconv.Itoa(n)
+	return strconv.FormatInt(int64(n), 10)
 }

@@ -3,6 +3,8 @@ package proc
 import (
 	"errors"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -25,6 +27,12 @@ type Spec struct {
 	NoGroupSignals bool       // forward signals to the command alone
 	Server         bool       // the command serves under an agent; see Status.Term, AllGone and Leave
 	Deadline       time.Time  // when to kill the command even if this process is stopped; zero for never
+}
+
+// SetEnv returns env with a new value for one variable. It modifies env.
+func SetEnv(env []string, name, value string) []string {
+	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, name+"=") })
+	return append(env, name+"="+value)
 }
 
 // Status is a change in the command's state. The zero value means no change.

@@ -51,7 +51,11 @@ func (r *interruptRelay) ensureRunning() {
 }
 
 func (r *interruptRelay) start() error {
-	r.initOnce()
+	if r.interrupts == nil {
+		r.interrupts = make(chan os.Signal, 2) // The second interrupt kills the command.
+		signal.Notify(r.interrupts, sigRelayed)
+		r.ticks = time.Tick(terminalPollInterval)
+	}
 	stdin, input, err := os.Pipe()
 	if err != nil {
 		return err
@@ -72,15 +76,6 @@ func (r *interruptRelay) start() error {
 	}
 	r.pid = p.Pid
 	return p.Release()
-}
-
-func (r *interruptRelay) initOnce() {
-	if r.interrupts != nil {
-		return
-	}
-	r.interrupts = make(chan os.Signal, 2) // The second interrupt kills the command.
-	signal.Notify(r.interrupts, sigRelayed)
-	r.ticks = time.Tick(terminalPollInterval)
 }
 
 // init keeps the helper on the main thread, to which the kernel delivers SIGINT. An

@@ -3,6 +3,7 @@ package agentcmd
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -61,10 +62,7 @@ func (s *agentServer) runPrivate() error {
 	}
 	if err != nil {
 		code := map[int]string{exit.Usage: "invalid", exit.Refused: "refused"}[exit.Code(err)]
-		if code == "" {
-			code = "unavailable"
-		}
-		_ = out.Encode(map[string]string{"code": code, "error": err.Error()})
+		_ = out.Encode(map[string]string{"code": cmp.Or(code, "unavailable"), "error": err.Error()})
 		return exit.Silent(exit.Code(err))
 	}
 	program := watchProgram(o)

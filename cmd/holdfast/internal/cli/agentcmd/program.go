@@ -2,8 +2,6 @@ package agentcmd
 
 import (
 	"os"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
@@ -23,12 +21,12 @@ func (s *agentServer) runProgram(url string) error {
 	}
 	s.Announce()
 	p := s.program
-	p.Env = setEnv(os.Environ(), envAgent, url)
-	p.Env = setEnv(p.Env, envToken, s.token)
+	p.Env = proc.SetEnv(os.Environ(), envAgent, url)
+	p.Env = proc.SetEnv(p.Env, envToken, s.token)
 	if target := os.Getenv(envNotify); target != "" {
 		addr, stop := proc.RelayNotices(target)
 		defer stop()
-		p.Env = setEnv(p.Env, envNotify, addr)
+		p.Env = proc.SetEnv(p.Env, envNotify, addr)
 	}
 	if s.Store != nil {
 		p.Inherit = s.Store.Client.Inherit() // Otherwise SQLite would free a killed agent's locks at once.
@@ -53,9 +51,4 @@ func (s *agentServer) runProgram(url string) error {
 func (s *agentServer) isDescendant(pid int, from, to uint16) bool {
 	<-s.started
 	return s.child != nil && s.child.IsDescendant(pid) && proc.MayOwnConnection(pid, from, to)
-}
-
-func setEnv(env []string, name, value string) []string {
-	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, name+"=") })
-	return append(env, name+"="+value)
 }

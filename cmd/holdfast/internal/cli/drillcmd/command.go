@@ -122,7 +122,7 @@ func (d *command) run() error {
 		return err
 	}
 
-	view := newView(d.Out, w.ledger)
+	view := &view{out: d.Out, ledger: w.ledger, began: time.Now(), printed: map[string]time.Time{}}
 	view.begin(w.plan, d.Store, d.length)
 	running, cancel := context.WithTimeout(interrupted, d.length)
 	defer cancel()

@@ -25,10 +25,6 @@ type view struct {
 	err     error                // the failure of standard output
 }
 
-func newView(out *output.Printer, l *ledger) *view {
-	return &view{out: out, ledger: l, began: time.Now(), printed: map[string]time.Time{}}
-}
-
 func (v *view) begin(p plan, store *connect.Store, length time.Duration) {
 	text := fmt.Sprintf("Locking with %d clients and a TTL of %s%s.", p.holders+1, seconds(p.ttl), store.LocationSuffix())
 	steps := fmt.Sprintf("Restart the store or fail it over now. Go on until %s, and then press Ctrl-C. "+

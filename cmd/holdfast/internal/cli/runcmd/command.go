@@ -61,9 +61,7 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f.VisitAll(func(f *pflag.Flag) { f.Hidden = f.Usage == "" }) // Those without a text are for the cron daemon.
 	r.ping.register(f)
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
-	r.registerSignals(f)
-	f.Bool("quiet", false, "print only errors, and nothing if the lock is held")
-	registerJSON(f)
+	r.registerShared(f, "print only errors, and nothing if the lock is held")
 	f.VarP(cmdline.String(&r.script, "STRING"), "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")
 	c.RegisterFlagCompletionFunc("on-lost", cobra.FixedCompletions([]string{"kill", "warn"}, cobra.ShellCompDirectiveNoFileComp))
 	shorthands := []string{"@hourly", "@daily", "@weekly", "@monthly", "@yearly"}
@@ -74,12 +72,11 @@ func NewRun(out *output.Printer) *cobra.Command {
 	return c
 }
 
-func (r *runner) registerSignals(f *pflag.FlagSet) {
+// registerShared defines the last flags of both run and elect. --quiet and --json reach the printer
+// through [cmdline.ScreenNames].
+func (r *runner) registerShared(f *pflag.FlagSet, quietUsage string) {
 	f.BoolVar(&r.signalCommand, "no-group-signals", false, "forward signals to the command alone, not to its process group")
-}
-
-// registerJSON defines --json. Like --quiet, it reaches the printer through [cmdline.ScreenNames].
-func registerJSON(f *pflag.FlagSet) {
+	f.Bool("quiet", false, quietUsage)
 	f.Bool("json", false, "print events to standard error, one JSON object per line")
 }
 

@@ -51,9 +51,7 @@ func NewElect(out *output.Printer) *cobra.Command {
 	r.StoreFlags.Register(c)
 	r.RegisterLimit(c, "maximum time to wait for the store and the first term")
 	r.Flags.RegisterSome(f, "ttl", "label", "kill-grace")
-	r.registerSignals(f)
-	f.Bool("quiet", false, "print only errors")
-	registerJSON(f)
+	r.registerShared(f, "print only errors")
 	c.RegisterFlagCompletionFunc("value", cobra.NoFileCompletions)
 	return c
 }

@@ -15,7 +15,6 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -115,9 +114,7 @@ func (r *runner) spec(held, own []nesting.Lock) proc.Spec {
 		env = cronchild.UnwrapEnv(env)
 	}
 	if r.Flags.Schedule != nil {
-		const prefix = "HOLDFAST_TICK="
-		env = slices.DeleteFunc(env, func(kv string) bool { return strings.HasPrefix(kv, prefix) })
-		env = append(env, prefix+r.Flags.Tick.Time.Format(time.RFC3339))
+		env = proc.SetEnv(env, "HOLDFAST_TICK", r.Flags.Tick.Time.Format(time.RFC3339))
 	}
 	spec := proc.Spec{Path: r.path, Args: r.argv, Env: env, NoGroupSignals: r.signalCommand}
 	if c := r.output.capture; c != nil {
@@ -140,7 +137,7 @@ func (r *runner) runCommand(g locker.Grant) error {
 		if err := l.Check(); err != nil {
 			r.undoRun()
 			locker.UnlockAll(g.Leases)
-			return r.lostBeforeStart(l.Name(), err)
+			return exit.Errorf(exit.Code(err), "%s; %s did not run", describeLoss(l.Name(), err), r.argv[0])
 		}
 		own = append(own, nesting.Lock{Name: l.Name(), Token: epoch.Strip(l.Token()), Owner: l.Fingerprint()}.PassedBy(r.Flags.Kind()))
 		j.leases, fingerprints = append(j.leases, l), append(fingerprints, l.Fingerprint())
@@ -181,11 +178,6 @@ func (r *runner) runCommand(g locker.Grant) error {
 		return exit.Silent(exit.Lost)
 	}
 	return r.finish(g.Leases, j.exitCode(), j.terminated || expired)
-}
-
-// lostBeforeStart returns the error for a lease that ended before the command started.
-func (r *runner) lostBeforeStart(name string, cause error) error {
-	return exit.Errorf(exit.Code(cause), "%s; %s did not run", describeLoss(name, cause), r.argv[0])
 }
 
 // releaseUnused releases locks whose command never started. It also cancels the
