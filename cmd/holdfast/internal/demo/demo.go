@@ -28,11 +28,6 @@ type Demo struct {
 func Start() (_ *Demo, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &Demo{store: memstore.NewServer(), cancel: cancel}
-	defer func() {
-		if err != nil {
-			d.Close()
-		}
-	}()
 	if d.Client, err = d.newClient("console"); err != nil {
 		return nil, err
 	}

@@ -27,10 +27,6 @@ func Start(label Label, stdout, stderr *os.File) (*Capture, error) {
 	for i, log := range []*os.File{stdout, stderr} {
 		r, w, err := os.Pipe()
 		if err != nil {
-			if i > 0 {
-				c.streams[0].w.Close()
-				c.streams[0].r.Close()
-			}
 			return nil, err
 		}
 		c.streams[i] = &stream{r: r, w: w, log: log, lines: label.writer(streamNames[i], log), keep: c.tails[i].add}

@@ -130,10 +130,7 @@ func CommandEnv(held, own []Lock, names []string, n uint8) []string {
 		key, _, _ := strings.Cut(kv, "=")
 		return key == envHeld || key == envName || key == envToken || key == envTokens
 	})
-	list, err := json.Marshal(held)
-	if err != nil {
-		list = []byte("[]") // Encoding strings and numbers cannot fail.
-	}
+	list, _ := json.Marshal(held) // Encoding strings and numbers cannot fail.
 	var tokens []string
 	for _, name := range names {
 		i := slices.IndexFunc(own, func(o Lock) bool { return o.Name == name })

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cronchild"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/joboutput"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
@@ -28,10 +26,7 @@ type jobOutput struct {
 
 // startCapture gives the job pipes if a flag needs them. Unless it fails, call closeCapture.
 func (r *runner) startCapture() (err error) {
-	switch o := &r.output; {
-	case o.label != "" && o.label != cronchild.LabelText && o.label != cronchild.LabelJSON:
-		return exit.Usagef("invalid --%s: expected text or json", cronchild.LabelFlag)
-	case o.label != "" || o.keep:
+	if o := &r.output; o.label != "" || o.keep {
 		label := joboutput.Label{Format: o.label, Name: r.Name, Tick: r.Flags.Tick.Time}
 		if label.Tick.IsZero() && r.Flags.CronTick != 0 {
 			label.Tick = time.Unix(r.Flags.CronTick, 0)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -43,19 +42,18 @@ func (r *runner) settleTick(l *holdfast.Lease, started time.Time) (expired bool)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*r.Flags.EffectiveTTL())
 	defer cancel()
 	held, at := l.Check() == nil, time.Unix(r.Flags.CronTick, 0)
-	var settled atomic.Bool // The write may outlast the wait for it.
+	var settled bool // After an error, the write may still be running.
 	err := r.awaitRecord(func() error {
 		s, err := schedule.Parse(r.Flags.CronSettle)
 		if err != nil {
 			return err
 		}
-		written, err := locker.SettleTick(ctx, r.Store.Client, l, s.Tick(at), locker.ProgramName(r.argv), started)
-		settled.Store(written)
+		settled, err = locker.SettleTick(ctx, r.Store.Client, l, s.Tick(at), locker.ProgramName(r.argv), started)
 		return err
 	})
 	if err != nil {
 		r.Out.WarnOnce(fmt.Sprintf("the manual run has succeeded, but that may not be on record for its tick, which may then run again: %v", err))
-	} else if settled.Load() {
+	} else if settled {
 		r.Out.Emit(output.Event{Event: "settled", Name: r.Name, Token: l.Token()})
 	}
 	return held && hasExpired(l)
