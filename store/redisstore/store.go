@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/standin"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
@@ -90,10 +91,10 @@ func New(rdb redis.UniversalClient, o *Options) (*holdfast.Client, error) {
 // NewStore returns a Store that uses rdb. It sends no request.
 func NewStore(rdb redis.UniversalClient, o *Options) (*Store, error) {
 	if v := reflect.ValueOf(rdb); !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
-		return nil, rediserr.Invalid("the Redis client is nil")
+		return nil, lockerr.Invalid("the Redis client is nil")
 	}
 	if dial.IsRing(rdb) {
-		return nil, rediserr.Invalid("a redis.Ring reassigns keys when a server fails, so two servers could grant the same lock; use a client for one server")
+		return nil, lockerr.Invalid("a redis.Ring reassigns keys when a server fails, so two servers could grant the same lock; use a client for one server")
 	}
 	opts := o.withDefaults()
 	if err := opts.validate(rediserr.FromClient); err != nil {

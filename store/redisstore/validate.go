@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
@@ -50,26 +51,25 @@ func (n optionName) unknown(src rediserr.Source, value any) string {
 
 // validate checks options whose defaults are filled in.
 func (o Options) validate(src rediserr.Source) error {
-	invalid := rediserr.Invalid
 	switch {
 	case o.Layout != HashLayout && o.Layout != StringLayout:
-		return invalid("%s; use %s or %s", optLayout.unknown(src, o.Layout), HashLayout, StringLayout)
+		return lockerr.Invalid("%s; use %s or %s", optLayout.unknown(src, o.Layout), HashLayout, StringLayout)
 	case o.Tokens != OwnTokens && o.Tokens != RedissonTokens:
-		return invalid("%s; use %s or %s", optTokens.unknown(src, o.Tokens), OwnTokens, RedissonTokens)
+		return lockerr.Invalid("%s; use %s or %s", optTokens.unknown(src, o.Tokens), OwnTokens, RedissonTokens)
 	case o.Tokens == RedissonTokens && o.Layout != HashLayout:
-		return invalid("%s requires %s", optTokens.setting(src, o.Tokens), optLayout.setting(src, HashLayout))
+		return lockerr.Invalid("%s requires %s", optTokens.setting(src, o.Tokens), optLayout.setting(src, HashLayout))
 	case o.Tokens == RedissonTokens && o.TokenTTL != 0 && o.TokenTTL != defaultTokenTTL:
-		return invalid("%s has no effect with %s, whose counters never expire; remove it", optTokenTTL.name(src), optTokens.setting(src, o.Tokens))
+		return lockerr.Invalid("%s has no effect with %s, whose counters never expire; remove it", optTokenTTL.name(src), optTokens.setting(src, o.Tokens))
 	case o.Publish != PublishAuto && o.Publish != PublishBoth:
-		return invalid("%s; use %s or %s", optPublish.unknown(src, o.Publish), PublishAuto, PublishBoth)
+		return lockerr.Invalid("%s; use %s or %s", optPublish.unknown(src, o.Publish), PublishAuto, PublishBoth)
 	case o.TokenTTL != 0 && o.TokenTTL != -1 && o.TokenTTL < time.Minute:
-		return invalid("%s %v is too short; use at least 1m", optTokenTTL.name(src), o.TokenTTL)
+		return lockerr.Invalid("%s %v is too short; use at least 1m", optTokenTTL.name(src), o.TokenTTL)
 	case o.Replicas < 0:
-		return invalid("%s %d is negative; use 0 or more", optReplicas.name(src), o.Replicas)
+		return lockerr.Invalid("%s %d is negative; use 0 or more", optReplicas.name(src), o.Replicas)
 	case o.ReplicasTimeout < time.Millisecond:
-		return invalid("%s %v is too short; use at least 1ms", optReplicasTimeout.name(src), o.ReplicasTimeout)
+		return lockerr.Invalid("%s %v is too short; use at least 1ms", optReplicasTimeout.name(src), o.ReplicasTimeout)
 	case o.Replicas == 0 && o.ReplicasTimeout != defaultReplicasTimeout:
-		return invalid("%s has no effect without %s; remove it", optReplicasTimeout.name(src), optReplicas.name(src))
+		return lockerr.Invalid("%s has no effect without %s; remove it", optReplicasTimeout.name(src), optReplicas.name(src))
 	}
 	if err := o.validatePeers(src); err != nil {
 		return err
@@ -84,15 +84,15 @@ func (o Options) validatePeers(src rediserr.Source) error {
 		return nil
 	case PythonRedisLockPeers, SpringPeers:
 	default:
-		return rediserr.Invalid("%s; use %s, %s, %s or %s", optPeers.unknown(src, o.Peers), AnyPeers, NoPeers, PythonRedisLockPeers, SpringPeers)
+		return lockerr.Invalid("%s; use %s, %s, %s or %s", optPeers.unknown(src, o.Peers), AnyPeers, NoPeers, PythonRedisLockPeers, SpringPeers)
 	}
 	switch peers := optPeers.setting(src, o.Peers); {
 	case o.Layout != StringLayout:
-		return rediserr.Invalid("%s requires %s", peers, optLayout.setting(src, StringLayout))
+		return lockerr.Invalid("%s requires %s", peers, optLayout.setting(src, StringLayout))
 	case o.Peers == PythonRedisLockPeers && !strings.HasPrefix(o.Prefix, pythonPrefix):
-		return rediserr.Invalid("the prefix does not match the keys of %s; use %s", peers, optPrefix.setting(src, pythonPrefix))
+		return lockerr.Invalid("the prefix does not match the keys of %s; use %s", peers, optPrefix.setting(src, pythonPrefix))
 	case o.Peers == SpringPeers && !strings.HasSuffix(o.Prefix, ":"):
-		return rediserr.Invalid("the prefix does not match the keys of %s; use the registry key and a colon, as in %s", peers, optPrefix.setting(src, "jobs:"))
+		return lockerr.Invalid("the prefix does not match the keys of %s; use the registry key and a colon, as in %s", peers, optPrefix.setting(src, "jobs:"))
 	}
 	return nil
 }
@@ -107,13 +107,13 @@ func (o Options) validatePrefix(src rediserr.Source) error {
 		return nil
 	}
 	if len(o.Prefix) > maxPrefixBytes {
-		return rediserr.Invalid("%s has %d bytes; use at most %d", optPrefix.name(src), len(o.Prefix), maxPrefixBytes)
+		return lockerr.Invalid("%s has %d bytes; use at most %d", optPrefix.name(src), len(o.Prefix), maxPrefixBytes)
 	}
 	if err := driver.CheckName(o.Prefix); err != nil {
 		if src != rediserr.FromClient { // err quotes the value
-			return rediserr.Invalid("parameter prefix is not a valid lock name; use UTF-8 without control characters, and braces only as in {tag}")
+			return lockerr.Invalid("parameter prefix is not a valid lock name; use UTF-8 without control characters, and braces only as in {tag}")
 		}
-		return rediserr.Invalid("%s: %v", optPrefix.name(src), err)
+		return lockerr.Invalid("%s: %v", optPrefix.name(src), err)
 	}
 	return nil
 }

@@ -28,14 +28,13 @@ func timeoutSetting(err error, src Source) string {
 		err = hello.Err
 	}
 	op, _ := errors.AsType[*net.OpError](err)
-	_, inHandshake := errors.AsType[*TLSError](err)
 	var forURL, forClient string
 	switch {
 	case errors.Is(err, redis.ErrPoolTimeout):
 		forURL, forClient = "half of "+lockerr.RequestSetting, "PoolTimeout"
 	case !IsTimeout(err):
 		return ""
-	case inHandshake, op != nil && op.Op == "dial":
+	case has[*TLSError](err), op != nil && op.Op == "dial":
 		forURL, forClient = "dial_timeout or half of "+lockerr.RequestSetting, "DialTimeout"
 	case isSentinelFailure(err):
 		forURL, forClient = "the limit for a sentinel, an eighth of "+lockerr.RequestSetting, "ReadTimeout"
@@ -51,14 +50,12 @@ func timeoutSetting(err error, src Source) string {
 }
 
 func classify(err error, src Source) error {
-	var hello *HelloError
-	duringHello := errors.As(err, &hello)
+	hello, duringHello := errors.AsType[*HelloError](err)
 	if duringHello {
 		err = hello.Err
 	}
 	var reply redis.Error
 	var op *net.OpError
-	var handshake *TLSError
 	switch {
 	case err == nil:
 		return nil
@@ -76,10 +73,10 @@ func classify(err error, src Source) error {
 		return src.wrap(driver.ErrUnavailable, err, remedy{"check the server's load", "use a Redis client with a larger PoolSize"})
 	}
 	r := tlsRemedy(err, src)
-	if r.text == "" && hosts.IsClosed(err) && (duringHello || errors.As(err, &handshake)) {
+	if r.text == "" && hosts.IsClosed(err) && (duringHello || has[*TLSError](err)) {
 		err, r = fmt.Errorf("the new connection was closed: %w", err), closedRemedy(hello, src)
 	}
-	if duringHello || r.text != "" || errors.As(err, &handshake) {
+	if duringHello || r.text != "" || has[*TLSError](err) {
 		return src.wrap(driver.ErrUnavailable, err, r)
 	}
 	return src.wrap(driver.ErrUnknown, err, remedy{})

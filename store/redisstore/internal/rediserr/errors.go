@@ -11,16 +11,10 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
-
-// Invalid returns a holdfast.ErrInvalid for a bad URL or option.
-func Invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: "+format, append([]any{holdfast.ErrInvalid}, args...)...)
-}
 
 // A HelloError reports that a new connection failed during HELLO, before any request
 // was sent. It has no Unwrap method because go-redis would strip the wrapper.
@@ -41,23 +35,9 @@ func (e *TLSError) Unwrap() error { return e.Err }
 
 // Queued wraps the error of a context that ended while its request was still queued.
 // The result matches driver.ErrUnavailable.
-func Queued(err error) error { return &queuedError{Readable(err)} }
-
-type queuedError struct{ err error }
-
-func (e *queuedError) Error() string {
-	return fmt.Sprintf("%v while all connections were busy; check the server's load", e.err)
+func Queued(err error) error {
+	return lockerr.Matching(fmt.Errorf("%w while all connections were busy; check the server's load", Readable(err)), driver.ErrUnavailable)
 }
-
-func (e *queuedError) Is(target error) bool { return target == driver.ErrUnavailable }
-func (e *queuedError) Unwrap() error        { return e.err }
-
-// Opaque returns an error with the text of err that does not match err in errors.Is.
-func Opaque(err error) error { return &opaqueError{err} }
-
-type opaqueError struct{ err error }
-
-func (e *opaqueError) Error() string { return e.err.Error() }
 
 // NotSent converts the error of a preparatory step, such as a handshake. Even if the
 // outcome of that step is unknown, the actual request was never sent.
@@ -65,12 +45,15 @@ func NotSent(err error) error {
 	if err == nil || errors.Is(err, driver.ErrRefused) || errors.Is(err, driver.ErrClosed) || errors.Is(err, driver.ErrUnavailable) {
 		return err
 	}
-	return lockerr.WithSetting(fmt.Errorf("%w: %w", driver.ErrUnavailable, Opaque(err)), lockerr.SettingOf(err))
+	return lockerr.WithSetting(fmt.Errorf("%w: %v", driver.ErrUnavailable, err), lockerr.SettingOf(err))
 }
 
 // IsReply reports whether err is an error reply, after which the connection is usable.
-func IsReply(err error) bool {
-	_, ok := errors.AsType[redis.Error](err)
+func IsReply(err error) bool { return has[redis.Error](err) }
+
+// has reports whether err is or wraps an E.
+func has[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
 	return ok
 }
 
@@ -106,12 +89,7 @@ func IsTimeout(err error) bool {
 // "timed out". It returns other errors unchanged.
 func Readable(err error) error {
 	if err == context.DeadlineExceeded {
-		return timeoutError{}
+		return lockerr.Matching(errors.New("timed out"), err)
 	}
 	return err
 }
-
-type timeoutError struct{}
-
-func (timeoutError) Error() string { return "timed out" }
-func (timeoutError) Unwrap() error { return context.DeadlineExceeded }

@@ -64,6 +64,7 @@ func dialRemedy(err error, src Source) remedy {
 // the TLS handshake.
 func closedRemedy(hello *HelloError, src Source) remedy {
 	const proxyHint = hosts.ProxyHint + " and accepts HELLO"
+	_, secure := src.schemes()
 	switch {
 	case hello == nil:
 		return remedy{text: "check that the port serves TLS; " + hosts.ProxyHint}
@@ -73,10 +74,8 @@ func closedRemedy(hello *HelloError, src Source) remedy {
 			"if the server requires a client certificate, set TLSConfig.Certificates; " + hosts.ProxyHint,
 		}
 	case hello.NeedsTLS == hosts.Inconclusive:
-		_, secure := src.schemes()
 		return remedy{"if the port serves TLS, use " + secure + "; " + proxyHint, "if the port serves TLS, set TLSConfig; " + proxyHint}
 	case hello.NeedsTLS == hosts.Yes:
-		_, secure := src.schemes()
 		return remedy{"the port serves TLS, so use " + secure, "the port serves TLS, so set TLSConfig"}
 	}
 	return remedy{text: proxyHint}
@@ -84,31 +83,24 @@ func closedRemedy(hello *HelloError, src Source) remedy {
 
 // tlsRemedy returns the zero remedy if err is not a known TLS failure.
 func tlsRemedy(err error, src Source) remedy {
-	var (
-		notTLS    tls.RecordHeaderError
-		handshake *TLSError
-		authority x509.UnknownAuthorityError
-		name      x509.HostnameError
-		invalid   x509.CertificateInvalidError
-		other     *tls.CertificateVerificationError
-	)
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
-	case errors.As(err, &notTLS),
+	case has[tls.RecordHeaderError](err),
 		// Without TLS, Redis reads the ClientHello as an incomplete command and waits.
-		errors.As(err, &handshake) && errors.Is(err, context.DeadlineExceeded):
+		has[*TLSError](err) && errors.Is(err, context.DeadlineExceeded):
 		plain, _ := src.schemes()
 		advice := "if the port does not serve TLS, "
 		if IsTimeout(err) {
 			advice = "check whether the server or a proxy hangs; " + advice
 		}
 		return remedy{advice + "use " + plain, advice + "remove TLSConfig"}
-	case errors.As(err, &authority):
+	case has[x509.UnknownAuthorityError](err):
 		return remedy{"set tls_ca to the server's CA certificate", "add the server's CA certificate to TLSConfig.RootCAs"}
-	case errors.As(err, &name):
+	case has[x509.HostnameError](err):
 		return remedy{"set tls_server_name to a name in the certificate", "set TLSConfig.ServerName to a name in the certificate"}
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+	case isInvalid && invalid.Reason == x509.Expired:
 		return remedy{text: "renew the server's certificate if this machine's clock is right"}
-	case errors.As(err, &other):
+	case has[*tls.CertificateVerificationError](err):
 		return remedy{text: "install a server certificate that is valid for the server's name"}
 	}
 	return alertRemedy(err)

@@ -1,10 +1,10 @@
 package redisurl
 
 import (
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // These environment variables keep credentials out of URLs. The password applies if the
@@ -39,7 +39,7 @@ func (p *parser) resolve(c credentialParams, userEnv, passwordEnv string) (l log
 	l = login{c.user, urlfile.ExactPassword(c.password)}
 	if c.file.Value != "" {
 		if c.password != "" {
-			return l, rediserr.Invalid("the URL has both a password and %s; remove the password", c.file.Name)
+			return l, lockerr.Invalid("the URL has both a password and %s; remove the password", c.file.Name)
 		}
 		l.password, err = urlfile.OpenPassword(c.file)
 		return l, err
@@ -54,7 +54,7 @@ func (p *parser) resolve(c credentialParams, userEnv, passwordEnv string) (l log
 	case l.password != nil || l.user == "":
 		return l, nil
 	case l.user == p.url.User:
-		return l, rediserr.Invalid("a user is set without a password, and %s is empty; write USER:PASSWORD@HOST, where USER may be empty", passwordEnv)
+		return l, lockerr.Invalid("a user is set without a password, and %s is empty; write USER:PASSWORD@HOST, where USER may be empty", passwordEnv)
 	}
-	return l, rediserr.Invalid("a user is set without a password; set %s", passwordEnv)
+	return l, lockerr.Invalid("a user is set without a password; set %s", passwordEnv)
 }

@@ -3,8 +3,8 @@ package redisurl
 import (
 	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // checkForeign handles a parameter that is none of the known ones. It accepts one that
@@ -19,13 +19,13 @@ func (s scheme) checkForeign(v storeurl.Param, known []string) error {
 		case on:
 			return s.requireTLS(v.Name)
 		}
-		return rediserr.Invalid("parameter %s contradicts the scheme, which uses TLS; remove the parameter", v.Name)
+		return lockerr.Invalid("parameter %s contradicts the scheme, which uses TLS; remove the parameter", v.Name)
 	case "sslcertreqs", "verifypeer", "rejectunauthorized":
 		switch strings.ToLower(v.Value) {
 		case "required", "cert_required", "full", "true", "1":
 			return s.requireTLS(v.Name)
 		case "none", "cert_none", "false", "0":
-			return rediserr.Invalid("parameter %s belongs to another client; to accept any certificate, use tls_insecure=true with a TLS scheme such as rediss://", v.Name)
+			return lockerr.Invalid("parameter %s belongs to another client; to accept any certificate, use tls_insecure=true with a TLS scheme such as rediss://", v.Name)
 		}
 	}
 	return v.Unknown(known...)

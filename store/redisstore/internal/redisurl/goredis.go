@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/usertext"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -89,7 +90,7 @@ func goRedisDuration(d *time.Duration) setter {
 
 func checkInt(v storeurl.Param) error {
 	if _, err := strconv.Atoi(usertext.Clean(v.Value)); err != nil {
-		return rediserr.Invalid("parameter %s must be a whole number", v.Name)
+		return lockerr.Invalid("parameter %s must be a whole number", v.Name)
 	}
 	return nil
 }

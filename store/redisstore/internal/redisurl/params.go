@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/usertext"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // A setter checks a parameter and stores its value.
@@ -63,7 +63,7 @@ func (p *parser) parseParams() error {
 				err = set(v)
 			}
 		case optional[v.Name] == nil:
-			err = rediserr.Invalid("parameter %s is empty; is a variable unset?", v.Name)
+			err = lockerr.Invalid("parameter %s is empty; is a variable unset?", v.Name)
 		}
 		return err
 	})
@@ -87,7 +87,7 @@ func (s scheme) checkApplies(name string) error {
 		applies, to = s.topology == topologyQuorum, "redlock://"
 	}
 	if !applies {
-		return rediserr.Invalid("parameter %s applies only to %s; compare the scheme with the other clients' URL", name, to)
+		return lockerr.Invalid("parameter %s applies only to %s; compare the scheme with the other clients' URL", name, to)
 	}
 	return nil
 }
@@ -97,9 +97,9 @@ func (s scheme) requireTLS(name string) error {
 	case s.tls:
 		return nil
 	case s.topology == topologySocket:
-		return rediserr.Invalid("parameter %s has no effect on a socket; remove it", name)
+		return lockerr.Invalid("parameter %s has no effect on a socket; remove it", name)
 	}
-	return rediserr.Invalid("parameter %s does not turn on TLS; use %s:// for TLS", name, schemeFor(s.topology, true).name)
+	return lockerr.Invalid("parameter %s does not turn on TLS; use %s:// for TLS", name, schemeFor(s.topology, true).name)
 }
 
 func literal(s *string) setter {
@@ -113,7 +113,7 @@ func literal(s *string) setter {
 func keep(param *storeurl.Param) setter {
 	return func(v storeurl.Param) error {
 		if param.Name != "" {
-			return rediserr.Invalid("parameters %s and %s mean the same; remove %s", param.Name, v.Name, v.Name)
+			return lockerr.Invalid("parameters %s and %s mean the same; remove %s", param.Name, v.Name, v.Name)
 		}
 		*param = v
 		return nil
@@ -124,7 +124,7 @@ func keep(param *storeurl.Param) setter {
 func credential(s *string) setter {
 	return func(v storeurl.Param) error {
 		if *s != "" && *s != v.Value {
-			return rediserr.Invalid("parameter %s contradicts the credentials before the host; give them once", v.Name)
+			return lockerr.Invalid("parameter %s contradicts the credentials before the host; give them once", v.Name)
 		}
 		*s = v.Value
 		return nil
@@ -144,7 +144,7 @@ func timeout(d *time.Duration, parse func(*time.Duration) setter) setter {
 func positive(d *time.Duration) setter {
 	return func(v storeurl.Param) (err error) {
 		if *d, err = v.Duration(); err == nil && *d <= 0 {
-			return rediserr.Invalid("parameter %s is not positive; use a duration such as 1s", v.Name)
+			return lockerr.Invalid("parameter %s is not positive; use a duration such as 1s", v.Name)
 		}
 		return err
 	}
@@ -154,7 +154,7 @@ func (p *parser) setTokenTTL(v storeurl.Param) error {
 	d, err := v.Duration()
 	switch {
 	case d < 0, v.Value == "-1":
-		return rediserr.Invalid("parameter token_ttl is negative; use 0 to keep token counters forever")
+		return lockerr.Invalid("parameter token_ttl is negative; use 0 to keep token counters forever")
 	case d == 0:
 		d = -1
 	}
@@ -164,14 +164,14 @@ func (p *parser) setTokenTTL(v storeurl.Param) error {
 
 func (p *parser) setMaxTTL(v storeurl.Param) (err error) {
 	if p.Params.MaxTTL, err = v.Duration(); err == nil && p.Params.MaxTTL < time.Second {
-		return rediserr.Invalid("parameter max_ttl is too short; use at least 1s")
+		return lockerr.Invalid("parameter max_ttl is too short; use at least 1s")
 	}
 	return err
 }
 
 func (p *parser) setQuarantine(v storeurl.Param) error {
 	if v.Value != "on" && v.Value != "off" {
-		return rediserr.Invalid("parameter quarantine is neither on nor off; use on unless no server can have lost a lock")
+		return lockerr.Invalid("parameter quarantine is neither on nor off; use on unless no server can have lost a lock")
 	}
 	p.Params.NoQuarantine = v.Value == "off"
 	return nil
@@ -179,7 +179,7 @@ func (p *parser) setQuarantine(v storeurl.Param) error {
 
 func (p *parser) setRestartPause(v storeurl.Param) error {
 	if v.Value != "on" && v.Value != "off" {
-		return rediserr.Invalid("parameter restart_pause is neither on nor off; use on outside of tests")
+		return lockerr.Invalid("parameter restart_pause is neither on nor off; use on outside of tests")
 	}
 	p.Params.NoRestartPause = v.Value == "off"
 	return nil
@@ -187,7 +187,7 @@ func (p *parser) setRestartPause(v storeurl.Param) error {
 
 func (p *parser) setEviction(v storeurl.Param) error {
 	if v.Value != "refuse" && v.Value != "accept" {
-		return rediserr.Invalid("parameter eviction is neither refuse nor accept; use refuse unless two holders do no harm")
+		return lockerr.Invalid("parameter eviction is neither refuse nor accept; use refuse unless two holders do no harm")
 	}
 	p.Params.AcceptEviction = v.Value == "accept"
 	return nil
@@ -196,7 +196,7 @@ func (p *parser) setEviction(v storeurl.Param) error {
 func (p *parser) setReplicas(v storeurl.Param) error {
 	n, err := strconv.ParseUint(usertext.Clean(v.Value), 10, 8)
 	if err != nil {
-		return rediserr.Invalid("parameter replicas is not a number from 0 to 255")
+		return lockerr.Invalid("parameter replicas is not a number from 0 to 255")
 	}
 	p.Params.Replicas = int(n)
 	return nil

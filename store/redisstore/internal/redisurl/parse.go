@@ -8,10 +8,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
 	"github.com/holdfast-go/holdfast/internal/urlfile"
 	"github.com/holdfast-go/holdfast/internal/usertext"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // Parse parses a URL and reads the files and environment variables that it refers to.
@@ -21,7 +21,7 @@ func Parse(rawURL string, getenv func(string) string) (Config, error) {
 	}
 	scheme, known := lookupScheme(storeurl.Scheme(rawURL))
 	if !known {
-		return Config{}, rediserr.Invalid("Redis URL must start with redis://, redis+unix://, redis+sentinel://, redis+cluster:// or redlock:// (rediss or redlocks for TLS)")
+		return Config{}, lockerr.Invalid("Redis URL must start with redis://, redis+unix://, redis+sentinel://, redis+cluster:// or redlock:// (rediss or redlocks for TLS)")
 	}
 	u, err := storeurl.ParseServer(rawURL)
 	if err != nil {
@@ -59,11 +59,11 @@ type parser struct {
 func (p *parser) parseHosts() error {
 	switch n, socket := len(p.url.Hosts), p.scheme.topology == topologySocket; {
 	case socket && n > 0:
-		return rediserr.Invalid("the URL of a socket must not have a host; put the socket's absolute path after redis+unix://")
+		return lockerr.Invalid("the URL of a socket must not have a host; put the socket's absolute path after redis+unix://")
 	case !socket && n == 0:
 		return storeurl.ErrNoHost
 	case p.scheme.topology == topologyServer && n > 1:
-		return rediserr.Invalid("the URL has several hosts, but its scheme is not that of a cluster, sentinels or a quorum; specify one host")
+		return lockerr.Invalid("the URL has several hosts, but its scheme is not that of a cluster, sentinels or a quorum; specify one host")
 	}
 	p.addHosts(p.url.Hosts)
 	return nil
@@ -83,7 +83,7 @@ func (p *parser) parsePath() error {
 	switch p.scheme.topology {
 	case topologySocket:
 		if rest == "" || strings.ContainsRune(rest, 0) {
-			return rediserr.Invalid("the URL has no valid socket path; use redis+unix:///path/to/socket")
+			return lockerr.Invalid("the URL has no valid socket path; use redis+unix:///path/to/socket")
 		}
 		p.Redis.Network, p.Addrs = "unix", []string{p.url.Path}
 		return nil
@@ -91,10 +91,10 @@ func (p *parser) parsePath() error {
 		if p.Master == "" {
 			p.Master, rest, _ = strings.Cut(rest, "/")
 		} else if strings.Trim(rest, "0123456789/") != "" {
-			return rediserr.Invalid("the URL names a master in both the path and master_name; put the other clients' master in master_name alone")
+			return lockerr.Invalid("the URL names a master in both the path and master_name; put the other clients' master in master_name alone")
 		}
 		if !masterName().MatchString(p.Master) {
-			return rediserr.Invalid("the URL has no valid master name; use %s://HOST,HOST,HOST/MASTER, with the name that follows \"sentinel monitor\" in the sentinels' configuration", p.scheme.name)
+			return lockerr.Invalid("the URL has no valid master name; use %s://HOST,HOST,HOST/MASTER, with the name that follows \"sentinel monitor\" in the sentinels' configuration", p.scheme.name)
 		}
 	}
 	if rest == "" {
@@ -108,11 +108,11 @@ func (p *parser) setDB(s string) error {
 	n, err := strconv.ParseUint(usertext.Clean(s), 10, 31)
 	switch {
 	case err != nil:
-		return rediserr.Invalid("the database is not a number from 0 up; use a number, as in redis://HOST/1")
+		return lockerr.Invalid("the database is not a number from 0 up; use a number, as in redis://HOST/1")
 	case p.hasDB && int(n) != p.Redis.DB:
-		return rediserr.Invalid("the path and parameter db select different databases; give the database once")
+		return lockerr.Invalid("the path and parameter db select different databases; give the database once")
 	case n != 0 && p.scheme.topology == topologyCluster:
-		return rediserr.Invalid("Holdfast does not support databases other than 0 in a cluster; use the parameter prefix to separate locks")
+		return lockerr.Invalid("Holdfast does not support databases other than 0 in a cluster; use the parameter prefix to separate locks")
 	}
 	p.Redis.DB, p.hasDB = int(n), true
 	return nil

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // These parameters only tune a client, so they have no effect here, like those of go-redis.
@@ -47,7 +47,7 @@ var plainValue = lazyregexp.New(`^[\w .,:()\[\]-]*$`)
 // checkPlain keeps an ignored value from swallowing another parameter, as in family=0?db=2.
 func checkPlain(v storeurl.Param) error {
 	if !plainValue().MatchString(v.Value) {
-		return rediserr.Invalid("parameter %s is neither a number nor a word; separate parameters with &", v.Name)
+		return lockerr.Invalid("parameter %s is neither a number nor a word; separate parameters with &", v.Name)
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func checkPlain(v storeurl.Param) error {
 // checkEncoding refuses an encoding with which redis-py gives a name another key.
 func checkEncoding(v storeurl.Param) error {
 	if !slices.Contains([]string{"utf-8", "utf8", "utf_8", "ascii"}, strings.ToLower(v.Value)) {
-		return rediserr.Invalid("parameter encoding is not utf-8, in which Holdfast stores names; use encoding=utf-8")
+		return lockerr.Invalid("parameter encoding is not utf-8, in which Holdfast stores names; use encoding=utf-8")
 	}
 	return nil
 }
@@ -69,7 +69,7 @@ func (p *parser) setCertReqs(v storeurl.Param) error {
 		v.Value = "true"
 		return keep(&p.tls.Insecure)(v)
 	}
-	return rediserr.Invalid("parameter ssl_cert_reqs is neither required nor none; use required")
+	return lockerr.Invalid("parameter ssl_cert_reqs is neither required nor none; use required")
 }
 
 // dropUnusedTrust lets a URL name authorities although ssl_cert_reqs=none ignores them, as redis-py does.
@@ -81,7 +81,7 @@ func (p *parser) dropUnusedTrust() error {
 		p.tls.CA = storeurl.Param{}
 	}
 	if p.tls.CA.Value != "" || p.tls.ServerName.Value != "" {
-		return rediserr.Invalid("ssl_cert_reqs=none accepts any certificate, so tls_ca and tls_server_name have no effect; remove ssl_cert_reqs")
+		return lockerr.Invalid("ssl_cert_reqs=none accepts any certificate, so tls_ca and tls_server_name have no effect; remove ssl_cert_reqs")
 	}
 	return nil
 }
@@ -101,5 +101,5 @@ func (p *parser) setMinVersion(v storeurl.Param) error {
 		p.minTLSVersion = tls.VersionTLS13
 		return nil
 	}
-	return rediserr.Invalid("parameter ssl_min_version is not the number of a version; use 771 for TLS 1.2 or 772 for TLS 1.3")
+	return lockerr.Invalid("parameter ssl_min_version is not the number of a version; use 771 for TLS 1.2 or 772 for TLS 1.3")
 }

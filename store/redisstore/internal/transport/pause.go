@@ -76,9 +76,9 @@ func (t *Transport) repeatWriteOnNewMaster(ctx context.Context, send func() erro
 	}
 	// The first copy may have run, which these errors would deny.
 	if errors.Is(err, driver.ErrTemporary) {
-		return fmt.Errorf("%w, and then: %w", errSuperseded, rediserr.Opaque(err))
+		return fmt.Errorf("%w, and then: %v", errSuperseded, err)
 	}
-	return fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Opaque(err))
+	return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
 }
 
 // pauseError returns an error of the given kind for a wait that has ended with err.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -100,19 +101,17 @@ type noRetryCmd struct{ *redis.Cmd }
 // NoRetry implements redis.Cmder.
 func (noRetryCmd) NoRetry() bool { return true }
 
-// An unstableError reports that a slot has no master, or that the cluster's nodes do
-// not yet agree on it.
-type unstableError struct{ error }
-
-func (e *unstableError) Unwrap() error { return e.error }
+// errUnstable marks the error for a slot that has no master, or on which the cluster's nodes do
+// not yet agree.
+var errUnstable = errors.New("the cluster is unstable")
 
 func newUnstableError(err error, src rediserr.Source) error {
 	if rediserr.IsRedirect(err) {
-		return &unstableError{storeutil.Temporary("%w; wait until the cluster has moved the key", err)}
+		return lockerr.Matching(storeutil.Temporary("%w; wait until the cluster has moved the key", err), errUnstable)
 	}
-	return &unstableError{rediserr.Classify(err, src)}
+	return lockerr.Matching(rediserr.Classify(err, src), errUnstable)
 }
 
 // IsClusterUnstable reports whether a request was rejected because the cluster is
 // migrating a slot or failing over. The request did not run and can be retried.
-func IsClusterUnstable(err error) bool { return err != nil && errors.As(err, new(*unstableError)) }
+func IsClusterUnstable(err error) bool { return errors.Is(err, errUnstable) }

@@ -8,7 +8,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // replication says how many replicas must acknowledge a grant, and how long to wait for
@@ -50,9 +49,10 @@ func (r replication) waitError(wait *redis.Cmd) error {
 	n, err := wait.Int()
 	switch {
 	case err != nil: // the master failed or was demoted, but its grants may survive
-		return fmt.Errorf("%w: while waiting for replicas: %w", driver.ErrNotReplicated, rediserr.Opaque(err))
+		return fmt.Errorf("%w: while waiting for replicas: %v", driver.ErrNotReplicated, err)
 	case n < r.replicas:
-		return &unreplicatedError{n, r.replicas, r.timeout}
+		return fmt.Errorf("%w: %d of %d replicas acknowledged the write within %v (replicas_timeout, or ReplicasTimeout); check the other replicas",
+			driver.ErrNotReplicated, n, r.replicas, r.timeout)
 	}
 	return nil
 }
@@ -79,16 +79,3 @@ func (res Result) granted() bool {
 	}
 	return false
 }
-
-// An unreplicatedError reports that too few replicas acknowledged a grant.
-type unreplicatedError struct {
-	got, want int
-	timeout   time.Duration
-}
-
-func (e *unreplicatedError) Error() string {
-	return fmt.Sprintf("%v: %d of %d replicas acknowledged the write within %v (replicas_timeout, or ReplicasTimeout); check the other replicas",
-		driver.ErrNotReplicated, e.got, e.want, e.timeout)
-}
-
-func (e *unreplicatedError) Is(target error) bool { return target == driver.ErrNotReplicated }

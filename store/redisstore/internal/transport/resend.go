@@ -57,7 +57,7 @@ func (t *Transport) countSends(c *Call) {
 // ErrUnknown if an earlier copy of the request was sent.
 func unknownIfSent(err error, sends int32) error {
 	if sends > 0 && errors.Is(err, driver.ErrUnavailable) {
-		return fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Opaque(err))
+		return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
 	}
 	return err
 }
