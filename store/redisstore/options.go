@@ -115,21 +115,11 @@ func (o *Options) withDefaults() Options {
 	if o != nil {
 		r = *o
 	}
-	if r.Layout == "" {
-		r.Layout = HashLayout
-	}
-	if r.Tokens == "" {
-		r.Tokens = OwnTokens
-	}
-	if r.Peers == "" {
-		r.Peers = AnyPeers
-	}
-	if r.Publish == "" {
-		r.Publish = PublishAuto
-	}
-	if r.ReplicasTimeout == 0 {
-		r.ReplicasTimeout = defaultReplicasTimeout
-	}
+	r.Layout = cmp.Or(r.Layout, HashLayout)
+	r.Tokens = cmp.Or(r.Tokens, OwnTokens)
+	r.Peers = cmp.Or(r.Peers, AnyPeers)
+	r.Publish = cmp.Or(r.Publish, PublishAuto)
+	r.ReplicasTimeout = cmp.Or(r.ReplicasTimeout, defaultReplicasTimeout)
 	return r
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -19,25 +20,14 @@ const (
 // An update lists the subscription changes for one connection.
 type update struct{ add, remove []*Topic }
 
-func (s *Subscriber) wakeWriter() {
-	select {
-	case s.wakeup <- struct{}{}:
-	default:
-	}
-}
+func (s *Subscriber) wakeWriter() { task.Signal(s.wakeup) }
 
 // retryLater records a failure and wakes the writer after a backoff.
 func (s *Subscriber) retryLater() {
 	s.mu.Lock()
-	d := backoff(s.failures)
+	defer s.mu.Unlock()
 	s.failures++
-	s.mu.Unlock()
-	time.AfterFunc(task.Jitter(d), s.wakeWriter)
-}
-
-// backoff returns the retry delay after a number of consecutive failures.
-func backoff(failures int) time.Duration {
-	return min(50*time.Millisecond<<min(failures, 5), time.Second)
+	time.AfterFunc(backoff.Delay(s.failures), s.wakeWriter)
 }
 
 // writeLoop keeps the subscriptions up to date until none is left or the store is closed.

@@ -77,10 +77,7 @@ func (r *Registry) activate() {
 	if !r.started {
 		r.started = r.config.Tasks.Go(r.flushLoop)
 	}
-	select {
-	case r.wakeup <- struct{}{}:
-	default:
-	}
+	task.Signal(r.wakeup)
 }
 
 // flushLoop updates the record every flushInterval while the registry is active. It ends when the

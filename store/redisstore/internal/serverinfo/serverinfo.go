@@ -3,7 +3,9 @@ package serverinfo
 
 import (
 	"cmp"
+	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -111,16 +113,10 @@ func (f Fields) ReplicaAddrs() (addrs []string) {
 }
 
 // Older reports whether version a is older than b. It ignores patch levels.
-func Older(a, b string) bool {
-	x, y := majorMinor(a), majorMinor(b)
-	return x[0] < y[0] || x[0] == y[0] && x[1] < y[1]
-}
+func Older(a, b string) bool { return slices.Compare(majorMinor(a), majorMinor(b)) < 0 }
 
-func majorMinor(version string) (v [2]int) {
-	for i, part := range strings.SplitN(version, ".", 3) {
-		if i < len(v) {
-			v[i], _ = strconv.Atoi(part) // 0 if it is not a number
-		}
-	}
-	return v
+func majorMinor(version string) []int {
+	var major, minor int
+	_, _ = fmt.Sscanf(version, "%d.%d", &major, &minor) // 0 if it is not a number
+	return []int{major, minor}
 }

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"slices"
 
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 )
@@ -34,11 +35,7 @@ func (t *Transport) Partition(ctx context.Context, keys []string) (map[*Node][][
 		if err != nil {
 			return nil, err
 		}
-		for len(g) > MaxKeys {
-			byNode[n] = append(byNode[n], g[:MaxKeys])
-			g = g[MaxKeys:]
-		}
-		byNode[n] = append(byNode[n], g)
+		byNode[n] = slices.AppendSeq(byNode[n], slices.Chunk(g, MaxKeys))
 	}
 	return byNode, nil
 }

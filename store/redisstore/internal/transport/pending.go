@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
@@ -31,14 +32,7 @@ var pendingCalls = sync.Pool{New: func() any { return &pendingCall{wakeup: make(
 // finish gives the result to the caller, who may then reuse p.
 func (p *pendingCall) finish() {
 	p.finished.Store(true)
-	p.wake()
-}
-
-func (p *pendingCall) wake() {
-	select {
-	case p.wakeup <- struct{}{}:
-	default:
-	}
+	task.Signal(p.wakeup)
 }
 
 // briefWait is the longest time for which a pending call ignores its deadline. Most calls end
@@ -75,7 +69,7 @@ func (b *batcher) wakeSoonLocked(p *pendingCall) {
 		time.AfterFunc(briefWait/2, func() {
 			for _, a := range alarms {
 				if a.call.uses.Load() == a.use {
-					a.call.wake()
+					task.Signal(a.call.wakeup)
 				}
 			}
 		})

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -23,12 +24,7 @@ func (t *Transport) replication() replication {
 
 // appliesTo reports whether any of the calls must wait for replicas.
 func (r replication) appliesTo(calls []Call) bool {
-	for _, c := range calls {
-		if c.Script.Grants && r.replicas > 0 {
-			return true
-		}
-	}
-	return false
+	return r.replicas > 0 && slices.ContainsFunc(calls, func(c Call) bool { return c.Script.Grants })
 }
 
 // queueWait appends WAIT to a pipeline. WAIT covers only the writes of its own
