@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/task"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
@@ -46,18 +45,12 @@ func (s *Store) removeFromIndex(ctx context.Context, index string, members ...st
 
 // readIndexed runs a call for each member of an index, and returns the replies by member.
 func (s *Store) readIndexed(ctx context.Context, index string, call func(member string) transport.Call) (map[string]*script.Reply, error) {
-	n, err := s.transport.Route(ctx, index, transport.NeedHandshake)
-	if err != nil {
-		return nil, err
-	}
-	members, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
-		return rdb.ZRange(ctx, index, 0, -1).Result()
-	})
+	_, members, err := s.transport.Members(ctx, index)
 	if err != nil {
 		return nil, err
 	}
 	byNode := make(map[*transport.Node][]string)
-	for _, member := range members.([]string) {
+	for _, member := range members {
 		n, err := s.transport.Route(ctx, call(member).Keys[0], transport.NeedHandshake)
 		if err != nil {
 			return nil, err

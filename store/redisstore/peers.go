@@ -26,10 +26,7 @@ func (s *Store) wakePeers(ctx context.Context, lock string) {
 		registryKey := strings.TrimSuffix(s.options.Prefix, ":")
 		pipe.Publish(ctx, registryKey+"-channel:"+lock, lock)
 	}
-	_, _ = s.transport.Do(ctx, func(ctx context.Context) (any, error) {
-		_, err := pipe.Exec(ctx)
-		return nil, err
-	})
+	_, _ = s.transport.Do(ctx, pipe.Exec)
 }
 
 // peersMayPoll reports whether other libraries may wait without subscribing and release

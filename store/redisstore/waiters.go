@@ -41,7 +41,7 @@ func (s *Store) Tickets(ctx context.Context, name string) ([]driver.Ticket, erro
 
 // readWaiters returns the tickets and then the notes of each lock on n, in one round trip.
 func (s *Store) readWaiters(ctx context.Context, n *transport.Node, names []string) (map[string][]driver.Ticket, error) {
-	value, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
+	replies, err := s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) ([]redis.Cmder, error) {
 		pipe := rdb.Pipeline()
 		for _, name := range names {
 			pipe.ZRange(ctx, s.keys.Queue(name), 0, -1)
@@ -52,7 +52,7 @@ func (s *Store) readWaiters(ctx context.Context, n *transport.Node, names []stri
 	if err != nil {
 		return nil, err
 	}
-	replies, byName := value.([]redis.Cmder), make(map[string][]driver.Ticket, len(names))
+	byName := make(map[string][]driver.Ticket, len(names))
 	for i, name := range names {
 		byName[name] = decodeWaiters(n, replies[2*i].(*redis.StringSliceCmd).Val(), replies[2*i+1].(*redis.ZSliceCmd).Val())
 	}
@@ -133,11 +133,10 @@ func countClients(waiters []driver.Ticket) int {
 func (s *Store) countSubscribers(ctx context.Context, n *transport.Node, channels []string) (counts map[string]int, err error) {
 	counts = make(map[string]int, len(channels))
 	count := func(numSub func(dial.Client, context.Context, ...string) *redis.MapStringIntCmd) {
-		var value any
-		value, err = s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
+		var found map[string]int64
+		found, err = s.transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (map[string]int64, error) {
 			return numSub(rdb, ctx, channels...).Result()
 		})
-		found, _ := value.(map[string]int64)
 		for c, n := range found {
 			counts[c] += int(n)
 		}

@@ -94,7 +94,7 @@ func (d *Doctor) runProbes(ctx context.Context, g probeGroup, missing *gaps) err
 		}
 		rdb = node.Client()
 	}
-	cmds, err := request(ctx, d, func(ctx context.Context) ([]redis.Cmder, error) {
+	cmds, err := d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) ([]redis.Cmder, error) {
 		pipe := rdb.Pipeline()
 		for _, p := range g.probes {
 			pipe.Do(ctx, p.command...)
@@ -129,7 +129,7 @@ func (d *Doctor) probeChannel(ctx context.Context, channel, patternRule string, 
 	if err != nil {
 		return err
 	}
-	replies, err := request(ctx, d, func(ctx context.Context) (replies map[string]error, failure error) {
+	replies, err := d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) (replies map[string]error, failure error) {
 		conn := dial.NewPubSub(ctx, node.Client())
 		defer conn.Close()
 		replies = map[string]error{}

@@ -26,7 +26,7 @@ func (d *Doctor) checkCounters(ctx context.Context) []driver.Finding {
 	}
 	const cost = "token counters stay for 24 hours, which takes 12 MB for each new name per second"
 	f := driver.Finding{Check: "counters", Severity: driver.Fine}
-	switch mark, err := request(ctx, d, d.readMark); {
+	switch mark, err := d.Transport.DoWithin(ctx, d.Timeout, d.readMark); {
 	case mark < 0:
 		f.Severity, f.Found = driver.Warning, "the key "+d.Keys.Mark()+" does not hold a token"
 		f.Risk = "Without this mark, " + cost + "."

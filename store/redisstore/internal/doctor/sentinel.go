@@ -29,7 +29,7 @@ func (d *Doctor) checkSentinels(ctx context.Context, master *snapshot) []driver.
 	var silent []survey
 	for _, addr := range d.Sentinels.Addrs {
 		f := driver.Finding{Check: "sentinels", Severity: driver.Warning, Node: addr, Risk: noFailoverRisk}
-		value, err := request(ctx, d, d.Sentinels.Connect(addr).CheckQuorum)
+		value, err := d.Transport.DoWithin(ctx, d.Timeout, d.Sentinels.Connect(addr).CheckQuorum)
 		if err == nil || errors.Is(err, driver.ErrRefused) {
 			responsive = append(responsive, addr)
 		} else {
@@ -89,7 +89,7 @@ type survey struct {
 // surveySentinels listens to the given sentinels, and to those that they name.
 func (d *Doctor) surveySentinels(ctx context.Context, addrs []string) (surveys []survey) {
 	add := func(addr string) {
-		r, err := request(ctx, d, func(ctx context.Context) (sentinel.Report, error) {
+		r, err := d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) (sentinel.Report, error) {
 			return sentinel.Probe(ctx, d.Sentinels.Connect(addr))
 		})
 		surveys = append(surveys, survey{r, addr, err})

@@ -61,7 +61,7 @@ var configNames = []string{
 // the address is that of a proxy.
 func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snapshot, error) {
 	rdb := m.Client
-	common, err := request(ctx, d, func(ctx context.Context) (*snapshot, error) {
+	common, err := d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) (*snapshot, error) {
 		s, err := queryServer(ctx, rdb)
 		if err == nil {
 			s.shards, s.redirects, err = d.findShards(ctx, rdb)
@@ -102,13 +102,13 @@ func (d *Doctor) takeSnapshots(ctx context.Context, m transport.Master) ([]*snap
 // examineShard completes s with the state that differs between shards.
 func (d *Doctor) examineShard(ctx context.Context, rdb dial.Client, sh shard, s *snapshot) (err error) {
 	if s.proxied {
-		s.info, err = request(ctx, d, func(ctx context.Context) (serverinfo.Fields, error) { return sh.info(ctx, rdb) })
+		s.info, err = d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) (serverinfo.Fields, error) { return sh.info(ctx, rdb) })
 		if err != nil {
 			return err
 		}
 	}
 	s.timeDenied, s.scripts = sh.timeDenied, d.lockScripts(s.info)
-	s.skew, err = request(ctx, d, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
+	s.skew, err = d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) (transport.Skew, error) { return measureClock(ctx, rdb, sh) })
 	if addrs := s.info.ReplicaAddrs(); err == nil && len(addrs) > 0 && !s.proxied {
 		var query sync.WaitGroup // so that a silent replica is waited for only once
 		defer query.Wait()
@@ -120,7 +120,7 @@ func (d *Doctor) examineShard(ctx context.Context, rdb dial.Client, sh shard, s 
 
 // measureReplicas adds the clocks of the replicas to s.
 func (d *Doctor) measureReplicas(ctx context.Context, rdb dial.Client, addrs []string, s *snapshot) (err error) {
-	s.replicaSkews, err = request(ctx, d, func(ctx context.Context) ([]transport.Skew, error) {
+	s.replicaSkews, err = d.Transport.DoWithin(ctx, d.Timeout, func(ctx context.Context) ([]transport.Skew, error) {
 		// A silent replica must not use up the request's time, or the master would get the blame.
 		ctx, cancel := context.WithTimeout(ctx, d.Timeout/2)
 		defer cancel()
@@ -173,6 +173,19 @@ func queryServer(ctx context.Context, rdb dial.Client) (*snapshot, error) {
 		maps.Copy(s.config, cmd.Val())
 	}
 	return s, nil
+}
+
+// exec sends a pipeline. It succeeds if every command has a reply, even an error reply.
+func exec(ctx context.Context, pipe redis.Pipeliner) error {
+	cmds, err := pipe.Exec(ctx) // a failed connection setup is reported only here
+	for _, cmd := range cmds {
+		if rediserr.IsReply(cmd.Err()) {
+			err = nil
+		} else if cmd.Err() != nil {
+			return cmd.Err()
+		}
+	}
+	return err
 }
 
 // lockScripts returns the lock scripts, including the acquire scripts that are pinned to

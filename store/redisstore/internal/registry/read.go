@@ -19,20 +19,13 @@ type Records struct {
 
 // ReadAll reads all unexpired records.
 func (r *Registry) ReadAll(ctx context.Context) (Records, error) {
-	index := r.config.Keys.ClientIndex()
-	n, err := r.config.Transport.Route(ctx, index, transport.NeedHandshake)
-	if err != nil {
-		return Records{}, err
-	}
 	// Selecting by score needs Redis 6.2 or another permission. Each write removes the
 	// expired IDs, so there are few of them, and read skips them.
-	ids, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
-		return rdb.ZRange(ctx, index, 0, -1).Result()
-	})
+	n, ids, err := r.config.Transport.Members(ctx, r.config.Keys.ClientIndex())
 	if err != nil {
 		return Records{}, err
 	}
-	return r.read(ctx, n, ids.([]string))
+	return r.read(ctx, n, ids)
 }
 
 // ReadOwners reads the records of the clients that have the given owner IDs, and those of
@@ -61,13 +54,13 @@ func (r *Registry) read(ctx context.Context, n *transport.Node, ids []string) (R
 		for i, id := range chunk {
 			keys[i] = r.config.Keys.Client(id)
 		}
-		values, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) (any, error) {
+		values, err := r.config.Transport.Query(ctx, n, func(ctx context.Context, rdb dial.Client) ([]any, error) {
 			return rdb.MGet(ctx, keys...).Result()
 		})
 		if err != nil {
 			return Records{}, err
 		}
-		for i, v := range values.([]any) {
+		for i, v := range values {
 			var rec clientRecord
 			if text, ok := v.(string); ok && json.Unmarshal([]byte(text), &rec) == nil {
 				records.byClient[chunk[i]] = rec

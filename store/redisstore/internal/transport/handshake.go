@@ -30,10 +30,7 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 	var m *masterState
 	n, err := t.locate(ctx, key)
 	if err == nil {
-		err = t.repeatOnNewMaster(ctx, func() (err error) {
-			m, err = t.handshake(ctx, n, key)
-			return err
-		})
+		m, err = t.repeatOnNewMaster(ctx, func() (*masterState, error) { return t.handshake(ctx, n, key) })
 	}
 	if err == nil {
 		return t.health(m), nil
@@ -41,7 +38,7 @@ func (t *Transport) Ping(ctx context.Context, key string, listTimeout time.Durat
 	if t.cluster == nil || !errors.Is(err, driver.ErrUnavailable) {
 		return Health{}, err
 	}
-	masters, _ := t.clusterMasters(ctx, listTimeout)
+	masters, _ := t.DoWithin(ctx, listTimeout, t.loadMasters)
 	for _, master := range masters {
 		if m, err := t.handshake(ctx, t.cluster.nodeFor(master.Client), key); err == nil {
 			return t.health(m), nil
@@ -99,7 +96,7 @@ func (t *Transport) handshake(ctx context.Context, n *Node, key string) (*master
 }
 
 func (t *Transport) tryHandshake(ctx context.Context, n *Node, key string) (*masterState, error) {
-	value, err := t.Do(ctx, func(ctx context.Context) (m any, err error) {
+	m, err := t.Do(ctx, func(ctx context.Context) (m *masterState, err error) {
 		t.onMaster(ctx, n, key, func() bool {
 			dial.WithConn(ctx, n.rdb, func(conn dial.Commander, _ bool) { m, err = t.handshakeOn(ctx, conn, n, key) })
 			return fromReplica(err)
@@ -110,7 +107,6 @@ func (t *Transport) tryHandshake(ctx context.Context, n *Node, key string) (*mas
 		}
 		return m, err
 	})
-	m, _ := value.(*masterState)
 	return m, n.observe(ctx, err)
 }
 

@@ -79,12 +79,8 @@ const (
 
 // Acquire runs an acquire as RunBatched does. It requires NeedHandshake. The reply has the
 // result of op alone. After a failover, the caller must prepare the request again.
-func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (reply script.Reply, err error) {
-	err = t.sendUnlessPaused(ctx, func() (err error) {
-		reply, err = t.acquire(ctx, n, op, piggyback)
-		return err
-	})
-	return reply, err
+func (t *Transport) Acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (script.Reply, error) {
+	return t.sendUnlessPaused(ctx, func() (script.Reply, error) { return t.acquire(ctx, n, op, piggyback) })
 }
 
 func (t *Transport) acquire(ctx context.Context, n *Node, op *Op, piggyback *Call) (script.Reply, error) {
@@ -107,18 +103,18 @@ func (t *Transport) acquire(ctx context.Context, n *Node, op *Op, piggyback *Cal
 //
 // A release that a failover interrupts is repeated on the new master. It returns the first
 // reply, because the new master may already have passed the lock on.
-func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (first script.Reply, err error) {
+func (t *Transport) Release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {
+	var first script.Reply
 	replied, resent := false, false
-	err = t.repeatWriteOnNewMaster(ctx, func() error {
+	return t.repeatWriteOnNewMaster(ctx, func() (script.Reply, error) {
 		reply, err := t.release(ctx, n, op)
 		if err == nil && !replied {
 			first, replied = reply, true
 			first.Resent = first.Resent || resent
 		}
 		resent = resent || errors.Is(err, driver.ErrUnknown)
-		return err
+		return first, err
 	})
-	return first, err
 }
 
 func (t *Transport) release(ctx context.Context, n *Node, op *Op) (script.Reply, error) {

@@ -36,49 +36,49 @@ func (t *Transport) SteadySince(since time.Time) bool {
 
 // sendUnlessPaused calls send unless a failover is under way. If one begins before the reply, it
 // waits for the outcome, and returns errSuperseded if there is a new master.
-func (t *Transport) sendUnlessPaused(ctx context.Context, send func() error) error {
+func (t *Transport) sendUnlessPaused[T any](ctx context.Context, send func() (T, error)) (value T, err error) {
 	f := t.config.Failover
 	if f == nil {
 		return send()
 	}
 	before, err := f.Await(ctx)
 	if err != nil {
-		return pauseError(driver.ErrUnavailable, err)
+		return value, pauseError(driver.ErrUnavailable, err)
 	}
-	result := send()
+	value, sendErr := send()
 	switch after, err := f.Await(ctx); {
 	case err != nil:
-		return pauseError(driver.ErrUnknown, err)
+		return value, pauseError(driver.ErrUnknown, err)
 	case after != before:
-		return errSuperseded
+		return value, errSuperseded
 	}
-	return result
+	return value, sendErr
 }
 
 // repeatOnNewMaster is like sendUnlessPaused, but repeats the request on the new master.
-func (t *Transport) repeatOnNewMaster(ctx context.Context, send func() error) error {
+func (t *Transport) repeatOnNewMaster[T any](ctx context.Context, send func() (T, error)) (T, error) {
 	for {
-		if err := t.sendUnlessPaused(ctx, send); err != errSuperseded {
-			return err
+		if value, err := t.sendUnlessPaused(ctx, send); err != errSuperseded {
+			return value, err
 		}
 	}
 }
 
 // repeatWriteOnNewMaster is like repeatOnNewMaster, for a request whose error must say whether it may have run.
-func (t *Transport) repeatWriteOnNewMaster(ctx context.Context, send func() error) error {
-	err := t.sendUnlessPaused(ctx, send)
+func (t *Transport) repeatWriteOnNewMaster[T any](ctx context.Context, send func() (T, error)) (T, error) {
+	value, err := t.sendUnlessPaused(ctx, send)
 	if err != errSuperseded {
-		return err
+		return value, err
 	}
-	err = t.repeatOnNewMaster(ctx, send)
+	value, err = t.repeatOnNewMaster(ctx, send)
 	if !errors.Is(err, driver.ErrUnavailable) && !errors.Is(err, driver.ErrRefused) {
-		return err
+		return value, err
 	}
 	// The first copy may have run, which these errors would deny.
 	if errors.Is(err, driver.ErrTemporary) {
-		return fmt.Errorf("%w, and then: %v", errSuperseded, err)
+		return value, fmt.Errorf("%w, and then: %v", errSuperseded, err)
 	}
-	return fmt.Errorf("%w: %v", driver.ErrUnknown, err)
+	return value, fmt.Errorf("%w: %v", driver.ErrUnknown, err)
 }
 
 // pauseError returns an error of the given kind for a wait that has ended with err.

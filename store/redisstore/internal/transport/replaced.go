@@ -50,7 +50,7 @@ func (t *Transport) ReloadMasters(ctx context.Context) []Master {
 		return nil
 	}
 	if time.Since(list.loaded) > masterListTTL {
-		list.masters, _ = t.clusterMasters(ctx, masterListTimeout)
+		list.masters, _ = t.DoWithin(ctx, masterListTimeout, t.loadMasters)
 		list.loaded = time.Now()
 	}
 	return list.masters

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
@@ -43,12 +42,11 @@ func (t *Transport) Prepare(ctx context.Context, n *Node, key string, need Need)
 	if need != NeedOwnHandshake && t.handshakeValid(n) {
 		return nil
 	}
-	err := t.repeatOnNewMaster(ctx, func() (err error) {
-		if need != NeedOwnHandshake {
-			return t.ensureHandshake(ctx, n, key)
+	_, err := t.repeatOnNewMaster(ctx, func() (*masterState, error) {
+		if need == NeedOwnHandshake {
+			return t.handshake(ctx, n, key)
 		}
-		_, err = t.handshake(ctx, n, key)
-		return err
+		return nil, t.ensureHandshake(ctx, n, key)
 	})
 	return t.retryIfReplaced(ctx, n, rediserr.NotSent(err))
 }
@@ -61,20 +59,20 @@ func (t *Transport) locate(ctx context.Context, key string) (*Node, error) {
 	if n := t.cluster.hintFor(key); n != nil {
 		return n, nil
 	}
-	lookup := func(ctx context.Context) (any, error) { return t.cluster.masterFor(ctx, key) }
-	var rdb any
+	lookup := func(ctx context.Context) (dial.Client, error) { return t.cluster.masterFor(ctx, key) }
+	var rdb dial.Client
 	var err error
 	if t.cluster.mapLoaded.Load() {
 		rdb, err = lookup(ctx)
 		err = t.handleError(err)
 	} else {
-		rdb, err = t.Do(ctx, func(ctx context.Context) (any, error) { return untilSeedAnswers(ctx, lookup) })
+		rdb, err = t.Do(ctx, func(ctx context.Context) (dial.Client, error) { return untilSeedAnswers(ctx, lookup) })
 	}
 	if err != nil {
 		return nil, rediserr.NotSent(err)
 	}
 	t.cluster.mapLoaded.Store(true)
-	return t.cluster.nodeFor(rdb.(dial.Client)), nil
+	return t.cluster.nodeFor(rdb), nil
 }
 
 // A Master is a server as the doctor addresses it.
@@ -93,15 +91,5 @@ func (t *Transport) Masters(ctx context.Context, timeout time.Duration) ([]Maste
 		}
 		return []Master{m}, nil
 	}
-	return t.clusterMasters(ctx, timeout)
-}
-
-func (t *Transport) clusterMasters(ctx context.Context, timeout time.Duration) ([]Master, error) {
-	var value any
-	err := lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
-		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return t.loadMasters(ctx) })
-		return err
-	})
-	masters, _ := value.([]Master)
-	return masters, err
+	return t.DoWithin(ctx, timeout, t.loadMasters)
 }

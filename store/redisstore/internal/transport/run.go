@@ -18,12 +18,8 @@ import (
 
 // Run runs c on the node of its first key, without batching. It returns when ctx ends.
 // The call must be safe to repeat.
-func (t *Transport) Run(ctx context.Context, c Call) (reply *script.Reply, err error) {
-	err = t.repeatWriteOnNewMaster(ctx, func() (err error) {
-		reply, err = t.run(ctx, c)
-		return err
-	})
-	return reply, err
+func (t *Transport) Run(ctx context.Context, c Call) (*script.Reply, error) {
+	return t.repeatWriteOnNewMaster(ctx, func() (*script.Reply, error) { return t.run(ctx, c) })
 }
 
 func (t *Transport) run(ctx context.Context, c Call) (*script.Reply, error) {
@@ -44,19 +40,17 @@ func (t *Transport) run(ctx context.Context, c Call) (*script.Reply, error) {
 }
 
 // RunShared is like Run, but shares a round trip with concurrent calls if the node is busy.
-func (t *Transport) RunShared(ctx context.Context, c Call) (reply *script.Reply, err error) {
-	err = t.repeatWriteOnNewMaster(ctx, func() error {
+func (t *Transport) RunShared(ctx context.Context, c Call) (*script.Reply, error) {
+	return t.repeatWriteOnNewMaster(ctx, func() (*script.Reply, error) {
 		n, err := t.locate(ctx, c.Keys[0])
 		if err != nil {
-			return err
+			return nil, err
 		}
 		sent := c // A canceled attempt may still be using its copy.
 		t.countSends(&sent)
-		r, err := t.newReply(ctx, n, &sent, t.detach(ctx, func() Result { return t.sendBatched(ctx, n, &sent, nil) }))
-		reply = &r
-		return err
+		reply, err := t.newReply(ctx, n, &sent, t.detach(ctx, func() Result { return t.sendBatched(ctx, n, &sent, nil) }))
+		return &reply, err
 	})
-	return reply, err
 }
 
 // RunBatched runs c on n, in one request with concurrent calls if n is busy. It returns
@@ -105,14 +99,12 @@ func (t *Transport) CanPiggyback() bool { return t.cluster == nil && t.config.Re
 
 // detach calls send inside Do.
 func (t *Transport) detach(ctx context.Context, send func() Result) Result {
-	value, err := t.Do(ctx, func(context.Context) (any, error) {
+	res, err := t.Do(ctx, func(context.Context) (Result, error) {
 		res := send()
 		return res, res.Err
 	})
-	if err != nil {
-		return Result{Err: err}
-	}
-	return value.(Result)
+	res.Err = err
+	return res
 }
 
 // follow calls send, which sends c, and follows a failover or a redirect.
@@ -158,11 +150,8 @@ func (t *Transport) newReply(ctx context.Context, n *Node, c *Call, res Result) 
 
 // RunPipeline runs calls on n in one round trip. It returns when ctx ends. The calls
 // must be safe to repeat, because all are sent again if one reaches a replica.
-func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) (results []Result) {
-	err := t.repeatOnNewMaster(ctx, func() error {
-		results = t.runPipeline(ctx, n, calls)
-		return nil
-	})
+func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) []Result {
+	results, err := t.repeatOnNewMaster(ctx, func() ([]Result, error) { return t.runPipeline(ctx, n, calls), nil })
 	if err != nil {
 		return slices.Repeat([]Result{{Err: err}}, len(calls))
 	}
@@ -172,8 +161,7 @@ func (t *Transport) RunPipeline(ctx context.Context, n *Node, calls []Call) (res
 func (t *Transport) runPipeline(ctx context.Context, n *Node, calls []Call) []Result {
 	b := n.batcherFor(t.replication().appliesTo(calls))
 	defer b.reserveOrBypass(ctx)() // released when ctx ends, even if the client is still blocked
-	value, err := t.Do(ctx, func(ctx context.Context) (any, error) {
-		var results []Result
+	results, err := t.Do(ctx, func(ctx context.Context) (results []Result, _ error) {
 		t.onMaster(ctx, n, calls[0].Keys[0], func() bool {
 			err := t.onOpenConn(ctx, n, calls[0].Keys[0], func() error {
 				results = n.execBesideUser(ctx, calls, b.replication)
@@ -189,7 +177,6 @@ func (t *Transport) runPipeline(ctx context.Context, n *Node, calls []Call) []Re
 		t.followRedirects(ctx, calls, results)
 		return results, nil
 	})
-	results, _ := value.([]Result)
 	if err != nil {
 		results = make([]Result, len(calls))
 	}
@@ -216,23 +203,29 @@ func (n *Node) clientFor(ctx context.Context) dial.Client {
 
 // Query sends a plain read to n and follows a redirect. Unlike Do, it counts toward
 // the node's limit of requests in flight.
-func (t *Transport) Query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (value any, err error) {
-	err = t.repeatOnNewMaster(ctx, func() (err error) {
-		value, err = t.query(ctx, n, f)
-		return err
+func (t *Transport) Query[T any](ctx context.Context, n *Node, f func(context.Context, dial.Client) (T, error)) (T, error) {
+	return t.repeatOnNewMaster(ctx, func() (T, error) {
+		defer n.batcher.reserveOrBypass(ctx)()
+		value, err := t.Do(ctx, func(ctx context.Context) (value T, err error) {
+			t.purgeForRead(ctx, n)
+			_ = t.onOpenConn(ctx, n, t.config.EpochKey, func() error { value, err = f(ctx, n.rdb); return err })
+			if rediserr.IsRedirect(err) {
+				return f(ctx, t.rdb)
+			}
+			return value, err
+		})
+		return value, t.retryIfReplaced(ctx, n, n.observe(ctx, err))
 	})
-	return value, err
 }
 
-func (t *Transport) query(ctx context.Context, n *Node, f func(context.Context, dial.Client) (any, error)) (any, error) {
-	defer n.batcher.reserveOrBypass(ctx)()
-	value, err := t.Do(ctx, func(ctx context.Context) (value any, err error) {
-		t.purgeForRead(ctx, n)
-		_ = t.onOpenConn(ctx, n, t.config.EpochKey, func() error { value, err = f(ctx, n.rdb); return err })
-		if rediserr.IsRedirect(err) {
-			value, err = f(ctx, t.rdb)
-		}
-		return value, err
+// Members returns the node and the members of a sorted set.
+func (t *Transport) Members(ctx context.Context, key string) (*Node, []string, error) {
+	n, err := t.Route(ctx, key, NeedHandshake)
+	if err != nil {
+		return nil, nil, err
+	}
+	members, err := t.Query(ctx, n, func(ctx context.Context, rdb dial.Client) ([]string, error) {
+		return rdb.ZRange(ctx, key, 0, -1).Result()
 	})
-	return value, t.retryIfReplaced(ctx, n, n.observe(ctx, err))
+	return n, members, err
 }

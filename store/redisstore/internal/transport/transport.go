@@ -133,14 +133,11 @@ func (t *Transport) Invalidate() {
 	}
 }
 
-// A Request is a function that uses go-redis directly.
-type Request func(context.Context) (any, error)
-
 // Do runs f and converts its error. It uses a new goroutine so that it can return as
 // soon as ctx ends: go-redis ignores cancellation while it waits for a reply.
-func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
+func (t *Transport) Do[T any](ctx context.Context, f func(context.Context) (T, error)) (none T, err error) {
 	type result struct {
-		value any
+		value T
 		err   error
 	}
 	done := make(chan result, 1)
@@ -150,7 +147,7 @@ func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
 		done <- result{value, err}
 	})
 	if !started {
-		return nil, driver.ErrClosed
+		return none, driver.ErrClosed
 	}
 	select {
 	case r := <-done:
@@ -158,10 +155,19 @@ func (t *Transport) Do(ctx context.Context, f Request) (any, error) {
 		return r.value, t.handleError(r.err)
 	case <-ctx.Done():
 		t.Invalidate()
-		return nil, fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Readable(ctx.Err()))
+		return none, fmt.Errorf("%w: %w", driver.ErrUnknown, rediserr.Readable(ctx.Err()))
 	case <-t.tasks.Context().Done():
-		return nil, driver.ErrClosed
+		return none, driver.ErrClosed
 	}
+}
+
+// DoWithin is like Do, with a time limit that its error names.
+func (t *Transport) DoWithin[T any](ctx context.Context, timeout time.Duration, f func(context.Context) (T, error)) (value T, err error) {
+	err = lockerr.Request(timeout).Do(ctx, func(ctx context.Context) (err error) {
+		value, err = t.Do(ctx, f)
+		return err
+	})
+	return value, err
 }
 
 // handleError converts err to a driver error, and calls Invalidate if err may indicate

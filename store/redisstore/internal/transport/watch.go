@@ -89,13 +89,10 @@ func (t *Transport) sameMaster(ctx context.Context, n *Node, m *masterState) boo
 
 // ReplicationInfo returns the reply of n to INFO replication.
 func (t *Transport) ReplicationInfo(ctx context.Context, n *Node) (string, error) {
-	var value any
-	err := t.repeatOnNewMaster(ctx, func() (err error) {
-		value, err = t.Do(ctx, func(ctx context.Context) (any, error) { return n.rdb.Info(ctx, "replication").Result() })
-		return n.observe(ctx, err)
+	return t.repeatOnNewMaster(ctx, func() (string, error) {
+		info, err := t.Do(ctx, func(ctx context.Context) (string, error) { return n.rdb.Info(ctx, "replication").Result() })
+		return info, n.observe(ctx, err)
 	})
-	info, _ := value.(string)
-	return info, err
 }
 
 // Patience returns how long a request that is safe to repeat waits on a pooled connection
