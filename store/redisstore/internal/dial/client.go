@@ -80,3 +80,16 @@ func UserOf(c Client) string {
 	}
 	return ""
 }
+
+// A Hook is a redis.Hook that sees only single commands. It calls next to send one.
+type Hook func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error
+
+func (h Hook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error { return h(ctx, cmd, next) }
+}
+
+func (Hook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (Hook) DialHook(next redis.DialHook) redis.DialHook { return next }

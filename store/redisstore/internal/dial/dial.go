@@ -28,7 +28,7 @@ const clusterReloadInterval = time.Second
 func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
 	ApplyDefaults(o, timeout)
 	c := redis.NewClient(o)
-	c.AddHook(newHelloHook(c))
+	c.AddHook(helloHook(c.Options()))
 	return c
 }
 
@@ -49,8 +49,8 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 	})
 	loader := &slotLoader{requests: make(map[string]*slotsRequest)}
 	c.OnNewNode(func(node *redis.Client) {
-		node.AddHook(newHelloHook(node))
-		node.AddHook(slotsHook{loader, node.Options().Addr})
+		node.AddHook(helloHook(node.Options()))
+		node.AddHook(loader.hook(node.Options().Addr))
 	})
 	return c
 }

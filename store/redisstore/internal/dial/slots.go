@@ -120,19 +120,14 @@ func (r *slotsRequest) isDone() bool {
 	}
 }
 
-// A slotsHook connects one node to the loader.
-type slotsHook struct {
-	loader *slotLoader
-	addr   string
-}
-
-func (h slotsHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
+// hook connects one node to the loader.
+func (l *slotLoader) hook(addr string) Hook {
+	return func(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
 		switch cmd := cmd.(type) {
 		case *redis.ClusterShardsCmd:
-			return h.loader.fetch(ctx, h.addr, next)
+			return l.fetch(ctx, addr, next)
 		case *redis.ClusterSlotsCmd:
-			if r := h.loader.collect(h.addr); r != nil {
+			if r := l.collect(addr); r != nil {
 				cmd.SetVal(r.cmd.Val())
 				return nil
 			}
@@ -140,9 +135,3 @@ func (h slotsHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		return next(ctx, cmd)
 	}
 }
-
-func (slotsHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
-
-func (slotsHook) DialHook(next redis.DialHook) redis.DialHook { return next }

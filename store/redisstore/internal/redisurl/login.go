@@ -6,11 +6,12 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/urlfile"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
 )
 
 // A login authenticates new connections. go-redis sends the first candidate for the
-// password with HELLO and, if that is refused, with AUTH. As a redis.Hook, a login then
+// password with HELLO and, if that is refused, with AUTH. As a dial.Hook, a login then
 // tries the other candidates.
 type login struct {
 	user     string
@@ -28,29 +29,21 @@ func (l login) current() (user, password string) {
 // install adds l to the hooks of c.
 func (l login) install(c *redis.Client) {
 	if l.password != nil {
-		c.AddHook(l)
+		c.AddHook(dial.Hook(l.process))
 	}
 }
 
-func (l login) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		if cmd.Name() == "auth" {
-			return l.auth(ctx, next)
-		}
-		err := next(ctx, cmd)
-		if args := cmd.Args(); err == nil && cmd.Name() == "hello" && len(args) >= 5 { // HELLO 2 AUTH USER PASSWORD
-			password, _ := args[4].(string)
-			l.password.Accepted(password)
-		}
-		return err
+func (l login) process(ctx context.Context, cmd redis.Cmder, next redis.ProcessHook) error {
+	if cmd.Name() == "auth" {
+		return l.auth(ctx, next)
 	}
+	err := next(ctx, cmd)
+	if args := cmd.Args(); err == nil && cmd.Name() == "hello" && len(args) >= 5 { // HELLO 2 AUTH USER PASSWORD
+		password, _ := args[4].(string)
+		l.password.Accepted(password)
+	}
+	return err
 }
-
-func (login) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
-
-func (login) DialHook(next redis.DialHook) redis.DialHook { return next }
 
 // auth sends AUTH with each candidate until the server accepts one. If none works, it
 // returns the first refusal.
