@@ -2,6 +2,7 @@ package dial
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -57,16 +58,21 @@ func IsRing(rdb redis.UniversalClient) (ring bool) {
 	return err != nil && strings.Contains(err.Error(), "at least one channel")
 }
 
-// CloneOptions copies the address and credentials of o and calls ApplyDefaults.
-func CloneOptions(o *redis.Options) *redis.Options {
+// NewReplicaClient returns a client for the replica at addr, with the credentials of its master.
+func NewReplicaClient(master Client, addr string) (*redis.Client, error) {
+	o := OptionsOf(master)
+	if o == nil {
+		return nil, errors.New("a wrapped Redis client cannot connect to replicas")
+	}
+	// The dialer is left out, because that of a failover client always connects to the master.
 	clone := &redis.Options{
-		Network: o.Network, Addr: o.Addr, Dialer: o.Dialer, TLSConfig: o.TLSConfig, DB: o.DB,
+		Network: o.Network, Addr: addr, TLSConfig: o.TLSConfig, DB: o.DB,
 		Username: o.Username, Password: o.Password,
 		CredentialsProvider: o.CredentialsProvider, CredentialsProviderContext: o.CredentialsProviderContext,
 		StreamingCredentialsProvider: o.StreamingCredentialsProvider, OnConnect: o.OnConnect,
 	}
 	ApplyDefaults(clone, DefaultTimeout)
-	return clone
+	return redis.NewClient(clone), nil
 }
 
 // Exec sends a pipeline and returns only an error that none of its commands reports.

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/redis/go-redis/v9"
-
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
@@ -30,23 +28,19 @@ func (d *Doctor) queryReplicas(ctx context.Context, rdb dial.Client, addrs []str
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, d.Timeout/2)
 			defer cancel()
-			r := replicaState{addr: addr}
-			r.info, r.config, r.err = queryReplica(ctx, dial.OptionsOf(rdb), addr)
-			replicas[i] = r
+			info, config, err := queryReplica(ctx, rdb, addr)
+			replicas[i] = replicaState{addr, info, config, err}
 		})
 	}
 	wg.Wait()
 	return replicas
 }
 
-func queryReplica(ctx context.Context, master *redis.Options, addr string) (info, config serverinfo.Fields, err error) {
-	if master == nil {
-		return nil, nil, errors.New("a wrapped Redis client cannot connect to replicas")
+func queryReplica(ctx context.Context, master dial.Client, addr string) (info, config serverinfo.Fields, err error) {
+	rdb, err := dial.NewReplicaClient(master, addr)
+	if err != nil {
+		return nil, nil, err
 	}
-	o := dial.CloneOptions(master)
-	o.Addr, o.Dialer = addr, nil // a failover client's dialer always connects to the master
-	o.ContextTimeoutEnabled = true
-	rdb := redis.NewClient(o)
 	defer rdb.Close()
 	s, err := queryServer(ctx, rdb)
 	if err != nil {

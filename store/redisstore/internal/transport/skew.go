@@ -2,12 +2,9 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
@@ -17,8 +14,6 @@ import (
 
 // skewCheckInterval is how often replica clocks are measured while locks are in use.
 const skewCheckInterval = time.Minute
-
-var errNoOptions = errors.New("a wrapped Redis client cannot connect to replicas")
 
 // A Skew is the measured difference between a server's clock and a reference clock.
 type Skew struct {
@@ -74,16 +69,8 @@ func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []stri
 	skews := make([]Skew, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
-		if dial.OptionsOf(master.rdb) == nil {
-			skews[i] = Skew{Addr: addr, Err: errNoOptions}
-			continue
-		}
 		wg.Go(func() {
-			o := dial.CloneOptions(dial.OptionsOf(master.rdb))
-			o.Addr, o.Dialer = addr, nil // a failover client's dialer always connects to the master
-			replica := redis.NewClient(o)
-			defer replica.Close()
-			skews[i] = t.replicaSkew(ctx, master, replica)
+			skews[i] = t.replicaSkew(ctx, master, addr)
 			skews[i].Addr = addr
 		})
 	}
@@ -92,7 +79,12 @@ func (t *Transport) replicaSkews(ctx context.Context, master *Node, addrs []stri
 }
 
 // replicaSkew samples both clocks several times and uses the fastest pair of replies.
-func (t *Transport) replicaSkew(ctx context.Context, master *Node, replica dial.Client) (best Skew) {
+func (t *Transport) replicaSkew(ctx context.Context, master *Node, addr string) (best Skew) {
+	replica, err := dial.NewReplicaClient(master.rdb, addr)
+	if err != nil {
+		return Skew{Err: err}
+	}
+	defer replica.Close()
 	sampleMaster := func() (Skew, error) {
 		if !master.batcher.reserve(ctx) {
 			return Skew{}, ctx.Err()
