@@ -25,8 +25,9 @@ func (s *Store) waitForChange(ctx context.Context, key, channel string, changed 
 		return driver.ErrClosed
 	}
 	defer s.subscriber.Leave(topic)
-	wake := make(topicSignal, 1)
-	defer s.subscriber.Unwatch(topic, s.subscriber.Watch(topic, wake))
+	wake := make(chan struct{}, 1)
+	watcher := pubsub.WatcherFunc(func(pubsub.Status) { task.Signal(wake) })
+	defer s.subscriber.Unwatch(topic, s.subscriber.Watch(topic, watcher))
 	<-wake // Watch reports the current state
 	for {
 		cursor := s.subscriber.Status(topic).Cursor // 0 unless subscribed
@@ -44,16 +45,5 @@ func (s *Store) waitForChange(ctx context.Context, key, channel string, changed 
 		if err != nil || cursor != 0 && cursor != s.subscriber.Status(topic).Cursor {
 			return err
 		}
-	}
-}
-
-// A topicSignal receives a value after each change of a topic. Its capacity is 1.
-type topicSignal chan struct{}
-
-// Changed implements pubsub.Watcher.
-func (c topicSignal) Changed(pubsub.Status) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -76,7 +76,12 @@ func (b *board) Listen(e quorumline.Entry, v quorumline.View, call func()) (stop
 		return func() {}
 	}
 	cursor, _ := v.Seen.(uint64)
-	element := b.subscriber.Watch(topic, callWatcher{cursor, call})
+	// Any change counts. That includes a lost subscription, which is the first sign of a failed node.
+	element := b.subscriber.Watch(topic, pubsub.WatcherFunc(func(s pubsub.Status) {
+		if s.Cursor != cursor || s.Refused || s.Closed {
+			call()
+		}
+	}))
 	return func() {
 		b.subscriber.Unwatch(topic, element)
 		b.subscriber.Leave(topic)
@@ -87,17 +92,4 @@ func (b *board) Listen(e quorumline.Entry, v quorumline.View, call func()) (stop
 func (b *board) channel(e quorumline.Entry) string {
 	client, _, _ := strings.Cut(e.Owner, ":")
 	return b.keys.Line(e.Name) + ":" + client
-}
-
-// A callWatcher reports any change of a topic since a cursor. That includes a lost subscription,
-// which is the first sign of a failed node.
-type callWatcher struct {
-	cursor uint64
-	call   func()
-}
-
-func (w callWatcher) Changed(s pubsub.Status) {
-	if s.Cursor != w.cursor || s.Refused || s.Closed {
-		w.call()
-	}
 }

@@ -13,8 +13,8 @@ type conn struct {
 	sub    *Subscriber
 	pubsub dial.PubSub
 
-	updates  []*update // not sent yet
-	flushing bool      // a goroutine is sending the updates
+	updates  []update // not sent yet
+	flushing bool     // a goroutine is sending the updates
 }
 
 // connFor returns the connection to n, creating it if necessary. The caller must hold

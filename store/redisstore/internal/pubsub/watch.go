@@ -17,6 +17,11 @@ type Watcher interface {
 	Changed(Status)
 }
 
+// A WatcherFunc is a function that serves as a Watcher.
+type WatcherFunc func(Status)
+
+func (f WatcherFunc) Changed(s Status) { f(s) }
+
 // Status returns the state of t.
 func (s *Subscriber) Status(t *Topic) Status {
 	s.mu.Lock()

@@ -17,8 +17,11 @@ const (
 	checkInterval = 400 * time.Millisecond
 )
 
-// An update lists the subscription changes for one connection.
-type update struct{ add, remove []*Topic }
+// An update subscribes a connection to a topic, or unsubscribes it.
+type update struct {
+	topic     *Topic
+	subscribe bool
+}
 
 func (s *Subscriber) wakeWriter() { task.Signal(s.wakeup) }
 
@@ -102,12 +105,12 @@ func (s *Subscriber) routeTopics(ctx context.Context) (nodes map[string]*transpo
 func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*conn, hasIdle bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	updates := make(map[*conn]*update)
-	updateFor := func(c *conn) *update {
-		if updates[c] == nil {
-			updates[c] = new(update)
+	queue := func(t *Topic, subscribe bool) {
+		c := t.conn
+		c.updates = append(c.updates, update{t, subscribe})
+		if !c.flushing {
+			c.flushing, toFlush = true, append(toFlush, c)
 		}
-		return updates[c]
 	}
 	for channel, t := range s.unsettled {
 		n := nodes[channel]
@@ -119,20 +122,17 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 			delete(s.inboxes, t.queue.Inbox)
 			s.clearLost(t)
 			if t.conn != nil {
-				u := updateFor(t.conn)
-				u.remove = append(u.remove, t)
+				queue(t, false)
 			}
 		case t.users == 0:
 			hasIdle = true
 		case misplaced:
 			if t.conn != nil {
-				u := updateFor(t.conn)
-				u.remove = append(u.remove, t)
+				queue(t, false)
 				s.markLost(t)
 			}
 			t.conn = s.connFor(n)
-			u := updateFor(t.conn)
-			u.add = append(u.add, t)
+			queue(t, true)
 		}
 		if t.users > 0 && t.conn != nil {
 			delete(s.unsettled, channel)
@@ -143,46 +143,39 @@ func (s *Subscriber) queueUpdates(nodes map[string]*transport.Node) (toFlush []*
 	}
 	hasIdle = s.forgetAcquired() || hasIdle
 	s.sweeping = hasIdle
-	for c, u := range updates {
-		c.updates = append(c.updates, u)
-		if !c.flushing {
-			c.flushing, toFlush = true, append(toFlush, c)
-		}
-	}
 	return toFlush, hasIdle
 }
 
 // flush sends the queued updates in order.
 func (c *conn) flush(ctx context.Context) {
-	for u := c.nextUpdate(); u != nil; u = c.nextUpdate() {
+	for updates := c.takeUpdates(); len(updates) > 0; updates = c.takeUpdates() {
 		ctx, cancel := context.WithTimeout(ctx, task.Timeout)
-		sendEach(ctx, u.remove, c.pubsub.Unsubscribe, c.pubsub.SUnsubscribe)
-		sendEach(ctx, u.add, c.pubsub.Subscribe, c.pubsub.SSubscribe)
+		for _, u := range updates {
+			c.send(ctx, u)
+		}
 		cancel()
 	}
 }
 
-func (c *conn) nextUpdate() *update {
+func (c *conn) takeUpdates() []update {
 	c.sub.mu.Lock()
 	defer c.sub.mu.Unlock()
-	if len(c.updates) == 0 {
-		c.flushing = false
-		return nil
-	}
-	u := c.updates[0]
-	c.updates = c.updates[1:]
-	return u
+	updates := c.updates
+	c.updates, c.flushing = nil, len(updates) > 0
+	return updates
 }
 
-// sendEach sends one command per topic. Redis rejects a whole command if the ACL denies
+// send sends the commands for one topic. Redis rejects a whole command if the ACL denies
 // any of its channels.
-func sendEach(ctx context.Context, topics []*Topic, global, sharded func(context.Context, ...string) error) {
-	for _, t := range topics {
-		if t.mode.UsesGlobal() {
-			_ = global(ctx, t.channels()...)
-		}
-		if t.mode.UsesSharded() {
-			_ = sharded(ctx, t.channels()...)
-		}
+func (c *conn) send(ctx context.Context, u update) {
+	global, sharded := c.pubsub.Unsubscribe, c.pubsub.SUnsubscribe
+	if u.subscribe {
+		global, sharded = c.pubsub.Subscribe, c.pubsub.SSubscribe
+	}
+	if u.topic.mode.UsesGlobal() {
+		_ = global(ctx, u.topic.channels()...)
+	}
+	if u.topic.mode.UsesSharded() {
+		_ = sharded(ctx, u.topic.channels()...)
 	}
 }

@@ -21,10 +21,13 @@ type watch struct {
 	element *list.Element
 	wake    func()
 
-	redisson *redissonWatch // nil unless Redisson holds the read-write lock
+	// A client subscribes to the channel of Redisson's read-write lock only while Redisson holds
+	// that lock, because its ACL may deny the channel. Otherwise redisson is nil.
+	redisson *list.Element
 
 	mu        sync.Mutex // guards the fields below
 	seen      uint64     // the topic's cursor
+	heard     uint64     // that of Redisson's channel
 	timer     *time.Timer
 	expiry    time.Time // when the hold should have expired; a refresh moves it
 	due       time.Time // the earliest other reason to wake; zero if there is none
@@ -95,7 +98,8 @@ func (c *Client) startWatch(r driver.Request, b *driver.Busy, wake func()) *watc
 	c.config.AddWaiters(w.name, 1)
 	w.element = c.config.Subscriber.Watch(w.topic, w)
 	if t := w.ticket; t != nil && t.obstacle.Redisson && t.redisson != nil {
-		w.redisson = watchRedisson(w, t.redisson, t.heard)
+		w.heard = t.heard
+		w.redisson = c.config.Subscriber.Watch(t.redisson, pubsub.WatcherFunc(func(s pubsub.Status) { w.topicChanged(s, &w.heard) }))
 	}
 	return w
 }
@@ -104,7 +108,7 @@ func (w *watch) stop() {
 	c := w.client
 	c.config.Subscriber.Unwatch(w.topic, w.element)
 	if w.redisson != nil {
-		c.config.Subscriber.Unwatch(w.redisson.topic, w.redisson.element)
+		c.config.Subscriber.Unwatch(w.ticket.redisson, w.redisson)
 	}
 	c.config.AddWaiters(w.name, -1)
 	if w.ticket == nil {
