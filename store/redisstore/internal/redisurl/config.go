@@ -4,8 +4,6 @@ package redisurl
 
 import (
 	"cmp"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -76,19 +74,4 @@ func (c Config) sentinelConfig(timeout time.Duration) sentinel.Config {
 		Name: c.Master, Addrs: c.Addrs, User: cmp.Or(c.sentinel.user, "default"),
 		Dial: c.Redis.Dialer, Connect: sentinel.NewConnector(c.Master, o, timeout), Timeout: timeout,
 	}
-}
-
-// String returns the URL without its credentials and options.
-func (c Config) String() string {
-	base, db := c.scheme.name+"://"+strings.Join(c.Addrs, ","), ""
-	if c.Redis.DB > 0 {
-		db = "/" + strconv.Itoa(c.Redis.DB)
-	}
-	switch {
-	case c.scheme.topology == topologySentinel:
-		return base + "/" + c.Master + db
-	case c.scheme.topology == topologySocket && db != "":
-		return base + "?db=" + db[1:]
-	}
-	return base + db
 }

@@ -30,11 +30,11 @@ func (p *parser) ownParams() map[string]setter {
 		"db":               func(v storeurl.Param) error { return p.setDB(v.Value) },
 		"password_file":    keep(&p.serverParams.file),
 
-		"restart_pause": p.setRestartPause,
-		"eviction":      p.setEviction,
+		"restart_pause": choice(&p.Params.NoRestartPause, "on", "off", "outside of tests"),
+		"eviction":      choice(&p.Params.AcceptEviction, "refuse", "accept", "unless two holders do no harm"),
 
 		"max_ttl":    p.setMaxTTL,
-		"quarantine": p.setQuarantine,
+		"quarantine": choice(&p.Params.NoQuarantine, "on", "off", "unless no server can have lost a lock"),
 
 		"sentinel_user":          credential(&p.sentinelParams.user),
 		"sentinel_password_file": keep(&p.sentinelParams.file),
@@ -169,28 +169,15 @@ func (p *parser) setMaxTTL(v storeurl.Param) (err error) {
 	return err
 }
 
-func (p *parser) setQuarantine(v storeurl.Param) error {
-	if v.Value != "on" && v.Value != "off" {
-		return lockerr.Invalid("parameter quarantine is neither on nor off; use on unless no server can have lost a lock")
+// choice stores whether a parameter has the other of its two values.
+func choice(isOther *bool, usual, other, when string) setter {
+	return func(v storeurl.Param) error {
+		if v.Value != usual && v.Value != other {
+			return lockerr.Invalid("parameter %s is neither %s nor %s; use %s %s", v.Name, usual, other, usual, when)
+		}
+		*isOther = v.Value == other
+		return nil
 	}
-	p.Params.NoQuarantine = v.Value == "off"
-	return nil
-}
-
-func (p *parser) setRestartPause(v storeurl.Param) error {
-	if v.Value != "on" && v.Value != "off" {
-		return lockerr.Invalid("parameter restart_pause is neither on nor off; use on outside of tests")
-	}
-	p.Params.NoRestartPause = v.Value == "off"
-	return nil
-}
-
-func (p *parser) setEviction(v storeurl.Param) error {
-	if v.Value != "refuse" && v.Value != "accept" {
-		return lockerr.Invalid("parameter eviction is neither refuse nor accept; use refuse unless two holders do no harm")
-	}
-	p.Params.AcceptEviction = v.Value == "accept"
-	return nil
 }
 
 func (p *parser) setReplicas(v storeurl.Param) error {

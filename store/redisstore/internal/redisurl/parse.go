@@ -1,6 +1,7 @@
 package redisurl
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,16 +20,16 @@ func Parse(rawURL string, getenv func(string) string) (Config, error) {
 	if err := storeurl.CheckScheme(rawURL); err != nil {
 		return Config{}, err
 	}
-	scheme, known := lookupScheme(storeurl.Scheme(rawURL))
-	if !known {
+	i := slices.IndexFunc(schemes, func(s scheme) bool { return s.name == storeurl.Scheme(rawURL) })
+	if i < 0 {
 		return Config{}, lockerr.Invalid("Redis URL must start with redis://, redis+unix://, redis+sentinel://, redis+cluster:// or redlock:// (rediss or redlocks for TLS)")
 	}
 	u, err := storeurl.ParseServer(rawURL)
 	if err != nil {
 		return Config{}, err
 	}
-	p := parser{Redis: &redis.Options{Network: "tcp"}, scheme: scheme, url: u, getenv: getenv, defaultPort: "6379"}
-	if scheme.topology == topologySentinel {
+	p := parser{Redis: &redis.Options{Network: "tcp"}, scheme: schemes[i], url: u, getenv: getenv, defaultPort: "6379"}
+	if p.scheme.topology == topologySentinel {
 		p.defaultPort = "26379"
 	}
 	p.serverParams = credentialParams{user: u.User, password: u.Password}

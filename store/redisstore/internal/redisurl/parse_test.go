@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -30,6 +31,21 @@ func tempFile(t testing.TB, content string) string {
 func password(c Config) string {
 	_, password := c.Redis.CredentialsProvider()
 	return password
+}
+
+// String returns the URL without its credentials and options.
+func (c Config) String() string {
+	base, db := c.scheme.name+"://"+strings.Join(c.Addrs, ","), ""
+	if c.Redis.DB > 0 {
+		db = "/" + strconv.Itoa(c.Redis.DB)
+	}
+	switch {
+	case c.scheme.topology == topologySentinel:
+		return base + "/" + c.Master + db
+	case c.scheme.topology == topologySocket && db != "":
+		return base + "?db=" + db[1:]
+	}
+	return base + db
 }
 
 func TestAddress(t *testing.T) {

@@ -32,14 +32,6 @@ var schemes = []scheme{
 	{"redlocks", topologyQuorum, true},
 }
 
-func lookupScheme(name string) (scheme, bool) {
-	i := slices.IndexFunc(schemes, func(s scheme) bool { return s.name == name })
-	if i < 0 {
-		return scheme{}, false
-	}
-	return schemes[i], true
-}
-
 // Schemes returns the names of the supported URL schemes.
 func Schemes() (names []string) {
 	for _, s := range schemes {
