@@ -169,7 +169,7 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 	case "quarantine", "outdated", "corrupt-record":
 		return s.proposalError(reply)
 	case "late":
-		return lateError(r.NotAfter, reply)
+		return lateError(r.NotAfter, reply.Time)
 	}
 	return reply.Unexpected()
 }

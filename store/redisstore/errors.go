@@ -77,8 +77,8 @@ func (s *Store) corruptRecordError(value string) error {
 }
 
 // lateError reports that the server received a request after its deadline.
-func lateError(deadline time.Time, reply *script.Reply) error {
-	serverTime := time.UnixMicro(reply.Time)
+func lateError(deadline time.Time, serverMicros int64) error {
+	serverTime := time.UnixMicro(serverMicros)
 	const layout = "15:04:05.000"
 	return fmt.Errorf("%w: the request arrived after its deadline (server clock %s, local deadline %s); check for network delays or a clock change",
 		driver.ErrUnavailable, serverTime.UTC().Format(layout), deadline.UTC().Format(layout))

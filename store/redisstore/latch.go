@@ -48,11 +48,12 @@ func (s *Store) UpdateLatch(ctx context.Context, u driver.LatchUpdate) (int64, e
 			return 0, err
 		}
 		if reply.Text(0) == "late" { // as in acquireOn
-			if reply.TakeTime(1); reply.Err() != nil {
-				return 0, reply.Err()
+			now := reply.Int(1)
+			if err := reply.Err(); err != nil {
+				return 0, err
 			}
-			if n.Clock.Update(reply.Time); retried {
-				return 0, lateError(u.NotAfter, reply)
+			if n.Clock.Update(now); retried {
+				return 0, lateError(u.NotAfter, now)
 			}
 			continue
 		}

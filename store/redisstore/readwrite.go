@@ -34,7 +34,6 @@ func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	}
 	switch reply.Text(0) {
 	case "ok":
-		s.registry.Downgraded(h.Owner)
 		s.keeper.Downgraded(h.Owner)
 		return nil
 	case "gone":

@@ -139,7 +139,7 @@ func (s server) place(ctx context.Context, in standin.Life, r standin.StandIn) e
 		return transport.ErrMasterChanged
 	case reply.Field(0) == "late":
 		n.Clock.Update(reply.Time)
-		return lateError(r.NotAfter, &reply)
+		return lateError(r.NotAfter, reply.Time)
 	}
 	return nil
 }

@@ -135,10 +135,10 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		ReplicasTimeout: o.ReplicasTimeout,
 		OnNewMaster:     func() { s.subscriber.MasterChanged() },
 		OnClusterChange: func() { s.subscriber.Reroute() },
+		OnNewLife:       func() { s.keeper.Check() },
 	}
 	if source != rediserr.FromQuorumURL {
 		config.HeldLife = s.heldLife
-		config.OnNewLife = func() { s.keeper.Check() }
 	}
 	if master != nil {
 		s.witness = witness.New(witness.Config{Tasks: s.tasks, Replicas: s.readReplicas, Sentinels: master.InReach})

@@ -195,9 +195,7 @@ func (s *snapshot) checkFlushes() []driver.Finding {
 	var called []string
 	for _, name := range []string{"flushall", "flushdb"} {
 		var calls int64
-		if stats := s.info["cmdstat_"+name]; stats != "" {
-			_, _ = fmt.Sscanf(stats, "calls=%d,", &calls)
-		}
+		_, _ = fmt.Sscanf(s.info["cmdstat_"+name], "calls=%d,", &calls)
 		if calls > 0 {
 			called = append(called, fmt.Sprintf("%s %s", strings.ToUpper(name), plural(calls, "time")))
 		}

@@ -14,6 +14,7 @@ import (
 // Its methods accept nil, which stands for a hold that this client has not acquired.
 type Hold struct {
 	name   string
+	kind   driver.Kind // as granted; readers and writers share their scripts, so a downgrade changes nothing
 	since  time.Time
 	waited bool
 
@@ -21,7 +22,6 @@ type Hold struct {
 	shadowed atomic.Bool  // see LacksShadow
 
 	// The registry's mutex guards the fields below.
-	kind       driver.Kind
 	token      int64
 	expires    time.Time // of the entry; a minimum hold moves it
 	validUntil time.Time // the hold does not expire earlier

@@ -6,15 +6,6 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 )
 
-// Downgraded records that the write hold of owner has become a read hold.
-func (r *Registry) Downgraded(owner string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if h := r.holds[owner]; h != nil {
-		h.kind = driver.Read
-	}
-}
-
 // renewals describes the latest two requests that have moved a hold's expiry.
 type renewals struct {
 	latest, previous time.Time // when their replies came

@@ -2,7 +2,6 @@ package script
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -37,13 +36,6 @@ func (r *Reply) all() []any {
 		return []any{r.scalar}
 	}
 	return r.fields
-}
-
-// TakeTime moves field i to r.Time.
-func (r *Reply) TakeTime(i int) {
-	if r.Time = r.Int(i); !r.malformed {
-		r.fields, r.isScalar = slices.Delete(r.all(), i, i+1), false
-	}
 }
 
 // Len returns the number of fields.

@@ -14,8 +14,7 @@ const verifiedFor = 3 * time.Second
 // both clocks run at the same rate.
 type ServerClock struct {
 	mu         sync.Mutex // guards the fields below
-	known      bool
-	micros     int64 // the server's time in the latest reply
+	micros     int64      // the server's time in the latest reply
 	receivedAt time.Time
 	verifiedAt time.Time
 }
@@ -25,7 +24,7 @@ func (c *ServerClock) Update(micros int64) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.known, c.micros, c.receivedAt = true, micros, now
+	c.micros, c.receivedAt = micros, now
 }
 
 // UpdateVerified is like Update for a reply that also proves the server's identity,
@@ -34,7 +33,7 @@ func (c *ServerClock) UpdateVerified(micros int64) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.known, c.micros, c.receivedAt, c.verifiedAt = true, micros, now, now
+	c.micros, c.receivedAt, c.verifiedAt = micros, now, now
 }
 
 func (c *ServerClock) markVerified() {
@@ -77,5 +76,5 @@ func (c *ServerClock) Local(micros int64) time.Time {
 func (c *ServerClock) isKnown() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.known
+	return !c.receivedAt.IsZero()
 }

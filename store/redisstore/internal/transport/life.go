@@ -183,7 +183,7 @@ func (t *Transport) setLife(n *Node, l *Life, r lifeRecord, now int64) *Life {
 	}
 	n.life.Store(l)
 	n.restarted.Store(false)
-	if t.config.OnNewLife != nil && (old == nil || old.ID != l.ID) {
+	if old == nil || old.ID != l.ID {
 		t.config.OnNewLife()
 	}
 	return l

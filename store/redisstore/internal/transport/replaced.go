@@ -39,9 +39,6 @@ func (t *Transport) retryIfReplaced(ctx context.Context, n *Node, err error) err
 // ReloadMasters reloads a cluster's slot map unless it has just done so, and returns the masters or nil.
 // Unlike the reloads of go-redis, it does not wait for a silent node.
 func (t *Transport) ReloadMasters(ctx context.Context) []Master {
-	if t.cluster == nil {
-		return nil
-	}
 	list := &t.cluster.recent
 	select {
 	case list.loading <- struct{}{}:

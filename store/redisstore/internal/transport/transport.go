@@ -63,7 +63,7 @@ type Config struct {
 	OnNewMaster func()
 	// OnClusterChange is called when the slot map may have changed. It must not block.
 	OnClusterChange func()
-	// OnNewLife is called when a node has another Life. It may be nil, and must not block.
+	// OnNewLife is called when a node has another Life. It must not block.
 	OnNewLife func()
 	// OnReplicas is called with the replicas that a handshake has found, and the time of its
 	// request. It may be nil, and must not block.
