@@ -1,6 +1,7 @@
 package redisstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -163,11 +164,16 @@ func (s *Store) refusal(n *transport.Node, r driver.Request, sent time.Time, rep
 	case "limit":
 		return &driver.LimitError{InUse: int(reply.Int(1)), Wanted: r.Capacity}
 	case "denied":
-		return timeoutKeyError(reply.Text(1))
+		return fmt.Errorf("%w: Redisson holds the lock for reading, and joining its readers needs the keys %q; allow them in the user's ACL", driver.ErrRefused, reply.Text(1))
 	case "corrupt":
 		return s.corruptCounterError(r.Name, reply)
-	case "quarantine", "outdated", "corrupt-record":
-		return s.proposalError(reply)
+	case "quarantine":
+		return storeutil.Temporary("%w", driver.ErrQuarantine)
+	case "outdated":
+		last := reply.Int(1)
+		return cmp.Or[error](reply.Err(), &driver.Outdated{Last: last})
+	case "corrupt-record":
+		return s.corruptRecordError(reply.Text(1))
 	case "late":
 		return lateError(r.NotAfter, reply.Time)
 	}

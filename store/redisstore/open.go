@@ -72,9 +72,7 @@ func parseURL(url string) (redisurl.Config, Options, error) {
 // newURLStore returns a Store that owns its Redis client.
 func newURLStore(config redisurl.Config, o Options) *Store {
 	rdb, master := config.NewClient(o.Client.Timeout)
-	s := newStore(rdb, master, o.withDefaults(), rediserr.FromURL)
-	s.transport.EnableInterrupt()
-	return s
+	return newStore(rdb, master, o.withDefaults(), rediserr.FromURL)
 }
 
 // connect returns a lock client for s, or closes s. It contacts the server first, because
@@ -108,9 +106,7 @@ func (interruptibleStore) ArmsContexts() {}
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))
 	for i, addr := range config.Addrs {
-		s := newStore(config.NewNodeClient(addr, o.Client.Timeout), nil, o.withDefaults(), rediserr.FromQuorumURL)
-		s.transport.EnableInterrupt() // its connections also make fewer system calls
-		stores[i] = s
+		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), nil, o.withDefaults(), rediserr.FromQuorumURL)
 	}
 	q, err := quorum.NewStore(stores, &quorum.Options{
 		Names:        config.Addrs,

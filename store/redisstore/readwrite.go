@@ -10,10 +10,6 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/transport"
 )
 
-func timeoutKeyError(pattern string) error {
-	return fmt.Errorf("%w: Redisson holds the lock for reading, and joining its readers needs the keys %q; allow them in the user's ACL", driver.ErrRefused, pattern)
-}
-
 // Downgrade implements driver.Downgrader.
 func (s *Store) Downgrade(ctx context.Context, h driver.Hold) error {
 	if h.Kind != driver.Read && h.Kind != driver.Write {

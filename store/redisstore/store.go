@@ -143,8 +143,8 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 	if master != nil {
 		s.witness = witness.New(witness.Config{Tasks: s.tasks, Replicas: s.readReplicas, Sentinels: master.InReach})
 		config.Failover, config.OnReplicas = master, s.witness.Observe
-		master.OnMove(s.followMaster)
-		master.InUse(func() bool { return s.transport.MasterInUse() })
+		master.OnMove = s.followMaster
+		master.InUse = func() bool { return s.transport.MasterInUse() }
 	}
 	s.transport = transport.New(rdb, s.tasks, config)
 	s.subscriber = pubsub.New(s.transport, s.tasks, s.onSubscriptionState)

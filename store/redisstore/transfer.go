@@ -27,17 +27,15 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return driver.Grant{}, err
 	}
 	var life *transport.Life // An adoption goes on during the pause, because it needs the hold to be there.
+	channel := ""
 	if !t.Detached {
+		channel = s.keys.Channel(from.Name)
 		if life, err = s.transport.Life(ctx, n); err != nil {
 			return driver.Grant{}, err
 		}
 	}
 	if s.renewsCounters(n) {
 		keys = append(keys, s.keys.Counter(from.Name))
-	}
-	channel := ""
-	if !t.Detached {
-		channel = s.keys.Channel(from.Name)
 	}
 	args := []any{from.Owner, t.To, script.Millis(t.TTL), channel, string(s.publishMode()), n.ShadowSetting(), n.Clock.Now()}
 	reply, err := s.transport.Run(ctx, transport.Call{Script: s.scripts.Transfer, Keys: keys, Args: args})

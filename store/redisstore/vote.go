@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
@@ -96,21 +95,6 @@ func (s *Store) pinPropose(ctx context.Context, conn dial.Commander, standing *s
 	if conn.Eval(ctx, pinned.propose.Text(), []string{s.keys.NodeRecord()}).Err() == nil {
 		s.pinned.Store(pinned)
 	}
-}
-
-// proposalError decodes the rejections that only propose.lua returns.
-func (s *Store) proposalError(reply *script.Reply) error {
-	switch reply.Text(0) {
-	case "quarantine":
-		return storeutil.Temporary("%w", driver.ErrQuarantine)
-	case "outdated":
-		last := reply.Int(1)
-		if err := reply.Err(); err != nil {
-			return err
-		}
-		return &driver.Outdated{Last: last}
-	}
-	return s.corruptRecordError(reply.Text(1))
 }
 
 // Standing implements driver.Proposer. For a replica, it succeeds and sets Unfit.

@@ -15,8 +15,14 @@ var errMasterChanged = fmt.Errorf("%w: Redis master changed", driver.ErrUnavaila
 func (s *Subscriber) MasterChanged() {
 	if s.transport.IsCluster() {
 		s.Reroute()
-	} else {
-		s.reconnectAll()
+		return
+	}
+	s.mu.Lock()
+	conns := slices.Collect(maps.Values(s.conns))
+	s.mu.Unlock()
+	for _, c := range conns { // They lead to a former master.
+		c.fail(errMasterChanged, anyTopic)
+		_ = c.pubsub.Close() // the reader then discards c
 	}
 }
 
@@ -35,15 +41,4 @@ func (s *Subscriber) Reroute() {
 		s.mu.Unlock()
 		s.wakeWriter()
 	})
-}
-
-// reconnectAll closes all connections because they lead to a former master.
-func (s *Subscriber) reconnectAll() {
-	s.mu.Lock()
-	conns := slices.Collect(maps.Values(s.conns))
-	s.mu.Unlock()
-	for _, c := range conns {
-		c.fail(errMasterChanged, anyTopic)
-		_ = c.pubsub.Close() // the reader then discards c
-	}
 }

@@ -63,7 +63,7 @@ func (g *group) start(hosts ...string) {
 		config.Addrs = append(config.Addrs, host+":1")
 	}
 	g.master = New(config)
-	g.master.OnMove(func() { g.moves.Add(1) })
+	g.master.OnMove = func() { g.moves.Add(1) }
 	g.Cleanup(g.master.Close)
 }
 

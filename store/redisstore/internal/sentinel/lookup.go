@@ -18,7 +18,7 @@ func (m *Master) lookUpForDial(ctx context.Context) error {
 	if m.isFresh() {
 		return nil
 	}
-	if !m.inUse() {
+	if !m.InUse() {
 		return m.lookUp(ctx, true)
 	}
 	// Another connection to the same server adds no risk, so hung sentinels must not prevent it.
@@ -108,17 +108,19 @@ func (m *Master) askPreferred(ctx context.Context, addr string) (Report, error) 
 	return m.asker.Ask(ctx)
 }
 
+// An answer is the result of a client's Ask.
+type answer struct {
+	client Client
+	report Report
+	err    error
+}
+
 // askAll returns the first report that is not behind the given epoch, or else any, and keeps the
 // connection to its sentinel.
 func (m *Master) askAll(ctx context.Context, addrs []string, epoch int64) (chosen Report, err error) {
 	m.setAsker(nil)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	type answer struct {
-		client Client
-		report Report
-		err    error
-	}
 	answers := make(chan answer)
 	for _, addr := range addrs {
 		go func() {

@@ -39,11 +39,16 @@ type Config struct {
 // A Master is the server that the sentinels currently call by one name. It sends no request
 // before the first call of Dial or Await, and is safe for concurrent use.
 type Master struct {
+	// OnMove disconnects from a master that has been replaced. It runs before Await reports the
+	// move, and must not call the Master. Like InUse, it must be set before the first call.
+	OnMove func()
+	// InUse reports whether the master has just replied on another connection. A dial then
+	// needs no sentinel.
+	InUse func() bool
+
 	config Config
 	tasks  *task.Group
 	start  sync.Once
-	onMove func()
-	inUse  func() bool
 
 	period atomic.Pointer[period] // written under mu
 
@@ -66,21 +71,13 @@ type Master struct {
 
 // New returns a Master, which the caller must close.
 func New(config Config) *Master {
-	m := &Master{config: config, tasks: task.NewGroup(), onMove: func() {}, inUse: func() bool { return false }, lookingUp: make(chan struct{}, 1), epoch: unknownEpoch, starting: true}
+	m := &Master{config: config, tasks: task.NewGroup(), OnMove: func() {}, InUse: func() bool { return false }, lookingUp: make(chan struct{}, 1), epoch: unknownEpoch, starting: true}
 	m.period.Store(&period{resumed: make(chan struct{})})
 	return m
 }
 
 // Config returns the configuration of m.
 func (m *Master) Config() Config { return m.config }
-
-// OnMove sets the function that disconnects from a master that has been replaced. It runs before
-// Await reports the move, and must not call m. OnMove must precede all other calls but InUse.
-func (m *Master) OnMove(f func()) { m.onMove = f }
-
-// InUse sets the function that reports whether the master has just replied on another connection.
-// A dial then needs no sentinel. InUse must precede all other calls but OnMove.
-func (m *Master) InUse(f func() bool) { m.inUse = f }
 
 // Dial connects to the master. It is a redis.Options.Dialer, and ignores the given address.
 func (m *Master) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -137,7 +134,7 @@ func (m *Master) moveLocked(sentinel, addr string, epoch int64, life time.Durati
 	m.previous, m.addr, m.epoch = m.addr, addr, epoch
 	m.preferred, m.freshUntil = sentinel, time.Now().Add(life)
 	m.setPeriodLocked(true) // A request that loses its connection must see the move.
-	m.onMove()
+	m.OnMove()
 	m.moves++
 	if m.pause != nil && m.pause.master != addr {
 		m.endPauseLocked()

@@ -13,18 +13,13 @@ func (m *Master) InReach(ctx context.Context) bool {
 	m.mu.Lock()
 	addrs := m.askableLocked()
 	m.mu.Unlock()
-	type answer struct {
-		addr   string
-		report Report
-		err    error
-	}
 	answers := make(chan answer, len(addrs))
 	for _, addr := range addrs {
 		started := m.tasks.Go(func() {
 			c := m.config.Connect(addr)
 			defer c.Close()
 			r, err := c.Ask(ctx)
-			answers <- answer{addr, r, err}
+			answers <- answer{c, r, err}
 		})
 		if !started {
 			return false
@@ -33,10 +28,10 @@ func (m *Master) InReach(ctx context.Context) bool {
 	agreed, total := make(map[string]bool), 0
 	for range addrs {
 		a := <-answers
-		if a.err != nil || !m.agreesWith(a.addr, a.report) {
+		if a.err != nil || !m.agreesWith(a.client.Addr(), a.report) {
 			continue
 		}
-		agreed[cmp.Or(a.report.ID, a.addr)] = true
+		agreed[cmp.Or(a.report.ID, a.client.Addr())] = true
 		// A failover needs the votes of more than half of all sentinels.
 		if total = max(total, cmp.Or(a.report.Sentinels, len(addrs))); 2*len(agreed) >= total {
 			return true

@@ -49,10 +49,7 @@ func OpenStore(ctx context.Context, url string, o holdfast.Options) (*holdfast.C
 
 // ScriptSHAs returns the SHAs of a layout's scripts on a server without replicas, given its INFO.
 func ScriptSHAs(l redisstore.Layout, info string) (batch, renew string) {
-	set := script.NewSet(script.Config{})
-	if l == redisstore.StringLayout {
-		set = script.NewSet(script.Config{StringLayout: true})
-	}
+	set := script.NewSet(script.Config{StringLayout: l == redisstore.StringLayout})
 	return set.Batch.PinnedTo(serverinfo.Parse(info)["master_replid"]).SHA(), set.Renew.SHA()
 }
 

@@ -16,11 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 )
 
-// EnableInterrupt installs the hook that Interrupt needs. It must be called before the
-// client's first connection.
-func (t *Transport) EnableInterrupt() { t.conns = trackConns(t.rdb) }
-
-// Interrupt aborts the unbatched acquires whose contexts have ended.
+// Interrupt aborts the unbatched acquires whose contexts have ended. It is not for a user's client.
 func (t *Transport) Interrupt() { t.conns.interrupt() }
 
 // A connTracker interrupts requests that are blocked on an unresponsive server. Once

@@ -21,7 +21,7 @@ type Failover interface {
 var errSuperseded = fmt.Errorf("%w %w: the master was replaced during the request", driver.ErrUnknown, driver.ErrTemporary)
 
 // LeaveMaster closes all connections, because they lead to a master that has been replaced.
-// It requires EnableInterrupt.
+// It is not for a user's client.
 func (t *Transport) LeaveMaster() {
 	t.Invalidate()
 	t.single.leaveReplica()

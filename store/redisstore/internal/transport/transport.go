@@ -84,16 +84,20 @@ type Transport struct {
 
 	single  *Node          // nil for a cluster
 	cluster *clusterRouter // nil for a single server
-	conns   *connTracker   // nil without EnableInterrupt
+	conns   *connTracker   // nil for a user's client
 
 	generation    atomic.Int64 // incremented by Invalidate
 	shardedPubSub atomic.Bool
 }
 
 // New returns a Transport that uses rdb until tasks is stopped. It sends no request.
+// Unless rdb is the user's, it must not have connected yet.
 func New(rdb redis.UniversalClient, tasks *task.Group, config Config) *Transport {
 	t := &Transport{config: config, rdb: rdb, tasks: tasks, unpinned: unpinnedCopy(config.Batch), shadowIndex: config.Keys.ShadowIndex()}
 	t.uncheckedPool = config.Source == rediserr.FromClient || runtime.GOOS == "windows"
+	if config.Source != rediserr.FromClient {
+		t.conns = trackConns(rdb) // its connections also make fewer system calls
+	}
 	if _, ok := rdb.(clusterClient); ok {
 		t.cluster = newClusterRouter(rdb, t.newNode)
 	} else {
