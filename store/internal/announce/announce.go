@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// TTL is how long a note lasts after a write, and so how long a dead waiter still counts.
-	TTL = 10 * time.Second
+	// noteTTL is how long a note lasts after a write, and so how long a dead waiter still counts.
+	noteTTL = 10 * time.Second
 
 	tick            = time.Second
 	minAge          = tick / 2
@@ -26,17 +26,15 @@ type Wait struct {
 	Since       time.Time
 }
 
-// Notes are the store's side of a Set, which makes one call at a time. They report no errors:
-// the next refresh repeats a write, and a note that was not deleted expires.
-type Notes interface {
-	Write([]Wait) // makes their notes last for TTL
-	Delete([]Wait)
-}
+// A WriteFunc is the store's side of a Set, which makes one call at a time. It makes the notes of
+// the waits last for ttl, or deletes them if that is 0. It reports no errors: the next refresh
+// repeats a write, and a note that was not deleted expires.
+type WriteFunc func(waits []Wait, ttl time.Duration)
 
 // A Set has the waits of one client. Its mutex is acquired before that of task.Group.
 type Set struct {
 	tasks   *task.Group
-	notes   Notes
+	write   WriteFunc
 	sending chan struct{} // semaphore that keeps a deletion from overtaking a write; acquired before mu
 
 	mu        sync.Mutex     // guards the fields below
@@ -48,8 +46,8 @@ type Set struct {
 }
 
 // NewSet returns an empty Set, whose requests run in tasks.
-func NewSet(tasks *task.Group, notes Notes) *Set {
-	return &Set{tasks: tasks, notes: notes, sending: make(chan struct{}, 1), waits: make(map[*Wait]bool)}
+func NewSet(tasks *task.Group, write WriteFunc) *Set {
+	return &Set{tasks: tasks, write: write, sending: make(chan struct{}, 1), waits: make(map[*Wait]bool)}
 }
 
 // Begin announces w until end is called. Neither blocks.
@@ -84,7 +82,7 @@ func (s *Set) deleteEnded(done chan<- struct{}) {
 	ended := s.ended
 	s.ended = nil
 	s.mu.Unlock()
-	s.notes.Delete(ended)
+	s.write(ended, 0)
 }
 
 func (s *Set) scheduleLocked() {
@@ -98,7 +96,7 @@ func (s *Set) writeDue() {
 	s.sending <- struct{}{}
 	defer func() { <-s.sending }()
 	if due := s.due(); len(due) > 0 {
-		s.notes.Write(due)
+		s.write(due, noteTTL)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

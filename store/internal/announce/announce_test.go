@@ -19,10 +19,11 @@ type log struct {
 	calls   []string
 }
 
-func (l *log) Write(waits []Wait) { l.add(fmt.Sprint("write ", len(waits))) }
-func (l *log) Delete(ws []Wait)   { l.add(fmt.Sprint("delete ", len(ws))) }
-
-func (l *log) add(call string) {
+func (l *log) write(waits []Wait, ttl time.Duration) {
+	call := fmt.Sprint("write ", len(waits))
+	if ttl == 0 {
+		call = fmt.Sprint("delete ", len(waits))
+	}
 	time.Sleep(l.latency)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,7 +33,7 @@ func (l *log) add(call string) {
 func wantCalls(t *testing.T, latency time.Duration, use func(*Set), want ...string) {
 	synctest.Test(t, func(t *testing.T) {
 		l, tasks := &log{start: time.Now(), latency: latency}, task.NewGroup()
-		s := NewSet(tasks, l)
+		s := NewSet(tasks, l.write)
 		use(s)
 		s.Finish(t.Context())
 		l.mu.Lock()

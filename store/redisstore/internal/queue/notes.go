@@ -29,15 +29,8 @@ func (c *Client) setNote(t *ticket, wanted bool) {
 // Finish gives a closing client a moment to delete its notes.
 func (c *Client) Finish(ctx context.Context) { c.waits.Finish(ctx) }
 
-// notes implements announce.Notes with note.lua. The Owner of a wait is the note's whole text.
-type notes struct{ config *Config }
-
-func (ns notes) Write(waits []announce.Wait) { ns.send(waits, announce.TTL) }
-
-func (ns notes) Delete(waits []announce.Wait) { ns.send(waits, 0) }
-
-func (ns notes) send(waits []announce.Wait, ttl time.Duration) {
-	c := ns.config
+// writeNotes is an announce.WriteFunc that runs note.lua. The Owner of a wait is the note's whole text.
+func (c *Config) writeNotes(waits []announce.Wait, ttl time.Duration) {
 	ctx, cancel := context.WithTimeout(c.Tasks.Context(), task.Timeout)
 	defer cancel()
 	byNode := make(map[*transport.Node][]transport.Call)

@@ -51,7 +51,7 @@ type Client struct {
 func New(config Config) *Client {
 	c := &Client{config: config, inbox: rand.Text()[:16], tickets: make(map[string]*ticket)}
 	c.firstText = c.text("", flags{polling, unset, unset}, 0, "", 0)
-	c.waits = announce.NewSet(config.Tasks, notes{&c.config})
+	c.waits = announce.NewSet(config.Tasks, c.config.writeNotes)
 	return c
 }
 
