@@ -4,7 +4,7 @@
 //
 // A hold is one grant from the store. A [Handle] is one caller's reference to a hold,
 // and a reentrant lock has several. Methods whose names end in Locked require the
-// mutex that guards their receiver. ARCHITECTURE.md gives the order of the mutexes.
+// mutex that guards their receiver. README.md gives the order of the mutexes.
 package engine
 
 import (

@@ -83,7 +83,7 @@ func TestMapSkipsUntrackedFoldersOnlyInAClone(t *testing.T) {
 
 func TestMapsNameOnlyFilesThatExist(t *testing.T) {
 	sources := files(t, "*.go", "*.py", "*.ts", "*.sh")
-	for _, page := range []string{"ARCHITECTURE.md", "clients/README.md"} {
+	for _, page := range []string{"ARCHITECTURE.md", "clients/README.md", "cmd/holdfast/README.md", "store/README.md"} {
 		for _, q := range quotedIn(t, page) {
 			isSource := slices.Contains([]string{".go", ".py", ".ts", ".sh"}, path.Ext(q))
 			if isSource && !slices.ContainsFunc(sources, func(name string) bool { return endsWith(name, q) }) {
