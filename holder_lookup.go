@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A store's refusal has only an owner ID, so naming the holder in the error of a wait takes a
@@ -44,15 +45,6 @@ type holderLookup struct {
 	holders []Holder // one for each of holds, with the callers in place of agents
 }
 
-func (l *holderLookup) finished() bool {
-	select {
-	case <-l.done:
-		return true
-	default:
-		return false
-	}
-}
-
 // start passes a new lookup to run, unless one is recent or in flight. It returns that lookup, or nil
 // if there are too many or run reports false.
 func (ls *holderLookups) start(name string, run func(*holderLookup) bool) *holderLookup {
@@ -60,7 +52,7 @@ func (ls *holderLookups) start(name string, run func(*holderLookup) bool) *holde
 	defer ls.mu.Unlock()
 	var kept []*holderLookup
 	for _, l := range ls.recent {
-		age, inFlight := time.Since(l.began), !l.finished()
+		age, inFlight := time.Since(l.began), !task.IsClosed(l.done)
 		if l.name == name && (inFlight || age < lookupReuse) {
 			return l
 		}
@@ -86,7 +78,7 @@ func (ls *holderLookups) describe(held *HeldError) bool {
 	recent := ls.recent
 	ls.mu.Unlock()
 	for _, l := range slices.Backward(recent) {
-		if !l.finished() {
+		if !task.IsClosed(l.done) {
 			continue
 		}
 		i := slices.IndexFunc(l.holds, func(h driver.Holding) bool { return ownerid.Short(h.Owner) == held.Owner })

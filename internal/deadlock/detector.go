@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/engine"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Config configures a Detector.
@@ -77,10 +78,7 @@ func (d *Detector) Watch(w engine.LongWait) (abort <-chan error, end func()) {
 }
 
 func (d *Detector) signal() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
+	task.Signal(d.wake)
 }
 
 // holdsOf returns what c holds now. The holds of other processes are not verified.

@@ -96,7 +96,7 @@ func New(s driver.Store, cfg Config) *Engine {
 	if paced, ok := s.(driver.Pacer); ok {
 		e.pacer = pacer.New(paced, pacer.Config{Timeout: e.timeout, Open: e.tasks.open, Timers: e.timers, HoldLimit: e.holdLimit})
 	}
-	e.renewer = newRenewer(s, e.timeout, e.tasks, e.clock)
+	e.renewer = newRenewer(s, e.tasks, e.clock)
 	e.reaper = newReaper(s, e.timeout, e.tasks, e.emit)
 	return e
 }

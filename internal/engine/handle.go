@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,10 +156,7 @@ func (hd *Handle) StartMaxHold() {
 // call once ctx is done.
 func (hd *Handle) CancelAtEnd(ctx context.Context, cancel context.CancelCauseFunc) {
 	hd.hold.mu.Lock()
-	cause := hd.cause
-	if cause == nil {
-		cause = hd.hold.cause
-	}
+	cause := cmp.Or(hd.cause, hd.hold.cause)
 	if cause == nil {
 		hd.addContextLocked(boundContext{ctx, cancel})
 	}

@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A slow store and a dead connection look alike, but one needs patience and the other a new
@@ -92,10 +94,7 @@ func (r *renewalState) settle(a *renewalAttempt, succeeded bool) (outdated bool)
 func (r *renewalState) supersedeOverdue() {
 	if a := r.overdue; a != nil {
 		a.settled, r.overdue = true, nil
-		select {
-		case a.superseded <- struct{}{}:
-		default:
-		}
+		task.Signal(a.superseded)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
@@ -18,7 +19,6 @@ import (
 type renewer struct {
 	store      driver.Store
 	maxPatient int // see driver.Store.PatientRenewals
-	timeout    time.Duration
 	tasks      *taskGroup
 	clock      clock.Clock
 	timers     *timerq.Queue[*hold]
@@ -47,8 +47,8 @@ type dueRenewal struct {
 	waitsUntil time.Time
 }
 
-func newRenewer(s driver.Store, timeout time.Duration, tasks *taskGroup, c clock.Clock) *renewer {
-	r := &renewer{store: s, maxPatient: s.PatientRenewals(), timeout: timeout, tasks: tasks, clock: c}
+func newRenewer(s driver.Store, tasks *taskGroup, c clock.Clock) *renewer {
+	r := &renewer{store: s, maxPatient: s.PatientRenewals(), tasks: tasks, clock: c}
 	r.timers = timerq.New(c, tasks.start, r.onDue)
 	return r
 }
@@ -159,10 +159,7 @@ func (r *renewer) send(ctx context.Context, batch []*renewalAttempt, plan renewa
 	}
 	start := time.Now()
 	r.store.Renew(ctx, requests, func(i int, v driver.Validity, err error) {
-		select {
-		case replied <- struct{}{}:
-		default:
-		}
+		task.Signal(replied)
 		a := attempts[i]
 		if plan.patient {
 			err = lockerr.Explain(context.Background(), start, err) // its own deadline comes too late to matter

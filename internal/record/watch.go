@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -62,15 +63,6 @@ type reading struct {
 
 func newReading() *reading { return &reading{done: make(chan struct{})} }
 
-func (r *reading) isDone() bool {
-	select {
-	case <-r.done:
-		return true
-	default:
-		return false
-	}
-}
-
 // Follow yields the record as read after the start of the iteration, and again after each
 // change and each poll. A slow caller skips to the latest state. The iteration ends with an
 // error when ctx is done, the client is closed, or reads have failed for patience.
@@ -94,7 +86,7 @@ func (s *Store) Follow(ctx context.Context, src Source, patience time.Duration) 
 				yield(Record{}, err)
 				return
 			}
-			for r.next != nil && r.next.isDone() {
+			for r.next != nil && task.IsClosed(r.next.done) {
 				r = r.next
 			}
 			if failure == nil {

@@ -129,3 +129,13 @@ func Signal(c chan<- struct{}) {
 	default:
 	}
 }
+
+// IsClosed reports whether c, on which nothing is ever sent, has been closed.
+func IsClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}

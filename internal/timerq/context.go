@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Context is the context of one request. It has no channel and no timer until it is armed,
@@ -128,26 +130,17 @@ func (c *Context) Done() <-chan struct{} {
 
 func (c *Context) Err() error {
 	if !c.armed.Load() {
-		if !isClosed(c.canceled) && time.Until(c.timer.at) > 0 {
+		if !task.IsClosed(c.canceled) && time.Until(c.timer.at) > 0 {
 			return nil
 		}
 		c.Arm()
 		c.timer.fire()
 	}
 	switch {
-	case !isClosed(c.timer.fired):
+	case !task.IsClosed(c.timer.fired):
 		return nil
 	case c.timer.early:
 		return context.Canceled
 	}
 	return context.DeadlineExceeded
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 func newTestTimers(t *testing.T) *Timers {
@@ -17,7 +19,7 @@ func TestUnarmedContextNeedsNoTimer(t *testing.T) {
 	if err := c.Err(); err != nil {
 		t.Error(err)
 	}
-	if c.Stop(); isClosed(c.Done()) {
+	if c.Stop(); task.IsClosed(c.Done()) {
 		t.Error("Stop has canceled the context")
 	}
 }
@@ -31,7 +33,7 @@ func TestUnarmedContextReportsItsEnd(t *testing.T) {
 		time.Sleep(time.Second)
 		cancel()
 		for c, want := range map[*Context]error{expired: context.DeadlineExceeded, canceled: context.Canceled} {
-			if err := c.Err(); err != want || !isClosed(c.Done()) {
+			if err := c.Err(); err != want || !task.IsClosed(c.Done()) {
 				t.Errorf("got %v, want %v and a closed channel", err, want)
 			}
 		}

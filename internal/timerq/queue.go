@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Never is a duration that does not elapse.
@@ -71,14 +72,7 @@ func (q *Queue[T]) Set(e *Entry[T], at time.Time, poll time.Duration) {
 	if !q.running {
 		q.running = q.start(q.run)
 	} else if !q.nextWake.IsZero() && (shorterPoll || at.Before(q.nextWake)) {
-		q.wakeUp()
-	}
-}
-
-func (q *Queue[T]) wakeUp() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
+		task.Signal(q.wake)
 	}
 }
 
@@ -93,7 +87,7 @@ func (q *Queue[T]) Remove(e *Entry[T]) bool {
 	heap.Remove(&q.entries, e.index-1)
 	if q.distant && len(q.entries) == 0 {
 		q.distant = false
-		q.wakeUp()
+		task.Signal(q.wake)
 	}
 	return true
 }

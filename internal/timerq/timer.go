@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Timers creates timers and timeout contexts that share one Queue. They are cheaper
@@ -39,7 +40,7 @@ type Timer struct {
 func (t *Timer) fire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.stopped || isClosed(t.fired) {
+	if t.stopped || task.IsClosed(t.fired) {
 		return
 	}
 	t.early = time.Now().Before(t.at)

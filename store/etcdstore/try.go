@@ -94,7 +94,7 @@ func (s *Store) enter(ctx context.Context, r driver.Request) (queue, error) {
 			return q, err
 		}
 		if r.After != nil && q.erased(r.Owner, k, s.clock.Now()) {
-			return q, storeutil.Erased(r, 0)
+			return q, storeutil.Erased(r)
 		}
 		if err := s.discard(ctx, id); err != nil {
 			return q, err

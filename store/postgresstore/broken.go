@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // brokenConns returns closed connections to the application's pool. After a failed statement, pgx
@@ -26,7 +28,7 @@ func newBrokenConns() *brokenConns {
 }
 
 func (b *brokenConns) release(c *pgxpool.Conn) {
-	if isDone(c.Conn().PgConn().CleanupDone()) {
+	if task.IsClosed(c.Conn().PgConn().CleanupDone()) {
 		c.Release()
 		return
 	}
@@ -57,13 +59,4 @@ func (b *brokenConns) close(deadline time.Time) {
 	defer b.giveUp()
 	defer time.AfterFunc(time.Until(deadline), b.giveUp).Stop()
 	b.pending.Wait()
-}
-
-func isDone(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }

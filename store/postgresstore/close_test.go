@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/backendtest"
 )
@@ -29,7 +30,7 @@ func TestClosedClientKeepsNoConnectionOnASilentNetwork(t *testing.T) {
 			check(t, p.borrow(pool).Close(t.Context()))
 			open := 0
 			for _, done := range cleanups {
-				if !isDone(done) {
+				if !task.IsClosed(done) {
 					open++
 				}
 			}

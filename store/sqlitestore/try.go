@@ -27,7 +27,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 	var ttl time.Duration
 	err := s.withDB(ctx, func(odb *openDB) (err error) {
 		if odb.replaces(r.After) {
-			return storeutil.Erased(r, 0)
+			return storeutil.Erased(r)
 		}
 		if h, ttl, err = odb.acquire(ctx, r); err == nil {
 			odb.waits.forgetTicket(r.Name, r.Owner)

@@ -57,7 +57,7 @@ func (s *Store) try(ctx context.Context, r driver.Request, sent time.Time) (driv
 				return s.settle(c, e, r, err)
 			})
 			if erased {
-				return g, storeutil.Erased(r, 0)
+				return g, storeutil.Erased(r)
 			}
 			if err != driver.ErrGone { // otherwise the owner needs a new ticket
 				return g, err

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/timerq"
 )
 
@@ -213,10 +214,7 @@ func (s *Slot) endWaitLocked(err error) {
 }
 
 func (s *Slot) signal() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	task.Signal(s.changed)
 }
 
 // Deadline returns the end of the attempt, given its timeout.

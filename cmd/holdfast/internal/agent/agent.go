@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -159,7 +160,7 @@ func (a *Agent) Calls() (calls []deadlock.Call) {
 			call.Kind = kindMutex
 		}
 		call.Ticket = c.spec.Fair || call.Kind != kindMutex
-		if isClosed(c.decided) {
+		if task.IsClosed(c.decided) {
 			if c.lease == nil {
 				continue
 			}
@@ -199,7 +200,7 @@ func (a *Agent) contextLocked(s spec, o origin) context.Context {
 	cancel() // Only the values are needed, and a lease forgets a context that has ended.
 	for _, id := range o.within {
 		outer := a.live[id]
-		granted := outer != nil && isClosed(outer.decided) && outer.lease != nil
+		granted := outer != nil && task.IsClosed(outer.decided) && outer.lease != nil
 		if granted && (outer.spec.Name != s.Name || s.Kind == kindPermit) {
 			ctx = outer.lease.Bind(ctx)
 		}

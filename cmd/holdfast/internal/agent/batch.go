@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -220,7 +221,7 @@ func (a *Agent) postpone(caller string, c *call, done <-chan struct{}) (int, any
 	c.mu.Lock()
 	c.poller = poller
 	c.mu.Unlock()
-	if isClosed(done) { // The call has not seen the poller.
+	if task.IsClosed(done) { // The call has not seen the poller.
 		c.notify()
 	}
 	return http.StatusAccepted, c.waitReply(), nil

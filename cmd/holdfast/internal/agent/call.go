@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/stack"
 	"github.com/holdfast-go/holdfast/internal/stall"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -188,7 +189,7 @@ func (c *call) warnWhileWaiting(text string) {
 func (c *call) waitReply() any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.waitWarning == "" || isClosed(c.decided) {
+	if c.waitWarning == "" || task.IsClosed(c.decided) {
 		return nil
 	}
 	return warningsReply{[]string{c.waitWarning}}
@@ -218,8 +219,8 @@ func (c *call) finishPoll(ctx context.Context, asked time.Time, patience time.Du
 
 // await reports whether done is closed within d, and while the caller is connected.
 func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
-	if d == 0 || isClosed(done) {
-		return isClosed(done) && ctx.Err() == nil
+	if d == 0 || task.IsClosed(done) {
+		return task.IsClosed(done) && ctx.Err() == nil
 	}
 	limit := time.NewTimer(d)
 	defer limit.Stop()
@@ -230,15 +231,6 @@ func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
 	case <-limit.C:
 	}
 	return false
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }
 
 func (c *call) addPolls(n int) {

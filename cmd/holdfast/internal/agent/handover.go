@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // adoptWait is how long an adoption waits for a store that has never replied. Adopt itself retries at least as long.
@@ -52,7 +53,7 @@ func (c *call) expireAdoptionLocked() {
 	switch {
 	case c.agent.accepting.Err() != nil:
 		c.endLocked(errStopping, report{})
-	case !isClosed(c.decided):
+	case !task.IsClosed(c.decided):
 		c.timer.Reset(abandonAfter)
 	case time.Now().Before(c.collectBy):
 		c.timer.Reset(time.Until(c.collectBy))

@@ -2,6 +2,8 @@ package agent
 
 import (
 	"net/http"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A leader's progress timeout runs in its own process, where a reset needs no request. When it
@@ -21,7 +23,7 @@ func (c *call) stall() *problem {
 	switch {
 	case c.spec.Kind != kindElection:
 		return invalid("only the lease of an election has a progress timeout")
-	case !isClosed(c.decided):
+	case !task.IsClosed(c.decided):
 		return errNotGranted
 	}
 	c.stalled.Trip()

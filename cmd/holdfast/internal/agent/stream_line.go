@@ -3,6 +3,8 @@ package agent
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // The reader of a stream starts the usual acquisitions and releases itself, and the goroutine
@@ -55,7 +57,7 @@ type waitingLine struct {
 func (c *call) answerWhen(done <-chan struct{}, answer func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.line == nil && !isClosed(done) {
+	if c.line == nil && !task.IsClosed(done) {
 		c.line = &waitingLine{done, answer, time.AfterFunc(freshLimit, answer)}
 		return
 	}
@@ -69,7 +71,7 @@ func (c *call) answerWhen(done <-chan struct{}, answer func()) {
 func (c *call) answerLine() {
 	c.mu.Lock()
 	l := c.line
-	ready := l != nil && isClosed(l.done)
+	ready := l != nil && task.IsClosed(l.done)
 	if ready {
 		c.line = nil
 	}

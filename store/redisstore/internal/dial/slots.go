@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
@@ -80,7 +81,7 @@ func (l *slotLoader) request(ctx context.Context, addr string, send redis.Proces
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r = l.requests[addr]
-	outdated := r != nil && r.isDone() && time.Since(r.at) > DefaultTimeout
+	outdated := r != nil && task.IsClosed(r.done) && time.Since(r.at) > DefaultTimeout
 	if r == nil || l.loaded || outdated {
 		ctx = context.WithoutCancel(ctx) // The client's timeouts still apply.
 		started := &slotsRequest{cmd: redis.NewClusterSlotsCmd(ctx, "cluster", "slots"), done: make(chan struct{})}
@@ -99,7 +100,7 @@ func (l *slotLoader) collect(addr string) *slotsRequest {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r := l.requests[addr]
-	if r == nil || !r.isDone() {
+	if r == nil || !task.IsClosed(r.done) {
 		return nil
 	}
 	delete(l.requests, addr)
@@ -109,15 +110,6 @@ func (l *slotLoader) collect(addr string) *slotsRequest {
 	l.loaded = true
 	clear(l.requests)
 	return r
-}
-
-func (r *slotsRequest) isDone() bool {
-	select {
-	case <-r.done:
-		return true
-	default:
-		return false
-	}
 }
 
 // hook connects one node to the loader.
