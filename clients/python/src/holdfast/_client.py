@@ -7,7 +7,7 @@ from typing import Any, Self, Unpack
 
 from ._agent import LONG_TIMEOUT
 from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
-from ._errors import Error, shorten
+from ._errors import Error, ShortErrors
 from ._fork import notice_fork
 from ._holder import Holder, holder_from
 from ._lock import Lock, Name, Names
@@ -187,14 +187,13 @@ class Client:
         return Lock(self._store, name, spec | self._common, options)
 
     def _get(self, path: str, query: dict[str, bytes]) -> dict[str, Any]:
+        target = f"{path}?{urllib.parse.urlencode(query)}"
         store = self._store()
         store.use(user := object())
         try:
-            agent = complete(store.open(None)).agent
-            return agent.persist("GET", f"{path}?{urllib.parse.urlencode(query)}", b"", LONG_TIMEOUT).fields()
-        except Error as error:
-            shorten(error)
-            raise error
+            with ShortErrors():
+                agent = complete(store.open(None)).agent
+                return agent.persist("GET", target, b"", LONG_TIMEOUT).fields()
         finally:
             store.leave(user)
 

@@ -35,14 +35,24 @@ class UnavailableError(Error):
 
 
 def shorten(error: BaseException) -> None:
-    """Prepare a caught error for a public call's own raise, which adds that call's frame again.
+    """Prepare an error that a public call has caught for that call's bare raise.
 
-    An Error is expected, so it also loses this package's inner frames, which would bury the program's.
+    An Error is expected, so it loses this package's inner frames, which would bury the program's.
     """
-    entry = error.__traceback__ and error.__traceback__.tb_next
-    while entry and isinstance(error, Error) and _is_own(entry):
-        entry = entry.tb_next
-    error.__traceback__ = entry
+    if isinstance(error, Error) and (call := error.__traceback__):
+        while call.tb_next and _is_own(call.tb_next):
+            call.tb_next = call.tb_next.tb_next
+
+
+class ShortErrors:
+    """A block in a public call that shortens its errors."""
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        if error is not None:
+            shorten(error)
 
 
 def _is_own(entry: TracebackType) -> bool:

@@ -13,7 +13,7 @@ from ._call import Call
 from ._clock import now
 from ._ended import Ended
 from ._errands import run_errand
-from ._errors import Error, LostError, shorten
+from ._errors import Error, LostError, ShortErrors, shorten
 from ._fence import Adoption, Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
@@ -144,19 +144,13 @@ class Lease:
         timeout. asyncpg keeps at most about 150 of the fence's statements for each connection, and the
         other supported libraries keep none.
         """
-        try:
+        with ShortErrors():
             Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
-        try:
+        with ShortErrors():
             await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
-        except Error as error:
-            shorten(error)
-            raise error
 
     def fence_redis(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Run a command on one key through a client of redis-py, and return the reply as Redis sends it.
@@ -174,35 +168,23 @@ class Lease:
         semaphore's; nest a lock for each name, always in the same order. On a cluster, a key with "}" needs
         a hash tag, or its tokens would be in another slot.
         """
-        try:
+        with ShortErrors():
             return FencedCommand(self, client, command, key, *args).run()
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def fence_redis_async(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Like fence_redis, for a client of redis.asyncio."""
-        try:
+        with ShortErrors():
             return await FencedCommand(self, client, command, key, *args).run_async()
-        except Error as error:
-            shorten(error)
-            raise error
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""
-        try:
+        with ShortErrors():
             complete(self._release_explicitly(None))
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def release_async(self) -> None:
         """Like release, for a coroutine."""
-        try:
+        with ShortErrors():
             await self._release_explicitly(asyncio.get_running_loop())
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def _release_explicitly(self, loop: Loop) -> None:
         if self._in_block:
@@ -228,19 +210,13 @@ class Lease:
         with the code "invalid", the lease continues. After any other, the lock is released or expires.
         Whoever has the handle can take or release the lock.
         """
-        try:
+        with ShortErrors():
             return complete(self._detach(None))
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def detach_async(self) -> str:
         """Like detach, for a coroutine."""
-        try:
+        with ShortErrors():
             return await self._detach(asyncio.get_running_loop())
-        except Error as error:
-            shorten(error)
-            raise error
 
     async def _detach(self, loop: Loop) -> str:
         if self._handle:
@@ -285,11 +261,8 @@ class Lease:
 
     def __enter__(self) -> Self:
         """Begin a block that releases the lease at its end, like a block of its lock."""
-        try:
+        with ShortErrors():
             self._enter(sys._getframe(1), None)
-        except BaseException as error:
-            shorten(error)
-            raise error
         return self
 
     @watched_exit
@@ -303,14 +276,11 @@ class Lease:
             if block:
                 block.finish_exit(error)
             shorten(failure)
-            raise failure
+            raise
 
     async def __aenter__(self) -> Self:
-        try:
+        with ShortErrors():
             self._enter(sys._getframe(1), asyncio.get_running_loop())
-        except BaseException as error:
-            shorten(error)
-            raise error
         return self
 
     @watched_exit
@@ -326,7 +296,7 @@ class Lease:
             if block:
                 block.finish_exit(error)
             shorten(failure)
-            raise failure
+            raise
 
     def _enter(self, frame: FrameType, loop: Loop) -> None:
         if self._in_block or self._block:

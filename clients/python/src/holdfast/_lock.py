@@ -88,7 +88,7 @@ class Lock:
         except BaseException as error:
             lease._abandon(None)
             shorten(error)
-            raise error
+            raise
 
     async def acquire_async(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
         """Like acquire, for a coroutine. A loss cancels only a block on the lease."""
@@ -99,7 +99,7 @@ class Lock:
         except BaseException as error:
             lease._abandon(loop)
             shorten(error)
-            raise error
+            raise
 
     def try_acquire(self, **options: Unpack[LeaseOptions]) -> Lease | None:
         """Like acquire, but return None at once if the lock is held."""
@@ -145,7 +145,7 @@ class Lock:
         except BaseException as error:  # An interrupt may come after the grant.
             self._discard(block, None)
             shorten(error)
-            raise error
+            raise
 
     @watched_exit
     def __exit__(
@@ -159,7 +159,7 @@ class Lock:
             if block or not isinstance(failure, Error):
                 self._finish_exit(block or self._ending_block(statement, sys._getframe(1)), error)
             shorten(failure)
-            raise failure
+            raise
 
     async def __aenter__(self) -> Lease:
         frame, block = sys._getframe(1), None
@@ -170,7 +170,7 @@ class Lock:
         except BaseException as error:
             self._discard(block, loop)
             shorten(error)
-            raise error
+            raise
 
     @watched_exit
     async def __aexit__(
@@ -184,7 +184,7 @@ class Lock:
         except BaseException as failure:
             self._finish_exit(block, error)
             shorten(failure)
-            raise failure
+            raise
 
     def __call__[**P, T](self, function: Callable[P, T]) -> Callable[P, T]:
         if not callable(function):  # as after @holdfast.lock without a name
