@@ -201,9 +201,6 @@ class InnerBlock(Block):
         self._stop_running()
         _raise_loss(self.lease._loss(), error)
 
-    def finish_exit(self, error: BaseException | None) -> None:
-        self._stop_running()
-
     def end_in_background(self, error: BaseException | None) -> None:
         self._stop_running()
 

@@ -69,8 +69,7 @@ class Lock:
         self._namer = name if callable(name) else None
         self._names = [] if self._namer else self._sorted(name)
         self._beginning: dict[int, Statement] = {}  # see claim
-        # These have the open blocks that no with statement has entered, and the code that has.
-        self._frames: dict[FrameType, list[Block]] = {}
+        # This has the open blocks that no with statement has entered, and the code that has.
         self._blocks: dict[Block, FrameType] = {}
 
     def _sorted(self, name: object) -> list[str]:
@@ -81,7 +80,7 @@ class Lock:
 
         The options replace those of the lock for this call. The lease is also a context manager.
         """
-        spec = self._with(refused, options, self._known)
+        spec = self._with(refused, options)
         lease = self._explicit_lease(sys._getframe().f_back)
         try:
             return complete(self._acquire(lease, spec, None))
@@ -92,7 +91,7 @@ class Lock:
 
     async def acquire_async(self, *refused: NoReturn, **options: Unpack[Options]) -> Lease:
         """Like acquire, for a coroutine. A loss cancels only a block on the lease."""
-        spec, loop = self._with(refused, options, self._known), asyncio.get_running_loop()
+        spec, loop = self._with(refused, options), asyncio.get_running_loop()
         lease = self._explicit_lease(sys._getframe().f_back)
         try:
             return await self._acquire(lease, spec, loop)
@@ -119,15 +118,13 @@ class Lock:
         check_options(options, LEASE_OPTIONS)
         return {**options} if "handle" in self._spec else {**options, "wait": 0}
 
-    def _with(
-        self, refused: tuple[object, ...], options: Mapping[str, object], known: tuple[str, ...]
-    ) -> dict[str, Any]:
+    def _with(self, refused: tuple[object, ...], options: Mapping[str, object]) -> dict[str, Any]:
         """Return the spec with the options of one call."""
         if refused:
             raise TypeError(
                 "acquire takes only named options, such as wait=10; to try once, call try_acquire"
             )
-        check_options(options, known)
+        check_options(options, self._known)
         return {**self._spec, **options}
 
     def release(self) -> NoReturn:
@@ -154,7 +151,8 @@ class Lock:
         block = None
         try:
             block = self._ending_block(statement, sys._getframe(1))
-            complete(self._exit(block, error, None))
+            self._blocks.pop(block, None)
+            complete(block.exit(error, None))
         except BaseException as failure:
             if block or not isinstance(failure, Error):
                 self._finish_exit(block or self._ending_block(statement, sys._getframe(1)), error)
@@ -178,7 +176,8 @@ class Lock:
     ) -> None:
         block = self._ending_block(statement, sys._getframe(1))
         try:
-            await self._exit(block, error, asyncio.get_running_loop())
+            self._blocks.pop(block, None)
+            await block.exit(error, asyncio.get_running_loop())
         except asyncio.CancelledError:  # The release outlasts it.
             raise
         except BaseException as failure:
@@ -269,27 +268,18 @@ class Lock:
         block.enter(frame, loop)
         if not block.statement:
             self._blocks[block] = frame
-            self._frames.setdefault(frame, []).append(block)
         return block.lease
 
     def _discard(self, block: Block | None, loop: Loop) -> None:
         if block:
-            self._forget(block)
+            self._blocks.pop(block, None)
             block.discard(loop)
-
-    def _forget(self, block: Block) -> None:
-        if frame := self._blocks.get(block):
-            if others := [other for other in self._frames.get(frame, ()) if other is not block]:
-                self._frames[frame] = others
-            else:
-                self._frames.pop(frame, None)
-            del self._blocks[block]
 
     def _ending_block(self, statement: Statement | None, frame: FrameType) -> Block:
         """Return the block that is ending."""
         if statement and statement.block:
             return cast(Block, statement.block)
-        if entered := self._frames.get(frame):
+        if entered := [block for block, caller in self._blocks.copy().items() if caller is frame]:
             return entered[-1]
         for block in enclosing():
             if block in self._blocks or (block.statement and block.statement.owner is self):
@@ -299,12 +289,8 @@ class Lock:
         # A guess could release the lease of code that still runs.
         raise Error("cannot tell which block of this lock has ended; use a new lock for each", "invalid")
 
-    async def _exit(self, block: Block, error: BaseException | None, loop: Loop) -> None:
-        self._forget(block)
-        await block.exit(error, loop)
-
     def _finish_exit(self, block: Block, error: BaseException | None) -> None:
-        self._forget(block)
+        self._blocks.pop(block, None)
         block.finish_exit(error)
 
 
