@@ -2,10 +2,8 @@
 
 import asyncio
 import contextlib
-import dataclasses
 import weakref
-from collections.abc import Callable, Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._errors import Error, LostError
 from ._fence_libraries import sqlalchemy_async, transaction_of, transaction_of_async
@@ -14,6 +12,9 @@ from ._fence_sql import STATEMENTS, render
 from ._fence_transaction import OUTSIDE, Transaction, has_code
 from ._session import complete
 from ._stale import stale_error
+
+if TYPE_CHECKING:
+    from ._lease import Lease
 
 _BAD_TABLE = ("42P01", "42703", "42P10", 1146, 1054)
 _LOCK_TIMEOUT = ("55P03",)
@@ -28,22 +29,12 @@ fencing_tasks: set[asyncio.Task[Any] | None] = set()
 """The tasks that await a fence, which reports a lost lease better than a cancellation would."""
 
 
-@dataclasses.dataclass
-class Adoption:
-    """Until an adopter has passed a fence, a write with its token is that of the holder before it."""
-
-    fenced: bool = False
-
-
-@dataclasses.dataclass
 class Fence:
     """One check of a lease's tokens."""
 
-    table: str
-    kind: str
-    tokens: Mapping[str, int]
-    check_lease: Callable[[], None]
-    adoption: Adoption | None
+    def __init__(self, lease: Lease, table: str) -> None:
+        self.lease, self.table = lease, table
+        self.kind, self.tokens = lease._kind, lease.tokens
 
     def apply(self, target: Any) -> None:
         transaction = transaction_of(target)
@@ -78,7 +69,7 @@ class Fence:
         if not await transaction.is_open(self.table):
             raise Error(OUTSIDE, "invalid")
         try:
-            self.check_lease()
+            self.lease.check()
         except LostError:
             await self._look_for_later_holder(transaction)
             raise
@@ -92,7 +83,7 @@ class Fence:
                 self._compare(
                     name, await self._number(transaction, self._statement(transaction, record, name))
                 )
-        self.check_lease()  # The wait for a row may have been long.
+        self.lease.check()  # The wait for a row may have been long.
 
     async def _check_on_mysql(self, transaction: Transaction) -> None:
         probe = Probe(transaction, self.table, self.tokens)
@@ -107,7 +98,7 @@ class Fence:
                 self._compare(name, int(newest))
                 if probe.is_overtaken(name, origin):
                     outdated.append(name)
-        self.check_lease()  # The wait for a row may have been long.
+        self.lease.check()  # The wait for a row may have been long.
         if outdated:
             raise Error(
                 f"another holder of {outdated[0]!r} has written since this transaction's snapshot; "
@@ -115,8 +106,7 @@ class Fence:
                 "old_snapshot",
             )
         probe.remember()
-        if self.adoption:
-            self.adoption.fenced = True
+        self.lease._unfenced_adopter = False
 
     def _statement(self, transaction: Transaction, key: str, name: str = "") -> str:
         dialect = transaction.dialect
@@ -134,7 +124,7 @@ class Fence:
         return [name for name in self.tokens if await self._has_old_snapshot(transaction, name)]
 
     async def _has_old_snapshot(self, transaction: Transaction, name: str) -> bool:
-        strict = self.adoption and not self.adoption.fenced
+        strict = self.lease._unfenced_adopter
         ignored = -1 if strict else self.tokens[name]  # the token whose writes do not count
         origin = render("mysql", STATEMENTS["mysql"]["origin"], self.table, name, ignored)
         current = await transaction.query(origin + " FOR UPDATE")

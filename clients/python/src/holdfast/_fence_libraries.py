@@ -106,7 +106,7 @@ def _sqlalchemy(connection: Any) -> Transaction:
     if not (dialect := _SQLALCHEMY_DIALECTS.get(connection.dialect.name)):
         raise Error(f"fence needs PostgreSQL, MySQL or SQLite, and not {connection.dialect.name}", "invalid")
     if dialect == "sqlite":
-        return _SQLAlchemyOnSQLite(connection)
+        return _SQLAlchemyOnSQLite(connection, dialect)
     return _SQLAlchemy(connection, dialect)
 
 
@@ -139,15 +139,11 @@ class _Function(Transaction):
             raise Error(OUTSIDE, "invalid")
 
 
-class _SQLAlchemyOnSQLite(Transaction):
-    def __init__(self, connection: Any) -> None:
-        super().__init__(connection.exec_driver_sql, dialect="sqlite")
-        self._owner = connection
-
+class _SQLAlchemyOnSQLite(_SQLAlchemy):
     async def is_open(self, table: str) -> bool:
         # The driver sends BEGIN only before a write.
         await self.run(render("sqlite", "UPDATE {table} SET token = token WHERE 0", table))
-        self._open = bool(self._owner.connection.driver_connection.in_transaction)
+        self._open = bool(self.connection.in_transaction)
         return self._open
 
     async def _abort(self) -> None:

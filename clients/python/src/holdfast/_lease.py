@@ -14,7 +14,7 @@ from ._clock import now
 from ._ended import Ended
 from ._errands import run_errand
 from ._errors import Error, LostError, ShortErrors, shorten
-from ._fence import Adoption, Fence
+from ._fence import Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
 from ._hold import Hold
@@ -49,7 +49,8 @@ class Lease:
         self, store: Store, kind: str, adopted: bool = False, permits: Permits | None = None
     ) -> None:
         self._store, self._kind, self._permits = store, kind, permits
-        self._adoption = Adoption() if adopted else None
+        # Until an adopter has passed a fence, a write with its token is that of the holder before it.
+        self._unfenced_adopter = adopted
         self._clear()
         self._interrupted = False
         self._handle = ""  # set once it is detached; it is a secret
@@ -145,12 +146,12 @@ class Lease:
         other supported libraries keep none.
         """
         with ShortErrors():
-            Fence(table, self._kind, self.tokens, self.check, self._adoption).apply(cursor)
+            Fence(self, table).apply(cursor)
 
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
         with ShortErrors():
-            await Fence(table, self._kind, self.tokens, self.check, self._adoption).apply_async(transaction)
+            await Fence(self, table).apply_async(transaction)
 
     def fence_redis(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Run a command on one key through a client of redis-py, and return the reply as Redis sends it.
