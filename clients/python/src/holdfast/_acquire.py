@@ -31,6 +31,8 @@ async def acquire(
     """
     start = now()
     spec = _limit_wait(spec, lease._store.max_wait)
+    if label := lease._store.label():
+        spec = spec | {"label": label}
     ahead = len(names) > 2 and not sys.is_finalizing()  # At exit, no thread could send for the caller.
     while True:
         try:
@@ -38,7 +40,7 @@ async def acquire(
                 ahead = False
                 # Otherwise two calls that try the same free list could each get a part, and both fail.
                 await _acquire_each(lease, names[:1], spec, start, within, loop)
-                await _ask_ahead(lease, names, spec, within, loop)
+                await acquire_ahead(lease, names, spec, within, loop)
             return await _acquire_each(lease, names, spec, start, within, loop)
         except Error:
             loss = lease._loss()
@@ -73,17 +75,6 @@ def _time_left(spec: dict[str, Any], start: float) -> float | None:
     return round(max(0, wait - (now() - start)), 3) if wait and wait > 0 else wait
 
 
-async def _ask_ahead(
-    lease: Lease, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
-) -> None:
-    began = now()
-    try:
-        await acquire_ahead(lease, names[1:], spec, within, loop)
-    except Error as error:
-        emit(Event("failed", names[len(lease._holds)], now() - began, code=error.code))
-        raise
-
-
 async def _acquire_each(
     lease: Lease, names: list[str], spec: dict[str, Any], start: float, within: list[str], loop: Loop
 ) -> None:
@@ -114,8 +105,6 @@ async def _acquire(
     while True:
         session = await lease._store.open(loop)
         request = _request(spec, start, within)
-        if label := lease._store.label():
-            request["body"]["label"] = label
         key = request["id"]
         lease._asked[key] = session
         try:

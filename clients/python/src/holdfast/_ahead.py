@@ -22,26 +22,29 @@ _TIMEOUT = PATIENCE + 2
 async def acquire_ahead(
     lease: Lease, names: list[str], spec: dict[str, Any], within: list[str], loop: Loop
 ) -> None:
-    """Add a hold on each name before the first that is not free.
+    """Add a hold on each further name before the first that is not free.
 
     This returns once the later names are released, because a call that waited with them could deadlock.
     """
-    session = await lease._store.open(loop)
-    if "ahead" not in session.agent.features:
-        return
-    body = spec | {"ahead": True}
-    if label := lease._store.label():
-        body["label"] = label
-    for group in itertools.batched(names, _MAX_TOGETHER, strict=False):
-        calls = [_attempt(body | {"name": name}, within) for name in group]
-        lease._asked.update((call.id, session) for call in calls)
-        await session.ask_all(calls, loop)
-        for i, call in enumerate(calls):
-            if not (hold := _hold_of(call)):
-                return await _give_back(lease, session, calls[i:], loop)
-            lease._add(session, hold)
-            if hooks:
-                emit(Event("acquired", hold.name, now() - call.started, hold.token))
+    began = now()
+    try:
+        session = await lease._store.open(loop)
+        if "ahead" not in session.agent.features:
+            return
+        body = spec | {"ahead": True}
+        for group in itertools.batched(names[1:], _MAX_TOGETHER, strict=False):
+            calls = [_attempt(body | {"name": name}, within) for name in group]
+            lease._asked.update((call.id, session) for call in calls)
+            await session.ask_all(calls, loop)
+            for i, call in enumerate(calls):
+                if not (hold := _hold_of(call)):
+                    return await _give_back(lease, session, calls[i:], loop)
+                lease._add(session, hold)
+                if hooks:
+                    emit(Event("acquired", hold.name, now() - call.started, hold.token))
+    except Error as error:
+        emit(Event("failed", names[len(lease._holds)], now() - began, code=error.code))
+        raise
 
 
 def _attempt(body: dict[str, Any], within: list[str]) -> Call:
