@@ -77,10 +77,7 @@ def _answers(body: dict[str, Any], path: str, ids: Sequence[str]) -> bool:
     results = body.get("replies")
     if not isinstance(results, list) or len(results) != len(ids):
         return False
-    for result, key in zip(results, ids, strict=True):
-        if not isinstance(result, dict) or result.get("id") != key:
-            return False
-    return True
+    return [result.get("id") for result in results if isinstance(result, dict)] == list(ids)
 
 
 def program() -> dict[str, Any]:
@@ -172,10 +169,8 @@ class Agent:
             self.close_idle()
 
     def _upgrade(self) -> None:
-        connection, request = (
-            self.connection(),
-            self._format("POST", "/v1/stream", encode(program()), _UPGRADE),
-        )
+        connection = self.connection()
+        request = self._format("POST", "/v1/stream", encode(program()), _UPGRADE)
         with contextlib.suppress(Broken):
             if connection.exchange(request, PATIENCE)[0] == 101:
                 self.keep_stream(connection)

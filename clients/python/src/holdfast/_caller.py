@@ -106,7 +106,7 @@ class Caller:
         """Begin the call on its loop or in another thread, and do not wait."""
         try:
             if job := self._prepare(call, loop):
-                self._spawn(call, job)
+                in_background(functools.partial(self._guard, [call], job))
         except BaseException:
             self._give_up(call)
             raise
@@ -134,9 +134,6 @@ class Caller:
             for call in self._asking.copy():
                 self.forget(call)
             self._stream.end()
-
-    def _spawn(self, call: Call, job: Job) -> None:
-        in_background(lambda: self._guard([call], job))
 
     def _prepare(self, call: Call, loop: asyncio.AbstractEventLoop | None) -> Job | None:
         """Return the job that sends the call on a connection of its own, or else stream or queue it."""

@@ -38,10 +38,7 @@ class Client:
 
     def close(self) -> None:
         """Refuse further calls. The agent stops once no other client, lease or wait needs it."""
-        try:
-            self._open.pop()
-        except IndexError:
-            return
+        self._open.clear()
         if self._own:
             notice_fork()
             self._own.leave(self._user, wait=True)

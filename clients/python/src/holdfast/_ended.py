@@ -54,8 +54,6 @@ class Ended(threading.Event):
 
     def log_losses(self) -> None:
         """Log each loss once. A release calls this too, in case the program exits next."""
-        if not self._unlogged:
-            return
-        with contextlib.suppress(IndexError):  # Another thread may take the last one.
-            while True:
+        while self._unlogged:
+            with contextlib.suppress(IndexError):  # Another thread may take the last one.
                 log.warning("%s", self._unlogged.pop(0))

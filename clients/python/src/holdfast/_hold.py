@@ -23,7 +23,7 @@ class Hold:
     ) -> None:
         self.id, self.name, self.token, self.grant = key, name, int(grant["token"]), grant
         self.began = now()
-        self.on_loss: Callable[[Hold, str], object] = _ignore
+        self.on_loss: Callable[[Hold, str], object] | None = None
         self.warn_at = math.inf  # when the code that has acquired it will have waited long for its name
         self.reminder: tuple[float, Job] | None = None  # a time, and what the renewer's clock starts then
         self._progress_timeout = progress_timeout or math.inf
@@ -69,10 +69,10 @@ class Hold:
             if self._end:
                 return False
             self._end = f"the lease on {self.name!r} has ended: {reason}", code
-        if lost:
+        if lost and self.on_loss:
             self.on_loss(self, code)
         self.reminder = None
-        self.on_loss = _ignore  # Otherwise each lease would be a cycle for the garbage collector.
+        self.on_loss = None  # Otherwise each lease would be a cycle for the garbage collector.
         return True
 
     def progress(self) -> None:
@@ -93,7 +93,3 @@ class Hold:
         self._final = self._final or bool(grant.get("final"))
         pause = PERIOD if self._final else min(grant["valid"] / 3, PERIOD)
         self.renew_at = max(sent + pause, now() + min(RETRY_DELAY, grant["valid"] / 3), now() + 0.005)
-
-
-def _ignore(hold: Hold, code: str) -> None:
-    pass

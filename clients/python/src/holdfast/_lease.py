@@ -105,8 +105,7 @@ class Lease:
         """Restart a leader's progress_timeout, or raise LostError like check. This sends no request."""
         for hold in self._holds:
             hold.progress()
-        if loss := self._loss():
-            raise loss
+        self.check()
 
     def remaining(self) -> float:
         """Return for how many seconds the lease is valid without a renewal, or 0 if it has ended."""
@@ -331,7 +330,7 @@ class Lease:
         self._holds.append(hold)
         hold.on_loss = self._ended.lose
         if tick := hold.grant.get("tick"):
-            self.tick = datetime.datetime.fromisoformat(tick.replace("Z", "+00:00"))
+            self.tick = datetime.datetime.fromisoformat(tick)
         self.attempt = hold.grant.get("attempt")
         session.renewer.add(hold)
 

@@ -77,9 +77,8 @@ class Session:
         if (owner := loop or current_hub()) is None:
             return self._threads
         if not (caller := self._loops.get(owner)):
-            for other in self._loops.keyrefs():
-                if (key := other()) and (earlier := self._loops.get(key)):
-                    earlier.notice_closed_loop()
+            for earlier in self._loops.copy().values():
+                earlier.notice_closed_loop()
             reference = weakref.ref(owner)
             caller = Caller(self.agent, self._lingering, lambda job: post(reference(), job))
             self._loops[owner] = caller

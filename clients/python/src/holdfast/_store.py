@@ -134,7 +134,8 @@ class Store:
         if not (session := self.session):
             if self._token is None:
                 if self._url.lower().startswith("sqlite"):  # A relative path must not follow a chdir.
-                    self._folder = self._folder or _working_folder()
+                    with contextlib.suppress(OSError):
+                        self._folder = self._folder or os.getcwd()
                 folder = self._folder if self._folder and os.path.isdir(self._folder) else None
                 self._process = PrivateAgent(self._url, self.label(), folder)
             agent = self._process.agent if self._process else Agent(self._url, self._token or "")
@@ -172,15 +173,7 @@ def _stop(session: Session | None, process: PrivateAgent | None) -> None:
         process.stop()
 
 
-def _working_folder() -> str | None:
-    try:
-        return os.getcwd()
-    except OSError:
-        return None
-
-
 _stores: dict[tuple[str, str | None, str | None], Store] = {}
-_defaults: set[Store] = set()
 stand_ins: list[Store] = []  # In a test, the last one serves all calls.
 
 
@@ -204,8 +197,7 @@ def default_store() -> Store:
     if address := os.getenv("HOLDFAST_AGENT", "").strip():
         return store_at(address, os.getenv("HOLDFAST_AGENT_TOKEN", "").strip())
     if url := os.getenv("HOLDFAST_STORE", "").strip():
-        if (store := store_at(url)) not in _defaults:
-            _defaults.add(store)
+        if not (store := store_at(url)).has(default_store):
             store.use(default_store)  # Nothing closes the module's functions.
         return store
     raise UnavailableError(

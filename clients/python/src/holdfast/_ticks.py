@@ -11,17 +11,12 @@ from ._errors import Error
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 DAY = timedelta(days=1)
 
-
-class Ticks:
-    """A set of instants, in UTC."""
-
-    def around(self, now: datetime) -> tuple[datetime, datetime]:
-        """Return the last tick that is not after now, and the next one."""
-        raise NotImplementedError
+type Ticks = Interval | Calendar | Solar
+"""A set of instants, in UTC. Its method around returns the last that is not after now, and the next one."""
 
 
 @dataclasses.dataclass(frozen=True)
-class Interval(Ticks):
+class Interval:
     """The multiples of a duration."""
 
     every: timedelta
@@ -32,7 +27,7 @@ class Interval(Ticks):
         return latest, latest + self.every
 
 
-class _ByDay(Ticks):
+class _ByDay:
     horizon = 41 * 366  # The 29th of February is on the same weekday within 40 years.
 
     def on(self, day: date) -> list[datetime]:
