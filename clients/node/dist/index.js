@@ -402,8 +402,8 @@ function warnOnce(text) {
 }
 
 // src/arguments.ts
-function invalid(message) {
-  return new HoldfastError(message, "invalid");
+function invalid(message, cause) {
+  return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
 function plain(value) {
   if (typeof value !== "object" || value === null) return value;
@@ -468,6 +468,26 @@ init_define_REDIS_GUARD();
 var import_node_fs = __toESM(require_node_fs());
 var import_node_os = __toESM(require_node_os());
 var timers = __toESM(require_node_timers());
+
+// src/attempt.ts
+init_define_FENCE_STATEMENTS();
+init_define_REDIS_GUARD();
+function attempt(action) {
+  try {
+    return action();
+  } catch {
+    return void 0;
+  }
+}
+function parseJSON(text) {
+  try {
+    return text ? JSON.parse(text) : void 0;
+  } catch {
+    return void 0;
+  }
+}
+
+// src/clock.ts
 var { setTimeout, clearTimeout, setImmediate } = timers;
 var onBun = "bun" in process.versions;
 var onLinux = process.platform === "linux";
@@ -492,11 +512,7 @@ function fineTime() {
 }
 function systemUptime() {
   if (!onBun || !onLinux) return (0, import_node_os.uptime)();
-  try {
-    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));
-  } catch {
-    return (0, import_node_os.uptime)();
-  }
+  return attempt(() => parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"))) ?? (0, import_node_os.uptime)();
 }
 function since(start) {
   const { fine, coarse } = now();
@@ -580,19 +596,6 @@ init_define_REDIS_GUARD();
 var import_node_fs2 = __toESM(require_node_fs());
 var import_node_path = __toESM(require_node_path());
 var import_node_worker_threads = __toESM(require_node_worker_threads());
-
-// src/attempt.ts
-init_define_FENCE_STATEMENTS();
-init_define_REDIS_GUARD();
-function attempt(action) {
-  try {
-    return action();
-  } catch {
-    return void 0;
-  }
-}
-
-// src/program.ts
 function program() {
   return { program: (0, import_node_path.basename)(process.argv[1] ?? process.argv0), pid: process.pid };
 }
@@ -682,7 +685,7 @@ var Stream = class {
     this.#rest = lines.pop() ?? "";
     const inTurns = lines.length > 1 && this.#open.size <= fewLines;
     for (const line of lines) {
-      const { n, id, status, body } = parse(line);
+      const { n, id, status, body } = parseJSON(line) ?? {};
       const request = this.#open.get(n);
       if (!request || id !== request.item.operation.id) return void this.socket.destroy();
       this.#open.delete(n);
@@ -703,13 +706,6 @@ function limitFor(operation) {
   if (!acquires(operation)) return Infinity;
   const { kind = "" } = operation.body;
   return lockKinds.includes(kind) ? maxAcquisitions.locks : maxAcquisitions.others;
-}
-function parse(line) {
-  try {
-    return JSON.parse(line) ?? {};
-  } catch {
-    return {};
-  }
 }
 
 // src/batcher.ts
@@ -942,7 +938,7 @@ var Connection = class {
   #deliver(ended2) {
     if (!this.#waiting) return;
     try {
-      const response = parse2(this.#received, ended2);
+      const response = parse(this.#received, ended2);
       if (!response) return;
       this.#waiting.resolve(response);
     } catch (error) {
@@ -961,7 +957,7 @@ function open(url) {
   if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });
   return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });
 }
-function parse2(data, ended2) {
+function parse(data, ended2) {
   if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");
   const headEnd = data.indexOf("\r\n\r\n");
   if (headEnd < 0) return void 0;
@@ -969,7 +965,7 @@ function parse2(data, ended2) {
   const rest = data.subarray(headEnd + 4);
   const status = Number(head.slice(9, 12));
   const interim = status < 200 && status !== 101;
-  if (interim) return parse2(rest, ended2);
+  if (interim) return parse(rest, ended2);
   const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\d+)/im.exec(head)?.[1];
   const chunked = /^transfer-encoding: *chunked/im.test(head);
   if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;
@@ -1022,7 +1018,7 @@ var Connections = class {
     const stopWatching = onAbort(signal, () => connection.close());
     try {
       const { status, text, reusable: reusable2 } = await connection.exchange(this.#format(request));
-      const reply = { status, body: parse3(text), sent };
+      const reply = { status, body: parseJSON(text), sent };
       if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");
       if (reusable2 && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
       else connection.close();
@@ -1086,13 +1082,6 @@ ${body}`;
 function namesOthers(body, ids) {
   const { replies = [] } = body ?? {};
   return replies.some((reply, i) => reply.id !== ids[i]);
-}
-function parse3(text) {
-  try {
-    return text ? JSON.parse(text) : void 0;
-  } catch {
-    return void 0;
-  }
 }
 
 // src/agent.ts
@@ -1394,12 +1383,7 @@ async function startChild(store, label, cwd) {
   }
 }
 function addressIn(line, command) {
-  let answer = {};
-  try {
-    answer = { ...JSON.parse(line) };
-  } catch {
-  }
-  const { url, token, code, error } = answer;
+  const { url, token, code, error } = parseJSON(line) ?? {};
   if (url && token) return { url, token, remedy: "this program's private agent has ended or is paused, so try again" };
   if (code && error) throw new (code === "invalid" ? HoldfastError : UnavailableError)(error, code);
   throw new UnavailableError(`${command} did not answer as an agent does; set HOLDFAST_COMMAND to the holdfast command`, "no_agent");
@@ -1656,7 +1640,7 @@ function startWorker() {
   port.on("message", deliver).unref();
   try {
     const env = { ...process.env, NODE_OPTIONS: "" };
-    const worker = new import_node_worker_threads3.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar wallTolerance = 2e-3;\nvar readingLasts = 0.1;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock() / 1e3;\n  const passed = fine - reading.fine;\n  const clocksAgree = Math.abs(wall - reading.wall - passed) < wallTolerance;\n  if (clocksAgree && passed < readingLasts) return { fine, coarse: reading.coarse + passed };\n  reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  try {\n    return parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"));\n  } catch {\n    return (0, import_node_os.uptime)();\n  }\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parse2(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\nfunction parse2(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/deadline.ts\nvar [granted, progress, final, ended] = [0, 2, 4, 5];\nvar cellCount = 6;\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  /** Its cells begin at the index first. Without arguments, it serves only this thread. */\n  constructor(cells = new BigInt64Array(cellCount), first = 0) {\n    this.cells = cells;\n    this.first = first;\n  }\n  cells;\n  first;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.cells, this.first + final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n    return this;\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether the lease is known to have ended, other than for lack of progress. It reads no clock. */\n  isOver() {\n    return Atomics.load(this.cells, this.first + ended) === over;\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.cells, this.first + ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.cells, this.first + ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.cells, this.first + cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.cells, this.first + cell, BigInt(microseconds));\n  }\n};\n\n// src/slab.ts\nvar [tokenCell, validCell, sentCell, idCell] = [cellCount, cellCount + 1, cellCount + 2, cellCount + 3];\nvar slotCells = idCell + 5;\nvar idLength = 36;\nvar cellBytes = BigInt64Array.BYTES_PER_ELEMENT;\nvar slots = 64;\nvar countOffset = slots * slotCells * cellBytes;\nvar collected = -1;\nvar Slab = class {\n  // the number of complete slots, or collected\n  constructor(memory = new SharedArrayBuffer(countOffset + cellBytes)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n    this.#numbers = new Float64Array(memory);\n    this.#bytes = Buffer.from(memory);\n    this.#count = new Int32Array(memory, countOffset, 1);\n  }\n  memory;\n  #cells;\n  #numbers;\n  #bytes;\n  #count;\n  /** Returns the deadline of a new lease, or undefined if the slab is full or was collected. Only the program\'s thread calls it. */\n  add(id, grant, sent) {\n    const count = Atomics.load(this.#count, 0);\n    if (count === collected || count === slots) return void 0;\n    const slot = count * slotCells;\n    const deadline = new Deadline(this.#cells, slot).extend(grant, sent);\n    this.#cells[slot + tokenCell] = BigInt(grant.token);\n    this.#numbers[slot + validCell] = grant.valid;\n    this.#numbers[slot + sentCell] = sent.fine;\n    this.#bytes.write(id, (slot + idCell) * cellBytes, idLength, "latin1");\n    return Atomics.compareExchange(this.#count, 0, count, count + 1) === count ? deadline : void 0;\n  }\n  /** Closes the slab, and yields the leases that have not ended. */\n  *collect(address) {\n    const count = Atomics.exchange(this.#count, 0, collected);\n    for (let slot = 0; slot < count * slotCells; slot += slotCells) {\n      const deadline = new Deadline(this.#cells, slot);\n      if (deadline.isOver()) continue;\n      const idOffset = (slot + idCell) * cellBytes;\n      const id = this.#bytes.toString("latin1", idOffset, idOffset + idLength);\n      const token = String(this.#cells[slot + tokenCell]);\n      yield { id, token, address, deadline, valid: this.#numbers[slot + validCell], sent: this.#numbers[slot + sentCell] };\n    }\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", ({ address, memory, delay }) => {\n  after(delay, () => {\n    for (const order of new Slab(memory).collect(address)) {\n      catchUp(order.sent);\n      renewer.add(order);\n    }\n  });\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
+    const worker = new import_node_worker_threads3.Worker('"use strict";\nvar __create = Object.create;\nvar __defProp = Object.defineProperty;\nvar __getOwnPropDesc = Object.getOwnPropertyDescriptor;\nvar __getOwnPropNames = Object.getOwnPropertyNames;\nvar __getProtoOf = Object.getPrototypeOf;\nvar __hasOwnProp = Object.prototype.hasOwnProperty;\nvar __copyProps = (to, from, except, desc) => {\n  if (from && typeof from === "object" || typeof from === "function") {\n    for (let key of __getOwnPropNames(from))\n      if (!__hasOwnProp.call(to, key) && key !== except)\n        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });\n  }\n  return to;\n};\nvar __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(\n  // If the importer is in node compatibility mode or this is not an ESM\n  // file that has been converted to a CommonJS file using a Babel-\n  // compatible transform (i.e. "__esModule" has not been set), then set\n  // "default" to the CommonJS "module.exports" for node compatibility.\n  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,\n  mod\n));\n\n// src/worker.ts\nvar import_node_worker_threads = require("node:worker_threads");\n\n// src/clock.ts\nvar import_node_fs = require("node:fs");\nvar import_node_os = require("node:os");\nvar timers = __toESM(require("node:timers"));\n\n// src/attempt.ts\nfunction attempt(action) {\n  try {\n    return action();\n  } catch {\n    return void 0;\n  }\n}\nfunction parseJSON(text) {\n  try {\n    return text ? JSON.parse(text) : void 0;\n  } catch {\n    return void 0;\n  }\n}\n\n// src/clock.ts\nvar { setTimeout, clearTimeout, setImmediate } = timers;\nvar onBun = "bun" in process.versions;\nvar onLinux = process.platform === "linux";\nvar coarseStep = onBun && !onLinux ? 1 : 0.01;\nvar threadStart = 0;\nvar wallClock = Date.now;\nvar wallTolerance = 2e-3;\nvar readingLasts = 0.1;\nvar reading = { wall: NaN, fine: 0, coarse: 0 };\nfunction now() {\n  const fine = fineTime();\n  if (!onLinux && !onBun) return { fine, coarse: fine };\n  const wall = wallClock() / 1e3;\n  const passed = fine - reading.fine;\n  const clocksAgree = Math.abs(wall - reading.wall - passed) < wallTolerance;\n  if (clocksAgree && passed < readingLasts) return { fine, coarse: reading.coarse + passed };\n  reading = { wall, fine, coarse: systemUptime() };\n  return { fine, coarse: reading.coarse };\n}\nfunction fineTime() {\n  return process.uptime() + threadStart;\n}\nfunction catchUp(past) {\n  threadStart = Math.max(threadStart, past - process.uptime());\n}\nfunction systemUptime() {\n  if (!onBun || !onLinux) return (0, import_node_os.uptime)();\n  return attempt(() => parseFloat((0, import_node_fs.readFileSync)("/proc/uptime", "latin1"))) ?? (0, import_node_os.uptime)();\n}\nfunction after(seconds, action) {\n  return setTimeout(action, Math.ceil(Math.max(seconds, 0) * 1e3));\n}\nfunction timeLimit(seconds, action, keepAlive = false) {\n  let timer;\n  const arm = (delay) => {\n    const due = process.uptime() + delay;\n    timer = after(delay, () => process.uptime() > due + 0.5 ? arm(1) : action());\n    if (!keepAlive) timer.unref();\n  };\n  arm(seconds);\n  return () => clearTimeout(timer);\n}\n\n// src/abort.ts\nvar watches = /* @__PURE__ */ new WeakMap();\nfunction watchOf(signal) {\n  let watch = watches.get(signal);\n  if (!watch) {\n    const actions = /* @__PURE__ */ new Set();\n    watch = { actions, listener: () => [...actions].forEach((action) => action()) };\n    watches.set(signal, watch);\n  }\n  return watch;\n}\nfunction onAbort(signal, action) {\n  if (!signal) return () => {\n  };\n  const { actions, listener } = watchOf(signal);\n  if (actions.size === 0) signal.addEventListener("abort", listener);\n  actions.add(action);\n  return () => {\n    actions.delete(action);\n    if (actions.size === 0) signal.removeEventListener("abort", listener);\n  };\n}\n\n// src/errors.ts\nvar HoldfastError = class extends Error {\n  static {\n    this.prototype.name = "HoldfastError";\n  }\n  /** The cause, as in the agent\'s API. */\n  code;\n  constructor(message, code, options) {\n    super(message, options);\n    this.name = new.target.prototype.name;\n    this.code = code;\n  }\n};\nvar HeldError = class extends HoldfastError {\n  static {\n    this.prototype.name = "HeldError";\n  }\n};\nvar NotDueError = class extends HoldfastError {\n  static {\n    this.prototype.name = "NotDueError";\n  }\n};\nvar LostError = class extends HoldfastError {\n  static {\n    this.prototype.name = "LostError";\n  }\n};\nvar StaleError = class extends LostError {\n  static {\n    this.prototype.name = "StaleError";\n  }\n};\nvar UnavailableError = class extends HoldfastError {\n  static {\n    this.prototype.name = "UnavailableError";\n  }\n};\n\n// src/http.ts\nvar import_node_net = require("node:net");\nvar tls = __toESM(require("node:tls"));\nvar statusesWithoutBody = [101, 204, 304];\nvar Connection = class {\n  #socket;\n  #waiting;\n  #received = Buffer.alloc(0);\n  constructor(url, onClose) {\n    this.#socket = unmocked(() => open(url));\n    this.#socket.on("data", (chunk) => this.#receive(chunk));\n    this.#socket.on("error", (error) => this.close(error));\n    this.#socket.on("end", () => {\n      this.#deliver(true);\n      this.close();\n    });\n    this.#socket.on("close", () => {\n      this.close();\n      onClose();\n    });\n    this.#socket.setNoDelay().unref();\n  }\n  get isOpen() {\n    return !this.#socket.destroyed;\n  }\n  exchange(request) {\n    return new Promise((resolve, reject) => {\n      this.#waiting = { resolve, reject };\n      this.#socket.write(request);\n    });\n  }\n  /** Hands the connection to another protocol. It is still closed after an error, and by close. */\n  upgraded() {\n    return this.#socket.removeAllListeners("data");\n  }\n  /** Fails the request that waits for its response, if there is one. */\n  close(cause) {\n    this.#waiting?.reject(cause ?? new Error("the connection was closed"));\n    this.#waiting = void 0;\n    this.#socket.destroy();\n  }\n  #receive(chunk) {\n    if (!this.#waiting) return this.close();\n    this.#received = this.#received.length > 0 ? Buffer.concat([this.#received, chunk]) : chunk;\n    this.#deliver(false);\n  }\n  /** Resolves the request if its response is complete. ended means that no more bytes will come. */\n  #deliver(ended2) {\n    if (!this.#waiting) return;\n    try {\n      const response = parse(this.#received, ended2);\n      if (!response) return;\n      this.#waiting.resolve(response);\n    } catch (error) {\n      return this.close(error);\n    }\n    this.#waiting = void 0;\n    this.#received = Buffer.alloc(0);\n  }\n};\nfunction unmocked(connect2) {\n  const mocks = globalThis;\n  return mocks.__MSW_INTERNAL_CONNECTION_CONTEXT?.run?.(connect2) ?? connect2();\n}\nfunction open(url) {\n  const host = url.hostname.replace(/^\\[|\\]$/g, "");\n  if (url.protocol === "http:") return new import_node_net.Socket().connect({ host, port: Number(url.port || 80) });\n  return tls.connect({ host, port: Number(url.port || 443), servername: (0, import_node_net.isIP)(host) ? void 0 : host });\n}\nfunction parse(data, ended2) {\n  if (!"HTTP/1.".startsWith(data.toString("latin1", 0, 7))) throw new Error("the answer is not HTTP");\n  const headEnd = data.indexOf("\\r\\n\\r\\n");\n  if (headEnd < 0) return void 0;\n  const head = data.toString("latin1", 0, headEnd);\n  const rest = data.subarray(headEnd + 4);\n  const status = Number(head.slice(9, 12));\n  const interim = status < 200 && status !== 101;\n  if (interim) return parse(rest, ended2);\n  const length = statusesWithoutBody.includes(status) ? "0" : /^content-length: *(\\d+)/im.exec(head)?.[1];\n  const chunked = /^transfer-encoding: *chunked/im.test(head);\n  if (length === void 0 && !chunked) return ended2 ? { status, text: rest.toString(), reusable: false } : void 0;\n  const body = length === void 0 ? chunkedBody(rest) : sizedBody(rest, Number(length));\n  if (!body) return void 0;\n  const closes = head.startsWith("HTTP/1.0") || /^connection: *close/im.test(head);\n  return { status, text: body.text, reusable: !closes && body.end === rest.length };\n}\nfunction sizedBody(data, length) {\n  return data.length < length ? void 0 : { text: data.toString("utf8", 0, length), end: length };\n}\nfunction chunkedBody(data) {\n  const chunks = [];\n  for (let offset = 0; ; ) {\n    const lineEnd = data.indexOf("\\r\\n", offset);\n    if (lineEnd < 0) return void 0;\n    const size = parseInt(data.toString("latin1", offset, lineEnd), 16);\n    if (!(size >= 0)) throw new Error("the answer is not HTTP");\n    const start = lineEnd + 2;\n    offset = start + size + 2;\n    if (offset > data.length) return void 0;\n    if (size === 0) return { text: Buffer.concat(chunks).toString(), end: offset };\n    chunks.push(data.subarray(start, start + size));\n  }\n}\n\n// src/protocol.ts\nvar patience = 3;\nvar retryDelay = 0.05;\n\n// src/connections.ts\nvar Connections = class {\n  #address;\n  #url;\n  #maxIdle;\n  #all = /* @__PURE__ */ new Set();\n  #idle = [];\n  constructor(address, maxIdle) {\n    this.#address = address;\n    this.#url = new URL(address.url);\n    this.#maxIdle = maxIdle;\n  }\n  /** Sends one request. Without a reply, it throws an error with the code no_agent. */\n  async send(request) {\n    const { timeout, signal, background } = request;\n    signal?.throwIfAborted();\n    const sent = now();\n    const connection = this.#take();\n    const giveUp = () => {\n      connection.close(new Error("timed out"));\n      this.closeIdle();\n    };\n    const stopTimer = timeLimit(timeout, giveUp, !background);\n    const stopWatching = onAbort(signal, () => connection.close());\n    try {\n      const { status, text, reusable } = await connection.exchange(this.#format(request));\n      const reply = { status, body: parseJSON(text), sent };\n      if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");\n      if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);\n      else connection.close();\n      return reply;\n    } catch (error) {\n      connection.close();\n      const { message, code } = error;\n      throw this.noReply(message || String(code));\n    } finally {\n      stopTimer();\n      stopWatching();\n    }\n  }\n  /** Returns the socket of a new stream, unless that fails or a proxy refuses it. */\n  async upgrade(body) {\n    const connection = this.#take();\n    const stopTimer = timeLimit(patience, () => connection.close());\n    const request = this.#format({ method: "POST", path: "/v1/stream", body }, "Connection: Upgrade\\r\\nUpgrade: holdfast\\r\\n");\n    const response = await connection.exchange(request).catch(() => void 0);\n    stopTimer();\n    if (response?.status === 101 && connection.isOpen) return connection.upgraded();\n    connection.close();\n    return void 0;\n  }\n  #take() {\n    for (let idle; idle = this.#idle.pop(); ) {\n      if (idle.isOpen) return idle;\n    }\n    const connection = new Connection(this.#url, () => this.#all.delete(connection));\n    this.#all.add(connection);\n    return connection;\n  }\n  #format({ method, path, body = "" }, headers = "") {\n    return `${method} ${path} HTTP/1.1\\r\nHost: ${this.#url.host}\\r\nAuthorization: Bearer ${this.#address.token}\\r\n${headers}Content-Type: application/json\\r\nContent-Length: ${Buffer.byteLength(body)}\\r\n\\r\n${body}`;\n  }\n  noReply(cause) {\n    let { remedy } = this.#address;\n    if (/\\b(nock|msw)\\b/i.test(cause)) remedy = `a test library blocks it, so let that allow ${this.#url.hostname}`;\n    else if (cause.includes("ERR_ACCESS_DENIED")) remedy = "Node\'s permission model blocks it, so start Node with --allow-net";\n    else if (cause.includes("certificate")) remedy = "give the agent a valid certificate for that host, and name its authority in NODE_EXTRA_CA_CERTS";\n    return new UnavailableError(`no reply from an agent at ${this.#url.host} (${cause}); ${remedy}`, "no_agent");\n  }\n  /** Returns the error for a reply that no agent would send. */\n  strangeReply({ status }) {\n    return this.noReply(`something else answered with HTTP status ${status}`);\n  }\n  /** After one connection has fallen silent, a firewall may have forgotten the others too. */\n  closeIdle() {\n    for (const connection of this.#idle.splice(0)) connection.close();\n  }\n  close() {\n    for (const connection of this.#all) connection.close();\n  }\n};\nfunction namesOthers(body, ids) {\n  const { replies = [] } = body ?? {};\n  return replies.some((reply, i) => reply.id !== ids[i]);\n}\n\n// src/renewer.ts\nvar longestInterval = 1;\nvar maxOpen = 4;\nvar maxBatch = 1e4;\nvar longestTimeout = 3600;\nvar Renewer = class {\n  #groups = /* @__PURE__ */ new Map();\n  #report;\n  /** report is called before the deadline of a lost lease is ended. */\n  constructor(report) {\n    this.#report = report;\n  }\n  add({ id, token, address, valid, sent, deadline }) {\n    const key = `${address.url} ${address.token}`;\n    let group = this.#groups.get(key);\n    if (!group) {\n      group = new Group(address, this.#report, () => this.#groups.delete(key));\n      this.#groups.set(key, group);\n    }\n    group.add({ id, token, deadline }, sent, valid);\n  }\n};\nfunction needsRequest({ deadline, told }, at) {\n  if (deadline.left(at) > 0) return true;\n  return deadline.isStalled() && !told && deadline.grantedFor(at) > 0;\n}\nvar Group = class {\n  constructor(address, report, onEmpty) {\n    this.address = address;\n    this.report = report;\n    this.onEmpty = onEmpty;\n  }\n  address;\n  report;\n  onEmpty;\n  #members = [];\n  #open = [];\n  // the requests without a reply, oldest first\n  #timer;\n  #due = Infinity;\n  #connections;\n  add(member, sent, valid) {\n    this.#members.push(member);\n    this.#renewBy(sent + this.#interval(valid));\n  }\n  #interval(valid) {\n    return Math.max(Math.min(valid / 3, longestInterval), retryDelay);\n  }\n  #renewBy(due) {\n    if (due >= this.#due) return;\n    clearTimeout(this.#timer);\n    this.#due = due;\n    this.#timer = after(due - fineTime(), () => this.#renew()).unref();\n  }\n  #renew() {\n    const at = now();\n    let [shortest, longest] = [Infinity, 0];\n    this.#members = this.#members.filter((member) => needsRequest(member, at));\n    for (const { deadline } of this.#members) {\n      const left = deadline.grantedFor(at);\n      if (!deadline.isFinal()) shortest = Math.min(shortest, left);\n      longest = Math.max(longest, left);\n    }\n    if (this.#members.length === 0) {\n      this.#abort(this.#open.length);\n      this.#connections?.close();\n      return this.onEmpty();\n    }\n    this.#due = Infinity;\n    this.#renewBy(at.fine + this.#interval(shortest));\n    if (this.#open.length >= maxOpen) this.#open.pop()?.abort();\n    void this.#request(this.#members.slice(-maxBatch), Math.min(longest, longestTimeout));\n  }\n  /** Gives up the oldest requests. */\n  #abort(count) {\n    for (const request of this.#open.splice(0, count)) request.abort();\n  }\n  async #request(members, timeout) {\n    const request = new AbortController();\n    this.#open.push(request);\n    const replies = await this.#send(members, timeout, request.signal).catch(() => void 0);\n    const index = this.#open.indexOf(request);\n    if (index < 0) return;\n    this.#open.splice(index, 1);\n    if (replies?.length !== members.length) return this.#renewBy(fineTime() + 2 * retryDelay);\n    this.#abort(index);\n    const at = now();\n    members.forEach(({ id, token, deadline }, i) => {\n      const { status, body, sent } = replies[i];\n      if (deadline.isStalled() && status !== 200) members[i].told = true;\n      if (deadline.left(at) === 0) return;\n      if (status === 200 && body?.token === token) {\n        deadline.extend(body, sent);\n      } else if (status === 410 && body?.code && body.error) {\n        this.report({ id, code: body.code, error: body.error });\n        deadline.end();\n      }\n    });\n  }\n  async #send(members, timeout, signal) {\n    const connections = this.#connections ??= new Connections(this.address, 1);\n    const request = { method: "POST", path: "/v1/batch", ids: members.map(({ id }) => id), timeout, signal, background: true };\n    const body = JSON.stringify({ requests: members.map(({ id, deadline }) => ({ op: deadline.isStalled() ? "stall" : "renew", id })) });\n    const reply = await connections.send({ ...request, body });\n    return reply.body?.replies?.map((each) => ({ ...each, sent: reply.sent }));\n  }\n};\n\n// src/deadline.ts\nvar [granted, progress, final, ended] = [0, 2, 4, 5];\nvar cellCount = 6;\nvar [running, over, stalled] = [0n, 1n, 2n];\nvar Deadline = class {\n  /** Its cells begin at the index first. Without arguments, it serves only this thread. */\n  constructor(cells = new BigInt64Array(cellCount), first = 0) {\n    this.cells = cells;\n    this.first = first;\n  }\n  cells;\n  first;\n  /** Applies a grant whose request was sent at the given time. Only one thread at a time may call it. */\n  extend(grant, sent) {\n    if (grant.final) Atomics.store(this.cells, this.first + final, 1n);\n    this.#raiseLimit(granted, sent, grant.valid);\n    return this;\n  }\n  /** Starts or restarts the progress timeout, unless the deadline has passed. Only the program\'s thread calls it. */\n  expectProgress(timeout) {\n    const at = now();\n    if (this.left(at) > 0) this.#raiseLimit(progress, at, timeout);\n  }\n  /** Returns the seconds that are left. Once that was 0 in any thread, it stays 0. */\n  left(at = now()) {\n    const untilExpiry = this.grantedFor(at);\n    const untilStall = this.#read(progress) ? this.#until(progress, at) : Infinity;\n    const left = Math.min(untilExpiry, untilStall);\n    if (left <= 0) this.#endAs(untilStall < untilExpiry ? stalled : over);\n    return this.#read(ended) ? 0 : left;\n  }\n  /** Returns the seconds that are left of the agent\'s promise, even if the lease has ended. */\n  grantedFor(at) {\n    return this.#until(granted, at);\n  }\n  end() {\n    this.#endAs(over);\n  }\n  /** Reports whether the lease is known to have ended, other than for lack of progress. It reads no clock. */\n  isOver() {\n    return Atomics.load(this.cells, this.first + ended) === over;\n  }\n  /** Reports whether this is the deadline of maxHoldMs. */\n  isFinal() {\n    return this.#read(final) !== 0;\n  }\n  /** Reports whether the lease has ended for lack of progress. */\n  isStalled() {\n    return Atomics.load(this.cells, this.first + ended) === stalled;\n  }\n  #endAs(cause) {\n    Atomics.compareExchange(this.cells, this.first + ended, running, cause);\n  }\n  #until(limit, at) {\n    return Math.min(this.#read(limit) / 1e6 - at.fine, this.#read(limit + 1) / 1e6 - at.coarse);\n  }\n  #raiseLimit(limit, from, seconds) {\n    this.#raise(limit + 1, from.coarse + seconds + coarseStep);\n    this.#raise(limit, from.fine + seconds);\n  }\n  #read(cell) {\n    return Number(Atomics.load(this.cells, this.first + cell));\n  }\n  #raise(cell, seconds) {\n    const microseconds = Math.floor(seconds * 1e6);\n    if (microseconds > this.#read(cell)) Atomics.store(this.cells, this.first + cell, BigInt(microseconds));\n  }\n};\n\n// src/slab.ts\nvar [tokenCell, validCell, sentCell, idCell] = [cellCount, cellCount + 1, cellCount + 2, cellCount + 3];\nvar slotCells = idCell + 5;\nvar idLength = 36;\nvar cellBytes = BigInt64Array.BYTES_PER_ELEMENT;\nvar slots = 64;\nvar countOffset = slots * slotCells * cellBytes;\nvar collected = -1;\nvar Slab = class {\n  // the number of complete slots, or collected\n  constructor(memory = new SharedArrayBuffer(countOffset + cellBytes)) {\n    this.memory = memory;\n    this.#cells = new BigInt64Array(memory);\n    this.#numbers = new Float64Array(memory);\n    this.#bytes = Buffer.from(memory);\n    this.#count = new Int32Array(memory, countOffset, 1);\n  }\n  memory;\n  #cells;\n  #numbers;\n  #bytes;\n  #count;\n  /** Returns the deadline of a new lease, or undefined if the slab is full or was collected. Only the program\'s thread calls it. */\n  add(id, grant, sent) {\n    const count = Atomics.load(this.#count, 0);\n    if (count === collected || count === slots) return void 0;\n    const slot = count * slotCells;\n    const deadline = new Deadline(this.#cells, slot).extend(grant, sent);\n    this.#cells[slot + tokenCell] = BigInt(grant.token);\n    this.#numbers[slot + validCell] = grant.valid;\n    this.#numbers[slot + sentCell] = sent.fine;\n    this.#bytes.write(id, (slot + idCell) * cellBytes, idLength, "latin1");\n    return Atomics.compareExchange(this.#count, 0, count, count + 1) === count ? deadline : void 0;\n  }\n  /** Closes the slab, and yields the leases that have not ended. */\n  *collect(address) {\n    const count = Atomics.exchange(this.#count, 0, collected);\n    for (let slot = 0; slot < count * slotCells; slot += slotCells) {\n      const deadline = new Deadline(this.#cells, slot);\n      if (deadline.isOver()) continue;\n      const idOffset = (slot + idCell) * cellBytes;\n      const id = this.#bytes.toString("latin1", idOffset, idOffset + idLength);\n      const token = String(this.#cells[slot + tokenCell]);\n      yield { id, token, address, deadline, valid: this.#numbers[slot + validCell], sent: this.#numbers[slot + sentCell] };\n    }\n  }\n};\n\n// src/worker.ts\nvar port = import_node_worker_threads.workerData;\nvar renewer = new Renewer((loss) => port.postMessage(loss));\nport.on("message", ({ address, memory, delay }) => {\n  after(delay, () => {\n    for (const order of new Slab(memory).collect(address)) {\n      catchUp(order.sent);\n      renewer.add(order);\n    }\n  });\n});\n', { eval: true, execArgv: [], env, workerData: port2, transferList: [port2] });
     let cause = "it has exited";
     worker.on("error", (error) => cause = error);
     worker.on("exit", () => {
@@ -1788,12 +1772,7 @@ var PrivateStore = class _PrivateStore {
   }
   // A relative path in the URL must mean the same to an agent that replaces the first one.
   #folder() {
-    if (this.#cwd === void 0) {
-      try {
-        this.#cwd = process.cwd();
-      } catch {
-      }
-    }
+    this.#cwd ??= attempt(() => process.cwd());
     return this.#cwd !== void 0 && (0, import_node_fs6.existsSync)(this.#cwd) ? this.#cwd : void 0;
   }
   /** Ends the agent, whoever still uses it. */
@@ -1894,7 +1873,7 @@ var tableName = /^(?:([a-z_][a-z0-9_]{0,62})\.)?([a-z_][a-z0-9_]{0,62})$/;
 function render(dialect, template, table, lock2 = "", token = 0n) {
   const [, schema = "", name] = typeof table === "string" && tableName.exec(table) || [];
   if (!name) {
-    throw invalid2(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
+    throw invalid(`${JSON.stringify(table)} is not a table name; use TABLE or SCHEMA.TABLE, each of up to 63 lower-case letters, digits and underscores`);
   }
   const quote = dialect === "mysql" ? "`" : '"';
   const hex = Buffer.from(lock2).toString("hex");
@@ -1906,9 +1885,6 @@ function render(dialect, template, table, lock2 = "", token = 0n) {
     $2: String(token)
   };
   return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
-}
-function invalid2(message, cause) {
-  return new HoldfastError(message, "invalid", cause ? { cause } : void 0);
 }
 
 // src/transaction.ts
@@ -2152,7 +2128,7 @@ var Probe = class {
     if (!this.#late || this.#isImitation()) return state;
     if ([...this.tokens.keys()].every((name) => this.#origins.has(this.#key(name)))) return "repeated";
     const levels = await this.transaction.rows(statements.mysql.isolation);
-    if (levels.some(([, level]) => level === "REPEATABLE-READ")) throw invalid2(this.#doubt);
+    if (levels.some(([, level]) => level === "REPEATABLE-READ")) throw invalid(this.#doubt);
     return state;
   }
   /** Notes a row's origin, and reports whether another holder has written since this lease's first fence. */
@@ -2171,7 +2147,7 @@ var Probe = class {
     const { transaction } = this;
     const saved = !transaction.usedOtherEngine && (transaction.sentSavepoint || await transaction.savepoint());
     const session = await transaction.rows(statements.mysql.session);
-    if (session.length === 0) throw invalid2(tooFewRows);
+    if (session.length === 0) throw invalid(tooFewRows);
     this.#id = String(session[0][0]);
     let last = sessions.get(this.#id);
     sessions.delete(this.#id);
@@ -2288,7 +2264,7 @@ var examined = /* @__PURE__ */ new WeakMap();
 var latest = /* @__PURE__ */ new WeakMap();
 var unfencedAdopters = /* @__PURE__ */ new WeakSet();
 function fenceSchema(dialect, table = defaultTable) {
-  if (!Object.hasOwn(statements, dialect)) throw invalid2(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
+  if (!Object.hasOwn(statements, dialect)) throw invalid(`unknown dialect ${JSON.stringify(dialect)}; use postgres or mysql`);
   return render(dialect, statements[dialect].create, table);
 }
 async function fence(target, kind, lease, options2 = {}) {
@@ -2306,14 +2282,14 @@ async function fenceIn(transaction, kind, lease, options2) {
       throw new TypeError('fence has only the option table, as in { table: "app.holdfast_fence" }');
     }
     table = options2.table ?? table;
-    if (kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
+    if (kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
     await transaction.learnDialect();
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
     await transaction.fail();
     if (error instanceof Error && hasSQLCode(error, lockTimeout)) addRemedy(error, blockedRemedy);
     if (!hasSQLCode(error, badTableCodes)) throw error;
-    throw invalid2(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
+    throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
   }
 }
 function addRemedy(error, remedy2) {
@@ -2351,14 +2327,14 @@ var Check = class {
   }
   async requireTransaction() {
     if (await this.transaction.isOpen()) return;
-    throw invalid2("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
+    throw invalid("the connection is not in a transaction; pass the transaction's own object, or call fence right after BEGIN");
   }
   async runOnPostgres(names) {
     const { transaction, table } = this;
     const namesake = table.includes(".") || this.passed.has(table) ? void 0 : this.statement("namesake");
     const { id, schema } = transaction.connection && !namesake ? {} : await survey(transaction, namesake);
     if (schema) {
-      throw invalid2(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
+      throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }
     this.passed.add(table);
     for (const name of names) {
@@ -2407,7 +2383,7 @@ var Check = class {
     return statement.replace(/(RETURNING|^SELECT) ([^]+?)(\sFROM |$)/, `$1 CAST($2 AS ${type}) AS value$3`);
   }
   parse(value) {
-    if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid2(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
+    if (typeof value !== "string" || !/^-?\d+$/.test(value)) throw invalid(`fence has got ${String(value)} from table ${this.table}, and needs an integer as a string`);
     return BigInt(value);
   }
   async outdatedName(names) {
@@ -2440,7 +2416,7 @@ var Check = class {
     const { transaction, table } = this;
     if (this.passed.has(table)) return;
     const defect = await tableDefect(transaction, table, state);
-    if (defect) throw invalid2(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
+    if (defect) throw invalid(`table ${table} lacks ${defect}; alter it to match fenceSchema`);
     if (defect === "") this.passed.add(table);
   }
 };
@@ -2502,10 +2478,10 @@ var fencerOf = /* @__PURE__ */ Symbol.for("holdfast.fencer");
 async function fenceRedis(lease, client, command, key, ...args) {
   const fencer = lease?.[fencerOf]?.();
   if (!fencer) throw new TypeError('the first argument must be a lease, as in fenceRedis(lease, client, "GET", key)');
-  if (fencer.kind === "permit") throw invalid2("a fence would reject valid holders of a semaphore; use a lock");
+  if (fencer.kind === "permit") throw invalid("a fence would reject valid holders of a semaphore; use a lock");
   const [[name, token], ...others] = fencer.lease.tokens;
   if (others.length > 0) {
-    throw invalid2("a Redis command cannot be fenced with several names; nest a lock for each name, and fence each key with the lease of its own lock");
+    throw invalid("a Redis command cannot be fenced with several names; nest a lock for each name, and fence each key with the lease of its own lock");
   }
   if (typeof command !== "string") throw new TypeError('the command must be a string, such as "GET"');
   const redis = redisOn(client);
@@ -2519,7 +2495,7 @@ async function fenceRedis(lease, client, command, key, ...args) {
   } catch (error) {
     const message = String(error?.message);
     const otherKeys = /^HFKEYS (.+)/.exec(message)?.[1];
-    if (otherKeys) throw invalid2(otherKeys);
+    if (otherKeys) throw invalid(otherKeys);
     const newest = /^HFSTALE (\d+)/.exec(message)?.[1];
     throw newest ? staleError(name, token, BigInt(newest), `the hash ${JSON.stringify(hash.toString())}`) : error;
   }
@@ -2546,7 +2522,7 @@ function tokenKey(key) {
 }
 function withoutPrefix(hash, prefix) {
   if (hash.subarray(0, prefix.length).equals(prefix)) return hash.subarray(prefix.length);
-  throw invalid2(
+  throw invalid(
     `a client with the keyPrefix ${JSON.stringify(prefix.toString())} cannot reach this key's tokens, which are in ${JSON.stringify(hash.toString())}; pass a client without a prefix, and the full key`
   );
 }
@@ -2917,15 +2893,13 @@ async function freshGrant(agent, operation, limits) {
 init_define_FENCE_STATEMENTS();
 init_define_REDIS_GUARD();
 var import_node_stream = __toESM(require_node_stream());
-function isLazyStream(result) {
-  return typeof result === "object" && result !== null && runsLater(result);
-}
 function streamError() {
   return new TypeError(
     "the function returned a stream, which would run after the release; finish the stream inside the function, or if the data is ready, make the stream outside it; see https://github.com/holdfast-go/holdfast/blob/main/docs/recipes/node.md#stream-an-answer"
   );
 }
-function runsLater(result) {
+function isLazyStream(result) {
+  if (typeof result !== "object" || result === null) return false;
   try {
     const prototype = Object.getPrototypeOf(result);
     if (prototype === import_node_stream.Readable.prototype) return isUnread(result);

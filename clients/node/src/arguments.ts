@@ -3,8 +3,8 @@
 import { HoldfastError } from "./errors";
 import { warnOnce } from "./warnings";
 
-export function invalid(message: string): HoldfastError {
-  return new HoldfastError(message, "invalid");
+export function invalid(message: string, cause?: unknown): HoldfastError {
+  return new HoldfastError(message, "invalid", cause ? { cause } : undefined);
 }
 
 /** Returns what JSON makes of an object, such as the string of a database's ID. */

@@ -3,6 +3,7 @@
 import { isMainThread } from "node:worker_threads";
 
 import { awaitShared } from "./abort";
+import { parseJSON } from "./attempt";
 import { timeLimit } from "./clock";
 import { findCommand } from "./command";
 import type { Address } from "./connections";
@@ -42,13 +43,8 @@ export async function startChild(store: string, label: string, cwd: string | und
 }
 
 function addressIn(line: string, command: string): Address {
-  let answer: Partial<Address & Problem> = {};
-  try {
-    answer = { ...(JSON.parse(line) as object) };
-  } catch {
-    // This is reported below, without the text, which may repeat the URL.
-  }
-  const { url, token, code, error } = answer;
+  // Other text is reported below, but not shown, because it may repeat the URL.
+  const { url, token, code, error } = (parseJSON(line) ?? {}) as Partial<Address & Problem>;
   if (url && token) return { url, token, remedy: "this program's private agent has ended or is paused, so try again" };
   if (code && error) throw new (code === "invalid" ? HoldfastError : UnavailableError)(error, code);
   throw new UnavailableError(`${command} did not answer as an agent does; set HOLDFAST_COMMAND to the holdfast command`, "no_agent");

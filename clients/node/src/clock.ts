@@ -4,6 +4,8 @@ import { readFileSync } from "node:fs";
 import { uptime } from "node:os";
 import * as timers from "node:timers";
 
+import { attempt } from "./attempt";
+
 // Fake timers replace these in their module, too.
 export const { setTimeout, clearTimeout, setImmediate } = timers;
 
@@ -52,11 +54,7 @@ export function catchUp(past: number): void {
 
 function systemUptime(): number {
   if (!onBun || !onLinux) return uptime();
-  try {
-    return parseFloat(readFileSync("/proc/uptime", "latin1")); // Bun's own reading has whole seconds.
-  } catch {
-    return uptime();
-  }
+  return attempt(() => parseFloat(readFileSync("/proc/uptime", "latin1"))) ?? uptime(); // Bun's own reading has whole seconds.
 }
 
 export function since(start: Instant): number {

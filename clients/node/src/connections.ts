@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 
 import { onAbort } from "./abort";
+import { parseJSON } from "./attempt";
 import { now, timeLimit } from "./clock";
 import { UnavailableError } from "./errors";
 import { Connection } from "./http";
@@ -54,7 +55,7 @@ export class Connections {
     const stopWatching = onAbort(signal, () => connection.close());
     try {
       const { status, text, reusable } = await connection.exchange(this.#format(request));
-      const reply = { status, body: parse<T>(text), sent };
+      const reply = { status, body: parseJSON(text), sent };
       if (request.ids && namesOthers(reply.body, request.ids)) throw new Error("the reply was for another request");
       if (reusable && this.#idle.length < this.#maxIdle) this.#idle.push(connection);
       else connection.close();
@@ -123,12 +124,4 @@ export class Connections {
 function namesOthers(body: unknown, ids: string[]): boolean {
   const { replies = [] } = (body ?? {}) as { replies?: { id?: string }[] };
   return replies.some((reply, i) => reply.id !== ids[i]);
-}
-
-function parse<T>(text: string): T | undefined {
-  try {
-    return text ? (JSON.parse(text) as T) : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -4,10 +4,6 @@
 
 import { Readable } from "node:stream";
 
-export function isLazyStream(result: unknown): boolean {
-  return typeof result === "object" && result !== null && runsLater(result);
-}
-
 export function streamError(): TypeError {
   return new TypeError(
     "the function returned a stream, which would run after the release; " +
@@ -16,7 +12,8 @@ export function streamError(): TypeError {
   );
 }
 
-function runsLater(result: object): boolean {
+export function isLazyStream(result: unknown): boolean {
+  if (typeof result !== "object" || result === null) return false;
   try {
     const prototype = Object.getPrototypeOf(result) as { [Symbol.toStringTag]?: string } | null;
     if (prototype === Readable.prototype) return isUnread(result as Readable);

@@ -1,9 +1,10 @@
 // Fencing inside the program's own transaction, on the table of Go's guard.
 
+import { invalid } from "./arguments";
 import { HoldfastError } from "./errors";
 import { Probe, type State, tableDefect } from "./fence_mysql";
 import { onlyIn, type Survey, survey } from "./fence_postgres";
-import { invalid, render, statements } from "./fence_sql";
+import { render, statements } from "./fence_sql";
 import type { Kind } from "./protocol";
 import { staleError } from "./stale";
 import { hasSQLCode, type Transaction, transactionOn } from "./transaction";

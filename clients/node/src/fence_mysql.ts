@@ -1,6 +1,7 @@
 // What a fence finds out on MySQL without taking a snapshot. Go's fence/internal/snapshot has the reasons.
 
-import { invalid, render, statements } from "./fence_sql";
+import { invalid } from "./arguments";
+import { render, statements } from "./fence_sql";
 import { hasSQLCode, type Transaction } from "./transaction";
 import { warnOnce } from "./warnings";
 

@@ -1,6 +1,6 @@
 // The statements of fencing, which are those of Go's guard.
 
-import { HoldfastError } from "./errors";
+import { invalid } from "./arguments";
 import type { Dialect } from "./transaction";
 
 declare const FENCE_STATEMENTS: Record<Dialect, Record<string, string>>; // build.mjs reads them from the Go package.
@@ -25,8 +25,4 @@ export function render(dialect: Dialect, template: string, table: string, lock =
     $2: String(token),
   };
   return template.replace(/\{(table|schema|name)\}|\$[12]/g, (part) => parts[part]);
-}
-
-export function invalid(message: string, cause?: unknown): HoldfastError {
-  return new HoldfastError(message, "invalid", cause ? { cause } : undefined);
 }

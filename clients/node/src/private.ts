@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 
 import { awaitShared } from "./abort";
 import { Agent } from "./agent";
+import { attempt } from "./attempt";
 import { type Child, startChild } from "./child";
 import { HoldfastError, UnavailableError } from "./errors";
 import type { RenewedLease } from "./lease";
@@ -92,13 +93,7 @@ export class PrivateStore implements Source {
 
   // A relative path in the URL must mean the same to an agent that replaces the first one.
   #folder(): string | undefined {
-    if (this.#cwd === undefined) {
-      try {
-        this.#cwd = process.cwd();
-      } catch {
-        // The folder was deleted, so only an absolute path can work.
-      }
-    }
+    this.#cwd ??= attempt(() => process.cwd()); // If the folder was deleted, only an absolute path can work.
     return this.#cwd !== undefined && existsSync(this.#cwd) ? this.#cwd : undefined;
   }
 

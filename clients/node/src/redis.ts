@@ -1,7 +1,7 @@
 // Fencing one Redis command, with the keys and the script of Go's redisfence.
 
+import { invalid } from "./arguments";
 import { HoldfastError } from "./errors";
-import { invalid } from "./fence_sql";
 import type { Kind } from "./protocol";
 import { redisOn } from "./redis_libraries";
 import { staleError } from "./stale";

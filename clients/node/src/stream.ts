@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 
+import { parseJSON } from "./attempt";
 import { type Instant, now, setImmediate, timeLimit } from "./clock";
 import type { Grant, Operation, Reply } from "./protocol";
 
@@ -76,7 +77,7 @@ export class Stream<T extends Item> {
     // With a turn of the event loop for each, one task's release leaves before the next task can block.
     const inTurns = lines.length > 1 && this.#open.size <= fewLines;
     for (const line of lines) {
-      const { n, id, status, body } = parse(line);
+      const { n, id, status, body } = (parseJSON(line) ?? {}) as Reply<Grant> & { n: number; id: string };
       const request = this.#open.get(n);
       if (!request || id !== request.item.operation.id) return void this.socket.destroy();
       this.#open.delete(n);
@@ -101,12 +102,4 @@ function limitFor(operation: Operation): number {
   if (!acquires(operation)) return Infinity;
   const { kind = "" } = operation.body as { kind?: string };
   return lockKinds.includes(kind) ? maxAcquisitions.locks : maxAcquisitions.others;
-}
-
-function parse(line: string): Reply<Grant> & { n: number; id: string } {
-  try {
-    return (JSON.parse(line) ?? {}) as never;
-  } catch {
-    return {} as never;
-  }
 }
