@@ -1,20 +1,9 @@
 import { after, clearTimeout } from "./clock";
 
-interface Watch {
-  actions: Set<() => void>;
-  listener: () => void;
-}
+const watches = new WeakMap<AbortSignal, Set<() => void>>();
 
-const watches = new WeakMap<AbortSignal, Watch>();
-
-function watchOf(signal: AbortSignal): Watch {
-  let watch = watches.get(signal);
-  if (!watch) {
-    const actions = new Set<() => void>();
-    watch = { actions, listener: () => [...actions].forEach((action) => action()) };
-    watches.set(signal, watch);
-  }
-  return watch;
+function listener(this: AbortSignal): void {
+  for (const action of [...(watches.get(this) ?? [])]) action();
 }
 
 /**
@@ -23,7 +12,7 @@ function watchOf(signal: AbortSignal): Watch {
  */
 export function onAbort(signal: AbortSignal | undefined, action: () => void): () => void {
   if (!signal) return () => {};
-  const { actions, listener } = watchOf(signal);
+  const actions = watches.getOrInsertComputed(signal, () => new Set());
   if (actions.size === 0) signal.addEventListener("abort", listener);
   actions.add(action);
   return () => {

@@ -80,9 +80,7 @@ class Check {
     private readonly reader: boolean,
     private readonly lease: Fenced,
   ) {
-    const key = transaction.connection ?? transaction;
-    this.passed = examined.get(key) ?? new Set();
-    examined.set(key, this.passed);
+    this.passed = examined.getOrInsert(transaction.connection ?? transaction, new Set());
   }
 
   async run(): Promise<void> {

@@ -79,8 +79,7 @@ export class Runner {
   }
 
   async fireInterval(job: Job, every: number): Promise<void> {
-    const multiples = this.#intervals.get(job.name) ?? new Multiples(every);
-    this.#intervals.set(job.name, multiples);
+    const multiples = this.#intervals.getOrInsert(job.name, new Multiples(every));
     const runs = multiples.take(Date.now()).map(async (time) => {
       await this.#sleepUntil(time);
       if (this.#isActive(job.name)) await this.#runTick(job, { time, next: time + every, schedule: `every ${every / 1000}s` });

@@ -25,31 +25,21 @@ export interface Order {
 /** The agent's reason for the end of a lease. */
 export type Loss = Problem & { id: string };
 
-interface Member {
-  id: string;
-  token: string;
-  deadline: Deadline;
+interface Member extends Order {
   /** The agent has answered the news of its stall. */
   told?: boolean;
 }
 
 export class Renewer {
   readonly #groups = new Map<string, Group>();
-  readonly #report: (loss: Loss) => void;
 
   /** report is called before the deadline of a lost lease is ended. */
-  constructor(report: (loss: Loss) => void) {
-    this.#report = report;
-  }
+  constructor(private readonly report: (loss: Loss) => void) {}
 
-  add({ id, token, address, valid, sent, deadline }: Order): void {
-    const key = `${address.url} ${address.token}`;
-    let group = this.#groups.get(key);
-    if (!group) {
-      group = new Group(address, this.#report, () => this.#groups.delete(key));
-      this.#groups.set(key, group);
-    }
-    group.add({ id, token, deadline }, sent, valid);
+  add(order: Order): void {
+    const key = `${order.address.url} ${order.address.token}`;
+    const group = this.#groups.getOrInsertComputed(key, () => new Group(order.address, this.report, () => this.#groups.delete(key)));
+    group.add(order);
   }
 }
 
@@ -73,9 +63,9 @@ class Group {
     private readonly onEmpty: () => void,
   ) {}
 
-  add(member: Member, sent: number, valid: number): void {
+  add(member: Member): void {
     this.#members.push(member);
-    this.#renewBy(sent + this.#interval(valid));
+    this.#renewBy(member.sent + this.#interval(member.valid));
   }
 
   #interval(valid: number): number {
