@@ -1888,29 +1888,22 @@ var refused = ["1064", "1148", "1227", "1235", "1290"];
 var noSavepoints = "the server has refused a savepoint; this fence needs savepoints, but Do in Go does not";
 var usage = "fence needs your transaction of Prisma, Drizzle or Knex, its pg client or mysql2 connection, or a function that runs a statement in it; for a pool, take a connection with connect() or getConnection(), and for Redis, call fenceRedis";
 var Transaction = class {
+  constructor(run2, library = {}) {
+    this.run = run2;
+    this.library = library;
+    this.#dialect = library.dialect;
+  }
+  run;
+  library;
   /** The answer of isOpen. */
   #open;
   #dialect;
-  #nest;
-  #read;
-  run;
-  /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
-  connection;
-  source;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
   /** Whether isOpen has found that the transaction has used an engine without savepoints, such as Aria. */
   usedOtherEngine = false;
   /** How many SELECTs the fence has sent. */
   selects = 0;
-  constructor(run2, library = {}) {
-    this.run = run2;
-    this.#read = library.read ?? run2;
-    this.#dialect = library.dialect;
-    this.#nest = library.nest;
-    this.connection = library.connection;
-    this.source = library.source;
-  }
   /** It is known once learnDialect has returned. */
   get dialect() {
     return this.#dialect;
@@ -1931,7 +1924,7 @@ var Transaction = class {
   }
   #fetch(statement) {
     if (statement.startsWith("SELECT")) this.selects++;
-    return this.#read(statement);
+    return this.library.read ? this.library.read(statement) : this.run(statement);
   }
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
   async savepoint() {
@@ -1944,9 +1937,9 @@ var Transaction = class {
         this.sentSavepoint = false;
       }
     }
-    if (!this.#nest) return false;
+    if (!this.library.nest) return false;
     try {
-      await this.#nest();
+      await this.library.nest();
       return true;
     } catch {
       return false;
@@ -1959,15 +1952,13 @@ var Transaction = class {
     return this.#open;
   }
   async learnDialect() {
-    this.#dialect ??= await this.#askForDialect();
-  }
-  async #askForDialect() {
+    if (this.#dialect) return;
     const version = await this.query("SELECT version() AS value").catch((error) => {
       if (!String(error).includes("no such function")) throw error;
       throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
     });
     if (typeof version !== "string" || !/\d/.test(version)) throw new TypeError("the function for fence must run its statement, and return the rows");
-    return /^\d/.test(version) ? "mysql" : "postgres";
+    this.#dialect = /^\d/.test(version) ? "mysql" : "postgres";
   }
   /** This takes no snapshot, and also exposes a pool, or a function that gives each statement a transaction. */
   async #keepsASavepoint() {
@@ -1996,11 +1987,7 @@ var Transaction = class {
     }
   }
   /** Keeps the transaction from committing. An error here comes from the abort itself, or from a broken connection. */
-  async fail() {
-    await this.#abort().catch(() => {
-    });
-  }
-  async #abort() {
+  async abort() {
     if (!(this.#open ?? await this.isOpen())) return;
     if (this.#dialect === "postgres") {
       await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");
@@ -2167,7 +2154,7 @@ var Probe = class {
   }
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
   async warnOfLeak() {
-    const { source } = this.transaction;
+    const { source } = this.transaction.library;
     if (source === void 0 || tried.has(source) || this.#isImitation()) return;
     tried.add(source);
     try {
@@ -2259,7 +2246,7 @@ function fenceSchema(dialect, table = defaultTable) {
 }
 async function fence(target, kind, lease, options2 = {}) {
   const transaction = transactionOn(target);
-  if (transaction.source !== void 0) return fenceIn(transaction, kind, lease, options2);
+  if (transaction.library.source !== void 0) return fenceIn(transaction, kind, lease, options2);
   const run2 = () => fenceIn(transaction, kind, lease, options2);
   const done = latest.get(target)?.then(run2, run2) ?? run2();
   latest.set(target, done);
@@ -2276,7 +2263,8 @@ async function fenceIn(transaction, kind, lease, options2) {
     await transaction.learnDialect();
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
-    await transaction.fail();
+    await transaction.abort().catch(() => {
+    });
     if (error instanceof Error && hasSQLCode(error, lockTimeout)) addRemedy(error, blockedRemedy);
     if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
@@ -2294,7 +2282,7 @@ var Check = class {
     this.table = table;
     this.reader = reader;
     this.lease = lease;
-    this.passed = examined.getOrInsert(transaction.connection ?? transaction, /* @__PURE__ */ new Set());
+    this.passed = examined.getOrInsert(transaction.library.connection ?? transaction, /* @__PURE__ */ new Set());
   }
   transaction;
   table;
@@ -2320,7 +2308,7 @@ var Check = class {
   async runOnPostgres(names) {
     const { transaction, table } = this;
     const namesake = table.includes(".") || this.passed.has(table) ? void 0 : this.statement("namesake");
-    const { id, schema } = transaction.connection && !namesake ? {} : await survey(transaction, namesake);
+    const { id, schema } = transaction.library.connection && !namesake ? {} : await survey(transaction, namesake);
     if (schema) {
       throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }

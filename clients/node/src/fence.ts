@@ -35,7 +35,7 @@ export function fenceSchema(dialect: "postgres" | "mysql", table: string = defau
 /** @internal Records the tokens in the program's transaction. After any error, that cannot commit. */
 export async function fence(target: unknown, kind: Kind, lease: Fenced, options: FenceOptions = {}): Promise<void> {
   const transaction = transactionOn(target);
-  if (transaction.source !== undefined) return fenceIn(transaction, kind, lease, options); // A function may serve many transactions.
+  if (transaction.library.source !== undefined) return fenceIn(transaction, kind, lease, options); // A function may serve many transactions.
   // Concurrent fences would take each other's statements for the program's.
   const run = (): Promise<void> => fenceIn(transaction, kind, lease, options);
   const done = latest.get(target as object)?.then(run, run) ?? run();
@@ -54,7 +54,7 @@ async function fenceIn(transaction: Transaction, kind: Kind, lease: Fenced, opti
     await transaction.learnDialect();
     await new Check(transaction, table, kind === "read", lease).run();
   } catch (error) {
-    await transaction.fail();
+    await transaction.abort().catch(() => {});
     if (error instanceof Error && hasSQLCode(error, lockTimeout)) addRemedy(error, blockedRemedy);
     if (!hasSQLCode(error, badTableCodes)) throw error;
     throw invalid(`table ${table} is missing or has other columns; create it with fenceSchema("${transaction.dialect}")`, error);
@@ -80,7 +80,7 @@ class Check {
     private readonly reader: boolean,
     private readonly lease: Fenced,
   ) {
-    this.passed = examined.getOrInsert(transaction.connection ?? transaction, new Set());
+    this.passed = examined.getOrInsert(transaction.library.connection ?? transaction, new Set());
   }
 
   async run(): Promise<void> {
@@ -104,7 +104,7 @@ class Check {
     const { transaction, table } = this;
     const namesake = table.includes(".") || this.passed.has(table) ? undefined : this.statement("namesake");
     // With pg's own client and nothing to search for, a savepoint is the cheaper proof.
-    const { id, schema }: Partial<Survey> = transaction.connection && !namesake ? {} : await survey(transaction, namesake);
+    const { id, schema }: Partial<Survey> = transaction.library.connection && !namesake ? {} : await survey(transaction, namesake);
     if (schema) {
       throw invalid(`a table ${table} is in another schema, "${schema}", so holders might not see each other's tokens; pass { table: "SCHEMA.${table}" }`);
     }

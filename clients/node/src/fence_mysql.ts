@@ -129,7 +129,7 @@ export class Probe {
 
   /** Tries each function of the program once. The fence's statements contain the token, so a cache of them only grows. */
   async warnOfLeak(): Promise<void> {
-    const { source } = this.transaction;
+    const { source } = this.transaction.library;
     if (source === undefined || tried.has(source) || this.#isImitation()) return;
     tried.add(source);
     try {

@@ -9,6 +9,7 @@ type Run = (statement: string) => unknown;
 /** What is known of a library besides its function. */
 interface Library {
   dialect?: Dialect;
+  /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
   connection?: object;
   /** Runs a statement that returns rows, if the library has another call for that. */
   read?: Run;
@@ -33,12 +34,6 @@ export class Transaction {
   /** The answer of isOpen. */
   #open?: boolean;
   #dialect?: Dialect;
-  readonly #nest?: () => unknown;
-  readonly #read: Run;
-  readonly run: Run;
-  /** For pg and mysql2, the driver's object, which stays the same while a pool lends it out. */
-  readonly connection?: object;
-  readonly source?: string;
   /** Whether isOpen could send a savepoint as a statement. */
   sentSavepoint = false;
   /** Whether isOpen has found that the transaction has used an engine without savepoints, such as Aria. */
@@ -46,13 +41,11 @@ export class Transaction {
   /** How many SELECTs the fence has sent. */
   selects = 0;
 
-  constructor(run: Run, library: Library = {}) {
-    this.run = run;
-    this.#read = library.read ?? run;
+  constructor(
+    readonly run: Run,
+    readonly library: Library = {},
+  ) {
     this.#dialect = library.dialect;
-    this.#nest = library.nest;
-    this.connection = library.connection;
-    this.source = library.source;
   }
 
   /** It is known once learnDialect has returned. */
@@ -78,7 +71,7 @@ export class Transaction {
 
   #fetch(statement: string): unknown {
     if (statement.startsWith("SELECT")) this.selects++;
-    return this.#read(statement);
+    return this.library.read ? this.library.read(statement) : this.run(statement);
   }
 
   /** Sets a savepoint after isOpen, and reports whether the library can do that. */
@@ -92,9 +85,9 @@ export class Transaction {
         this.sentSavepoint = false; // Prisma reports that error to only one of two concurrent fences.
       }
     }
-    if (!this.#nest) return false;
+    if (!this.library.nest) return false;
     try {
-      await this.#nest();
+      await this.library.nest();
       return true;
     } catch {
       return false; // Older versions of Prisma cannot nest. A broken transaction fails its next statement too.
@@ -109,16 +102,13 @@ export class Transaction {
   }
 
   async learnDialect(): Promise<void> {
-    this.#dialect ??= await this.#askForDialect();
-  }
-
-  async #askForDialect(): Promise<Dialect> {
+    if (this.#dialect) return;
     const version = await this.query("SELECT version() AS value").catch((error: unknown) => {
       if (!String(error).includes("no such function")) throw error;
       throw new HoldfastError("fence needs PostgreSQL or MySQL, and not SQLite", "invalid", { cause: error });
     });
     if (typeof version !== "string" || !/\d/.test(version)) throw new TypeError("the function for fence must run its statement, and return the rows");
-    return /^\d/.test(version) ? "mysql" : "postgres";
+    this.#dialect = /^\d/.test(version) ? "mysql" : "postgres";
   }
 
   /** This takes no snapshot, and also exposes a pool, or a function that gives each statement a transaction. */
@@ -150,11 +140,7 @@ export class Transaction {
   }
 
   /** Keeps the transaction from committing. An error here comes from the abort itself, or from a broken connection. */
-  async fail(): Promise<void> {
-    await this.#abort().catch(() => {});
-  }
-
-  async #abort(): Promise<void> {
+  async abort(): Promise<void> {
     if (!(this.#open ?? (await this.isOpen()))) return; // A pool's connection must not be left in a transaction.
     if (this.#dialect === "postgres") {
       await this.run("SELECT CAST('holdfast has aborted this transaction, because its fence has failed' AS integer)");
