@@ -598,8 +598,8 @@ function workerId() {
   const [pid, , thread2] = attempt(() => (0, import_node_fs2.readlinkSync)("/proc/thread-self").split("/").map(Number)) ?? [];
   return pid === process.pid ? thread2 : void 0;
 }
-function labelInEnvironment() {
-  return process.env.HOLDFAST_LABEL ?? "";
+function labelOf({ label }) {
+  return label ?? process.env.HOLDFAST_LABEL ?? "";
 }
 
 // src/protocol.ts
@@ -735,7 +735,7 @@ var Batcher = class {
     const { timeout: timeout2, once: once2, patient } = limits;
     const { promise: result, resolve, reject } = Promise.withResolvers();
     const entry = { timeout: timeout2, once: once2, patient, operation, json, resolve, reject, reported: false };
-    if (this.#entries.size === 0) this.#stayAlive();
+    if (this.#entries.size === 0) this.#keepAlive = after(3600, () => this.#keepAlive?.refresh());
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);
     if (limits.once) entry.limit = after(limits.timeout, () => entry.reject(this.#connections.noReply("timed out")));
@@ -825,10 +825,6 @@ var Batcher = class {
   }
   #post(path, body, timeout2, ids) {
     return this.#connections.send({ method: "POST", path, body, ids, timeout: timeout2, background: true });
-  }
-  // A request may outlast its entries, so it is this timer that keeps the program alive.
-  #stayAlive() {
-    this.#keepAlive = after(3600, () => this.#stayAlive());
   }
   #receive(entry, reply) {
     if (!this.#isPending(entry)) return;
@@ -1312,7 +1308,7 @@ async function spawnThroughReaper(command, cwd, order) {
   const exited = new Promise((resolve) => socket.on("error", () => {
   }).on("close", () => resolve()));
   const lines = (0, import_node_readline.createInterface)(socket)[Symbol.asyncIterator]();
-  const ask = (message) => {
+  const ask2 = (message) => {
     socket.write(`${JSON.stringify(message)}
 `);
     return Promise.race([lines.next(), exited]).then((line) => line?.value, () => void 0);
@@ -1324,8 +1320,8 @@ async function spawnThroughReaper(command, cwd, order) {
   };
   const stopTimer = timeLimit(startLimit, kill);
   const env = Object.entries(process.env).map(([name, value]) => `${name}=${value}`);
-  pid = Number(await ask({ command, dir: cwd, env }));
-  const answer = await ask(order);
+  pid = Number(await ask2({ command, dir: cwd, env }));
+  const answer = await ask2(order);
   stopTimer();
   return answer === void 0 ? void 0 : { answer, exited, kill, dismiss: () => void socket.end() };
 }
@@ -1706,7 +1702,7 @@ var PrivateStore = class _PrivateStore {
   maxWait;
   #url;
   #quiet;
-  #label;
+  label;
   #cwd;
   #users = 1;
   #stopped = false;
@@ -1721,10 +1717,7 @@ var PrivateStore = class _PrivateStore {
     return store;
   }
   constructor(url, quiet = false, label) {
-    [this.#url, this.#quiet, this.#label] = [url, quiet, label];
-  }
-  label() {
-    return this.#label ?? labelInEnvironment();
+    [this.#url, this.#quiet, this.label] = [url, quiet, label];
   }
   enter() {
     this.#users++;
@@ -1748,7 +1741,7 @@ var PrivateStore = class _PrivateStore {
     }
   }
   #start() {
-    const running2 = startChild(this.#url, this.label(), this.#folder()).then((child) => {
+    const running2 = startChild(this.#url, labelOf(this), this.#folder()).then((child) => {
       const agent = new Agent(child.address, this.#quiet);
       void child.exited.then(() => {
         this.#running = this.#started = void 0;
@@ -1768,7 +1761,7 @@ var PrivateStore = class _PrivateStore {
   /** Ends the agent, whoever still uses it. */
   async stop() {
     this.#stopped = true;
-    const key = keyOf(this.#url, this.#label);
+    const key = keyOf(this.#url, this.label);
     if (byKey.get(key) === this) byKey.delete(key);
     const running2 = this.#running && await awaitShared(this.#running).catch(() => void 0);
     if (running2?.agent.mayBeRecording) running2.child.dismiss();
@@ -2851,7 +2844,7 @@ async function waitForGrant(spec, call, start) {
 }
 function operationFor(agent, id, spec, call) {
   const { held, earlier = [], handle } = call;
-  const common = { label: call.source.label() || void 0, release_at_exit: call.releaseAtExit || void 0 };
+  const common = { label: labelOf(call.source) || void 0, release_at_exit: call.releaseAtExit || void 0 };
   if (handle !== void 0) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => origin.agent === agent ? [origin.id] : []);
@@ -2929,16 +2922,7 @@ async function acquireAhead(specs, call, keep) {
     if (!agent.features.includes("ahead")) return;
     startWorker();
     for (; kept < specs.length; start = now()) {
-      const attempts = specs.slice(kept, kept + maxTogether).map((spec) => ({ id: (0, import_node_crypto3.randomUUID)(), spec }));
-      await Promise.all(
-        attempts.map(async (attempt2) => {
-          const operation = operationFor(agent, attempt2.id, { ...limitWait(attempt2.spec, source.maxWait), ahead: true }, call);
-          await agent.perform(operation, limits).then(
-            (reply) => attempt2.reply = reply,
-            (error) => attempt2.error = error
-          );
-        })
-      );
+      const attempts = await Promise.all(specs.slice(kept, kept + maxTogether).map((spec) => ask(agent, spec, call, limits)));
       for (const [i, { id, spec, reply }] of attempts.entries()) {
         const usable = reply && since(reply.sent) < (reply.body?.valid ?? 0) / 2;
         if (!usable || signal?.aborted) return await giveBack(agent, attempts.slice(i), signal);
@@ -2950,6 +2934,11 @@ async function acquireAhead(specs, call, keep) {
     emit({ type: "failed", name: specs[kept].name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
   }
+}
+function ask(agent, spec, call, limits) {
+  const id = (0, import_node_crypto3.randomUUID)();
+  const operation = operationFor(agent, id, { ...limitWait(spec, call.source.maxWait), ahead: true }, call);
+  return agent.perform(operation, limits).then((reply) => ({ id, spec, reply }), (error) => ({ id, spec, error }));
 }
 async function giveBack(agent, attempts, signal) {
   const results = await Promise.allSettled(
@@ -3298,9 +3287,6 @@ var remedy = "start this program with: holdfast agent -- node app.js";
 var SharedAgent = class {
   leases = /* @__PURE__ */ new Set();
   #current;
-  label() {
-    return labelInEnvironment();
-  }
   enter() {
     return this;
   }
@@ -3428,16 +3414,12 @@ var Runner = class {
   async fireInterval(job, every) {
     const multiples = this.#intervals.getOrInsert(job.name, new Multiples(every));
     const runs = multiples.take(Date.now()).map(async (time) => {
-      await this.#sleepUntil(time);
+      await (0, import_promises.setTimeout)(Math.max(time - Date.now(), 0), void 0, { ref: false });
       if (this.#isActive(job.name)) await this.#runTick(job, { time, next: time + every, schedule: `every ${every / 1e3}s` });
     });
     for (const result of await Promise.allSettled(runs)) {
       if (result.status === "rejected") throw result.reason;
     }
-  }
-  /** The interval's own timer keeps the process alive. */
-  async #sleepUntil(time) {
-    await (0, import_promises.setTimeout)(Math.max(time - Date.now(), 0), void 0, { ref: false });
   }
   /** Programs stop an interval with deleteInterval or with clearInterval. */
   #isActive(name) {

@@ -9,6 +9,7 @@ import { emit } from "./events";
 import { unfencedAdopters } from "./fence";
 import { RenewedLease } from "./lease";
 import { refuseNested } from "./nested";
+import { labelOf } from "./program";
 import { type Grant, hasCode, type Limits, longestWait, type Operation, patience, type Reply, type Spec } from "./protocol";
 import { withdraw } from "./release";
 import { renewsOnEventLoop, startWorker } from "./renewal";
@@ -91,7 +92,7 @@ async function waitForGrant(spec: Spec, call: Call, start: Instant): Promise<Ren
 
 export function operationFor(agent: Agent, id: string, spec: Spec, call: Call): Operation {
   const { held, earlier = [], handle } = call;
-  const common = { label: call.source.label() || undefined, release_at_exit: call.releaseAtExit || undefined };
+  const common = { label: labelOf(call.source) || undefined, release_at_exit: call.releaseAtExit || undefined };
   if (handle !== undefined) return { op: "adopt", id, body: { handle, ttl: spec.ttl, max_hold: spec.max_hold, ...common } };
   const outer = [...held, ...earlier.slice(-maxWithin)].slice(-maxWithin);
   const within = outer.flatMap(({ origin }) => (origin.agent === agent ? [origin.id] : []));

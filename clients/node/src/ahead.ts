@@ -8,7 +8,7 @@ import { now, since } from "./clock";
 import { HoldfastError, LostError } from "./errors";
 import { emit } from "./events";
 import { RenewedLease } from "./lease";
-import { type Grant, hasCode, patience, type Reply, type Spec } from "./protocol";
+import { type Grant, hasCode, type Limits, patience, type Reply, type Spec } from "./protocol";
 import { release, withdraw } from "./release";
 import { startWorker } from "./renewal";
 
@@ -35,16 +35,7 @@ export async function acquireAhead(specs: Spec[], call: Call, keep: (lease: Rene
     if (!agent.features.includes("ahead")) return;
     startWorker();
     for (; kept < specs.length; start = now()) {
-      const attempts = specs.slice(kept, kept + maxTogether).map((spec): Attempt => ({ id: randomUUID(), spec }));
-      await Promise.all(
-        attempts.map(async (attempt) => {
-          const operation = operationFor(agent, attempt.id, { ...limitWait(attempt.spec, source.maxWait), ahead: true }, call);
-          await agent.perform(operation, limits).then(
-            (reply) => (attempt.reply = reply),
-            (error: unknown) => (attempt.error = error),
-          );
-        }),
-      );
+      const attempts = await Promise.all(specs.slice(kept, kept + maxTogether).map((spec) => ask(agent, spec, call, limits)));
       for (const [i, { id, spec, reply }] of attempts.entries()) {
         const usable = reply && since(reply.sent) < (reply.body?.valid ?? 0) / 2;
         if (!usable || signal?.aborted) return await giveBack(agent, attempts.slice(i), signal);
@@ -56,6 +47,12 @@ export async function acquireAhead(specs: Spec[], call: Call, keep: (lease: Rene
     emit({ type: "failed", name: specs[kept].name, code: error instanceof HoldfastError ? error.code : "canceled" }, start.fine);
     throw error;
   }
+}
+
+function ask(agent: Agent, spec: Spec, call: Call, limits: Limits): Promise<Attempt> {
+  const id = randomUUID();
+  const operation = operationFor(agent, id, { ...limitWait(spec, call.source.maxWait), ahead: true }, call);
+  return agent.perform(operation, limits).then((reply) => ({ id, spec, reply }), (error: unknown) => ({ id, spec, error }));
 }
 
 /** Throws unless the agent is known to hold none of the names. */

@@ -4,6 +4,7 @@
 import { randomUUID } from "node:crypto";
 
 import { abortable } from "./abort";
+import type { Agent } from "./agent";
 import { after, clearTimeout, type Instant, now, since, sleep } from "./clock";
 import type { Connections } from "./connections";
 import { program } from "./program";
@@ -18,12 +19,6 @@ const maxBatchBytes = 1 << 20;
 const pollTimeout = 7; // The agent answers after 2 s.
 const releaseLimit = 4; // how long to wait for the store's confirmation
 const upgradeInterval = 10;
-
-/** What is known of the agent. It changes after the batcher was made. */
-interface AgentState {
-  readonly gone: boolean;
-  readonly features: string[];
-}
 
 interface Entry extends Limits {
   operation: Operation;
@@ -40,7 +35,7 @@ interface Entry extends Limits {
 
 export class Batcher {
   readonly #connections: Connections;
-  readonly #agent: AgentState;
+  readonly #agent: Agent;
   readonly #caller = randomUUID();
   readonly #entries = new Map<string, Entry>(); // by the IDs of their leases
   readonly #queued = new Set<Entry>();
@@ -53,7 +48,7 @@ export class Batcher {
   #stream?: Stream<Entry>;
   #nextUpgrade = 0; // the uptime before which no stream is requested
 
-  constructor(connections: Connections, agent: AgentState) {
+  constructor(connections: Connections, agent: Agent) {
     [this.#connections, this.#agent] = [connections, agent];
   }
 
@@ -63,7 +58,8 @@ export class Batcher {
     const { timeout, once, patient } = limits;
     const { promise: result, resolve, reject } = Promise.withResolvers<Reply<Grant>>();
     const entry: Entry = { timeout, once, patient, operation, json, resolve, reject, reported: false };
-    if (this.#entries.size === 0) this.#stayAlive();
+    // A request may outlast its entries, so it is this timer that keeps the program alive.
+    if (this.#entries.size === 0) this.#keepAlive = after(3600, () => this.#keepAlive?.refresh());
     this.#entries.set(operation.id, entry);
     this.#enqueue(entry);
     // The time in the queue counts, too.
@@ -164,11 +160,6 @@ export class Batcher {
 
   #post<T>(path: string, body: string, timeout: number, ids?: string[]): Promise<Reply<T>> {
     return this.#connections.send({ method: "POST", path, body, ids, timeout, background: true });
-  }
-
-  // A request may outlast its entries, so it is this timer that keeps the program alive.
-  #stayAlive(): void {
-    this.#keepAlive = after(3600, () => this.#stayAlive());
   }
 
   #receive(entry: Entry, reply: Reply<Grant>): void {

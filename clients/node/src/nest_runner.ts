@@ -81,17 +81,12 @@ export class Runner {
   async fireInterval(job: Job, every: number): Promise<void> {
     const multiples = this.#intervals.getOrInsert(job.name, new Multiples(every));
     const runs = multiples.take(Date.now()).map(async (time) => {
-      await this.#sleepUntil(time);
+      await sleep(Math.max(time - Date.now(), 0), undefined, { ref: false }); // The interval's own timer keeps the process alive.
       if (this.#isActive(job.name)) await this.#runTick(job, { time, next: time + every, schedule: `every ${every / 1000}s` });
     });
     for (const result of await Promise.allSettled(runs)) {
       if (result.status === "rejected") throw result.reason;
     }
-  }
-
-  /** The interval's own timer keeps the process alive. */
-  async #sleepUntil(time: number): Promise<void> {
-    await sleep(Math.max(time - Date.now(), 0), undefined, { ref: false });
   }
 
   /** Programs stop an interval with deleteInterval or with clearInterval. */

@@ -1,21 +1,13 @@
 // Turns the options of a call into the fields of its request.
 
 import { countFrom, flagFrom, invalid, optionsFrom, signalFrom } from "./arguments";
+import type { Spec } from "./protocol";
 
 /** A field that is present but undefined selects the default. */
-export interface Settings {
-  ttl?: number;
-  wait?: number;
-  max_hold?: number;
-  progress_timeout?: number;
-  fair?: boolean;
-  permits?: number;
-  attempts?: number;
-  signal?: AbortSignal;
-}
+export type Settings = Partial<Spec> & { signal?: AbortSignal };
 
 interface Option {
-  field: keyof Settings;
+  field: string;
   read(option: string, value: unknown): unknown;
 }
 

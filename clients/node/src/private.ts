@@ -8,7 +8,7 @@ import { attempt } from "./attempt";
 import { type Child, startChild } from "./child";
 import { HoldfastError, UnavailableError } from "./errors";
 import type { RenewedLease } from "./lease";
-import { labelInEnvironment } from "./program";
+import { labelOf } from "./program";
 import type { Limits } from "./protocol";
 import { stopIdleWorker } from "./renewal";
 import type { Source } from "./source";
@@ -29,7 +29,7 @@ export class PrivateStore implements Source {
   maxWait?: number;
   readonly #url: string;
   readonly #quiet: boolean;
-  readonly #label?: string;
+  readonly label?: string;
   #cwd?: string;
   #users = 1;
   #stopped = false;
@@ -45,11 +45,7 @@ export class PrivateStore implements Source {
   }
 
   constructor(url: string, quiet = false, label?: string) {
-    [this.#url, this.#quiet, this.#label] = [url, quiet, label];
-  }
-
-  label(): string {
-    return this.#label ?? labelInEnvironment();
+    [this.#url, this.#quiet, this.label] = [url, quiet, label];
   }
 
   enter(): this {
@@ -78,7 +74,7 @@ export class PrivateStore implements Source {
   }
 
   #start(): Promise<{ agent: Agent; child: Child }> {
-    const running = startChild(this.#url, this.label(), this.#folder()).then((child) => {
+    const running = startChild(this.#url, labelOf(this), this.#folder()).then((child) => {
       const agent = new Agent(child.address, this.#quiet);
       void child.exited.then(() => {
         this.#running = this.#started = undefined;
@@ -100,7 +96,7 @@ export class PrivateStore implements Source {
   /** Ends the agent, whoever still uses it. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    const key = keyOf(this.#url, this.#label);
+    const key = keyOf(this.#url, this.label);
     if (byKey.get(key) === this) byKey.delete(key);
     const running = this.#running && (await awaitShared(this.#running).catch(() => undefined));
     if (running?.agent.mayBeRecording) running.child.dismiss();

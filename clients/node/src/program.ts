@@ -16,7 +16,7 @@ export function workerId(): number | undefined {
   return pid === process.pid ? thread : undefined; // Otherwise /proc is that of another namespace.
 }
 
-/** Returns the label of the module's functions, and of a client that has none of its own. */
-export function labelInEnvironment(): string {
-  return process.env.HOLDFAST_LABEL ?? "";
+/** Returns a source's label. The module's functions, and a client without one, have that of the environment. */
+export function labelOf({ label }: { label?: string }): string {
+  return label ?? process.env.HOLDFAST_LABEL ?? "";
 }

@@ -4,7 +4,6 @@ import { Agent } from "./agent";
 import { HoldfastError, UnavailableError } from "./errors";
 import type { RenewedLease } from "./lease";
 import { PrivateStore } from "./private";
-import { labelInEnvironment } from "./program";
 import type { Limits } from "./protocol";
 
 /** A source stands for one store, whose agent may be replaced. */
@@ -13,8 +12,8 @@ export interface Source {
   readonly leases: Set<RenewedLease>;
   /** The limit on all waits for a lock, in seconds. Only the store of a test has one. */
   readonly maxWait?: number;
-  /** Returns what operators should see with its locks. */
-  label(): string;
+  /** What operators should see with its locks, in the place of HOLDFAST_LABEL. */
+  readonly label?: string;
   /** Returns an agent that is ready for requests. */
   agent(limits: Limits): Promise<Agent>;
   /** These count the clients, calls and leases. A private agent stops when the last has left. */
@@ -28,10 +27,6 @@ const remedy = "start this program with: holdfast agent -- node app.js";
 class SharedAgent implements Source {
   readonly leases = new Set<RenewedLease>();
   #current?: { variables: string; agent: Agent };
-
-  label(): string {
-    return labelInEnvironment();
-  }
 
   enter(): this {
     return this;
