@@ -138,7 +138,8 @@ def _stall(lease: Lease, name: str, own: list[Block], others: Iterable[Block]) -
         if only_readers or not _conflict(lease, name, [block.lease for block in own + stopped]):
             return None
         return f"another task of this thread holds {name!r}{_STALL_REMEDY}"
-    # This applies even if permits are free. Event loops could stall each other, and no deadlock would be reported.
+    # This applies even if permits are free. Event loops could stall each other, and no deadlock would be
+    # reported.
     if (loop := running_loop()) and any(block.loop is loop for block in stopped):
         return f"{_waits_for_itself(name)}; in a coroutine, use async with"
     return None
