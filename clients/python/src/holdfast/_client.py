@@ -7,7 +7,7 @@ from typing import Any, Self, Unpack
 
 from ._agent import LONG_TIMEOUT
 from ._arguments import LeaseOptions, Options, PydanticURL, queried_name, store_url
-from ._errors import Error, ShortErrors
+from ._errors import Error, short_errors
 from ._fork import notice_fork
 from ._holder import Holder, holder_from
 from ._lock import Lock, Name, Names
@@ -188,7 +188,7 @@ class Client:
         store = self._store()
         store.use(user := object())
         try:
-            with ShortErrors():
+            with short_errors:
                 agent = complete(store.open(None)).agent
                 return agent.persist("GET", target, b"", LONG_TIMEOUT).fields()
         finally:

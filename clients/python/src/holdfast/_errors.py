@@ -44,15 +44,17 @@ def shorten(error: BaseException) -> None:
             call.tb_next = call.tb_next.tb_next
 
 
-class ShortErrors:
-    """A block in a public call that shortens its errors."""
-
+class _ShortErrors:
     def __enter__(self) -> None:
         pass
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if error is not None:
             shorten(error)
+
+
+short_errors = _ShortErrors()
+"""A block in a public call that shortens its errors."""
 
 
 def _is_own(entry: TracebackType) -> bool:

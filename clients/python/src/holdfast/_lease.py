@@ -13,7 +13,7 @@ from ._call import Call
 from ._clock import now
 from ._ended import Ended
 from ._errands import run_errand
-from ._errors import Error, LostError, ShortErrors, shorten
+from ._errors import Error, LostError, short_errors, shorten
 from ._fence import Fence
 from ._fence_sql import TABLE
 from ._fork import notice_fork
@@ -144,12 +144,12 @@ class Lease:
         timeout. asyncpg keeps at most about 150 of the fence's statements for each connection, and the
         other supported libraries keep none.
         """
-        with ShortErrors():
+        with short_errors:
             Fence(self, table).apply(cursor)
 
     async def fence_async(self, transaction: Any, *, table: str = TABLE) -> None:
         """Like fence, for asynchronous SQLAlchemy, a connection of asyncpg or psycopg, or a function."""
-        with ShortErrors():
+        with short_errors:
             await Fence(self, table).apply_async(transaction)
 
     def fence_redis(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
@@ -168,22 +168,22 @@ class Lease:
         semaphore's; nest a lock for each name, always in the same order. On a cluster, a key with "}" needs
         a hash tag, or its tokens would be in another slot.
         """
-        with ShortErrors():
+        with short_errors:
             return FencedCommand(self, client, command, key, *args).run()
 
     async def fence_redis_async(self, client: Any, command: str, key: str | bytes, *args: Argument) -> Any:
         """Like fence_redis, for a client of redis.asyncio."""
-        with ShortErrors():
+        with short_errors:
             return await FencedCommand(self, client, command, key, *args).run_async()
 
     def release(self) -> None:
         """End a lease from Lock.acquire, and raise LostError if it was lost. Further calls do nothing."""
-        with ShortErrors():
+        with short_errors:
             complete(self._release_explicitly(None))
 
     async def release_async(self) -> None:
         """Like release, for a coroutine."""
-        with ShortErrors():
+        with short_errors:
             await self._release_explicitly(asyncio.get_running_loop())
 
     async def _release_explicitly(self, loop: Loop) -> None:
@@ -210,12 +210,12 @@ class Lease:
         with the code "invalid", the lease continues. After any other, the lock is released or expires.
         Whoever has the handle can take or release the lock.
         """
-        with ShortErrors():
+        with short_errors:
             return complete(self._detach(None))
 
     async def detach_async(self) -> str:
         """Like detach, for a coroutine."""
-        with ShortErrors():
+        with short_errors:
             return await self._detach(asyncio.get_running_loop())
 
     async def _detach(self, loop: Loop) -> str:
@@ -261,7 +261,7 @@ class Lease:
 
     def __enter__(self) -> Self:
         """Begin a block that releases the lease at its end, like a block of its lock."""
-        with ShortErrors():
+        with short_errors:
             self._enter(sys._getframe(1), None)
         return self
 
@@ -279,7 +279,7 @@ class Lease:
             raise
 
     async def __aenter__(self) -> Self:
-        with ShortErrors():
+        with short_errors:
             self._enter(sys._getframe(1), asyncio.get_running_loop())
         return self
 
