@@ -2,11 +2,6 @@ import type { Holder } from "./types";
 
 /** The base of all errors of this package. */
 export class HoldfastError extends Error {
-  // The names are spelled out, because a minifier renames classes.
-  static {
-    this.prototype.name = "HoldfastError";
-  }
-
   /** The cause, as in the agent's API. */
   readonly code: string;
 
@@ -19,38 +14,22 @@ export class HoldfastError extends Error {
 
 /** Another owner held the lock for the whole of `waitMs`. */
 export class HeldError extends HoldfastError {
-  static {
-    this.prototype.name = "HeldError";
-  }
-
   /** Who held the lock when a wait timed out, if that is known. */
   declare holder?: Holder;
 }
 
 /** Another caller has run this tick or period, or is running it. */
-export class NotDueError extends HoldfastError {
-  static {
-    this.prototype.name = "NotDueError";
-  }
-}
+export class NotDueError extends HoldfastError {}
 
 /** The lease has ended, so another owner may have the lock. */
-export class LostError extends HoldfastError {
-  static {
-    this.prototype.name = "LostError";
-  }
-}
+export class LostError extends HoldfastError {}
 
 /** The database has seen the token of a later holder. It has refused the transaction or the command. */
-export class StaleError extends LostError {
-  static {
-    this.prototype.name = "StaleError";
-  }
-}
+export class StaleError extends LostError {}
 
 /** The agent or the store cannot serve the request. */
-export class UnavailableError extends HoldfastError {
-  static {
-    this.prototype.name = "UnavailableError";
-  }
-}
+export class UnavailableError extends HoldfastError {}
+
+// The names are spelled out, as these keys, because a minifier renames classes.
+const classes = { HoldfastError, HeldError, NotDueError, LostError, StaleError, UnavailableError };
+for (const [name, { prototype }] of Object.entries(classes)) prototype.name = name;
