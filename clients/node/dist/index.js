@@ -1060,6 +1060,7 @@ function namesOthers(body, ids) {
 
 // src/agent.ts
 var Agent = class {
+  // set until its reply
   /** A quiet agent's warnings are not shown. */
   constructor(address, quiet = false) {
     this.address = address;
@@ -1077,6 +1078,7 @@ var Agent = class {
   mayBeRecording = false;
   #connections;
   #batcher;
+  #greeted = false;
   #greeting;
   markGone() {
     this.gone = true;
@@ -1084,15 +1086,9 @@ var Agent = class {
   }
   /** Throws unless the agent suits this client. */
   async greet({ timeout: timeout2, signal }) {
-    if (!this.#greeting) {
-      const greeting = { done: false, reply: this.#hello(timeout2) };
-      greeting.reply.then(
-        () => greeting.done = true,
-        () => this.#greeting = void 0
-      );
-      this.#greeting = greeting;
-    }
-    if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
+    if (this.#greeted) return;
+    this.#greeting ??= this.#hello(timeout2).finally(() => this.#greeting = void 0);
+    await awaitShared(this.#greeting, signal);
   }
   async #hello(timeout2) {
     const request = { method: "POST", path: "/v1/hello", body: "{}", timeout: timeout2, background: true };
@@ -1101,13 +1097,14 @@ var Agent = class {
     });
     if (!reply?.body?.features) throw new HoldfastError("the agent is too old for this client; upgrade the holdfast command", "invalid");
     this.features = reply.body.features;
+    this.#greeted = true;
   }
   /** Returns the final reply to an operation, or throws its problem. */
   async perform(operation, limits) {
     try {
       return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
     } catch (error) {
-      if (hasCode(error, "no_agent")) this.#greeting = void 0;
+      if (hasCode(error, "no_agent")) this.#greeted = false;
       throw error;
     }
   }

@@ -17,7 +17,8 @@ export class Agent {
   mayBeRecording = false;
   readonly #connections: Connections;
   readonly #batcher: Batcher;
-  #greeting?: { done: boolean; reply: Promise<void> };
+  #greeted = false;
+  #greeting?: Promise<void>; // set until its reply
 
   /** A quiet agent's warnings are not shown. */
   constructor(
@@ -35,15 +36,9 @@ export class Agent {
 
   /** Throws unless the agent suits this client. */
   async greet({ timeout, signal }: Limits): Promise<void> {
-    if (!this.#greeting) {
-      const greeting = { done: false, reply: this.#hello(timeout) };
-      greeting.reply.then(
-        () => (greeting.done = true),
-        () => (this.#greeting = undefined),
-      );
-      this.#greeting = greeting;
-    }
-    if (!this.#greeting.done) await awaitShared(this.#greeting.reply, signal);
+    if (this.#greeted) return;
+    this.#greeting ??= this.#hello(timeout).finally(() => (this.#greeting = undefined));
+    await awaitShared(this.#greeting, signal);
   }
 
   async #hello(timeout: number): Promise<void> {
@@ -53,6 +48,7 @@ export class Agent {
     });
     if (!reply?.body?.features) throw new HoldfastError("the agent is too old for this client; upgrade the holdfast command", "invalid");
     this.features = reply.body.features;
+    this.#greeted = true;
   }
 
   /** Returns the final reply to an operation, or throws its problem. */
@@ -60,7 +56,7 @@ export class Agent {
     try {
       return this.#accept(await this.#batcher.perform(operation, limits), operation.op === "detach" ? "handle" : "token");
     } catch (error) {
-      if (hasCode(error, "no_agent")) this.#greeting = undefined; // Another agent may take this address.
+      if (hasCode(error, "no_agent")) this.#greeted = false; // Another agent may take this address.
       throw error;
     }
   }

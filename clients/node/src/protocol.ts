@@ -17,7 +17,6 @@ export interface Spec extends Record<string, unknown> {
   wait?: number;
   limit?: number;
   permits?: number;
-  every?: number;
   /** This is not sent. The lease keeps that time, with any agent. */
   progress_timeout?: number;
 }
