@@ -108,3 +108,11 @@ class UnannouncedForks(unittest.TestCase):
             barrier = threading.Barrier(4)
             in_child(work)
         """)
+
+    def test_python_and_the_c_library_have_the_functions_for_the_reset_of_waiters(self):
+        program = """if True:
+            import contextlib, holdfast
+            contextlib.suppress = lambda *_: contextlib.nullcontext()  # A missing one is silent otherwise.
+            holdfast._fork._forget_waiters_at_each_fork()
+        """
+        subprocess.run([sys.executable, "-c", program], check=True, timeout=120)

@@ -134,7 +134,8 @@ class PyMySQL(Fencing, UnderDjango, unittest.TestCase):
 
     def test_cursor_may_have_only_a_proxy_as_in_mysql_connector(self):
         lease = self.take()
-        lease.fence(types.SimpleNamespace(_connection=weakref.proxy(self.db)))
+        for field in ("_connection", "_cnx"):
+            lease.fence(types.SimpleNamespace(**{field: weakref.proxy(self.db)}))
 
     def read_at_own_level(self):
         self.db.cursor().execute("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
