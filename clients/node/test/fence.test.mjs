@@ -301,6 +301,22 @@ if (dialect === "mysql") {
     }));
   });
 
+  test("a connection's table is examined once, although mysql2's pool wraps it anew each time", async (t) => {
+    const single = mysql.createPool({ uri, connectionLimit: 1 });
+    t.after(() => single.end());
+    const examinations = [];
+    for (let i = 0; i < 2; i++) {
+      const lent = await single.getConnection();
+      const { mock } = t.mock.method(lent, "query");
+      await lent.query("BEGIN");
+      await holdfast.withLock("examined", (lease) => lease.fence(lent));
+      await lent.query("COMMIT");
+      lent.release();
+      examinations.push(mock.calls.filter((call) => call.arguments[0].sql?.startsWith("SHOW CREATE TABLE")).length);
+    }
+    assert.deepEqual(examinations, [1, 0]);
+  });
+
   test("mysql2's connection with callbacks works, also without autocommit", async () => {
     await db.query("SET autocommit = 0");
     await holdfast.withLock("callbacks", (lease) => lease.fence(db.connection));

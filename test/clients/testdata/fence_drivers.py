@@ -54,6 +54,15 @@ class UnderDjango:
                 cursor.execute("INSERT INTO item VALUES (2)")
         self.assertEqual(self.rows("SELECT n FROM item"), [(2,)])
 
+    def test_outermost_atomic_block_is_rolled_back_at_once(self):
+        old, _ = self.old_and_new()
+        self.addCleanup(django.db.connection.close)
+        with django.db.connection.cursor() as cursor, django.db.transaction.atomic():
+            cursor.execute("INSERT INTO item VALUES (1)")
+            self.assertRaises(holdfast.LostError, old.fence, cursor)
+            django.db.transaction.set_rollback(False)
+        self.assertEqual(self.rows("SELECT n FROM item"), [])
+
     def test_outer_atomic_block_commits_after_an_inner_one_has_rolled_back(self):
         old, new = self.old_and_new()
         atomic = django.db.transaction.atomic

@@ -164,6 +164,13 @@ class Beats(unittest.TestCase):
         connect_to_dead.assert_not_called()
         self.assertEqual(self.jobs(), ["25 13:00", "25 14:00"])
 
+    def test_each_send_gets_a_new_producer(self) -> None:
+        beat, producers = self.start(3600), []
+        beat.apply_async = lambda entry, producer, **_: producers.append(producer)
+        for _ in range(2):
+            self.advance(HOUR, beat)
+        self.assertIsNot(producers[0], producers[-1])
+
     def test_beats_on_different_brokers_of_one_list_are_one_app(self) -> None:
         dead = f"redis://127.0.0.1:{self.closed_port()}/1"
         failed_over = self.start(3600, broker_write_url=f"{dead};memory:///2")
