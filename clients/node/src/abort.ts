@@ -12,7 +12,8 @@ function listener(this: AbortSignal): void {
  */
 export function onAbort(signal: AbortSignal | undefined, action: () => void): () => void {
   if (!signal) return () => {};
-  const actions = watches.getOrInsertComputed(signal, () => new Set());
+  const actions = watches.get(signal) ?? new Set();
+  watches.set(signal, actions);
   if (actions.size === 0) signal.addEventListener("abort", listener);
   actions.add(action);
   return () => {

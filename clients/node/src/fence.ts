@@ -80,7 +80,9 @@ class Check {
     private readonly reader: boolean,
     private readonly lease: Fenced,
   ) {
-    this.passed = examined.getOrInsert(transaction.library.connection ?? transaction, new Set());
+    const key = transaction.library.connection ?? transaction;
+    this.passed = examined.get(key) ?? new Set();
+    examined.set(key, this.passed);
   }
 
   async run(): Promise<void> {

@@ -79,7 +79,8 @@ export class Runner {
   }
 
   async fireInterval(job: Job, every: number): Promise<void> {
-    const multiples = this.#intervals.getOrInsert(job.name, new Multiples(every));
+    const multiples = this.#intervals.get(job.name) ?? new Multiples(every);
+    this.#intervals.set(job.name, multiples);
     const runs = multiples.take(Date.now()).map(async (time) => {
       await sleep(Math.max(time - Date.now(), 0), undefined, { ref: false }); // The interval's own timer keeps the process alive.
       if (this.#isActive(job.name)) await this.#runTick(job, { time, next: time + every, schedule: `every ${every / 1000}s` });

@@ -38,7 +38,8 @@ export class Renewer {
 
   add(order: Order): void {
     const key = `${order.address.url} ${order.address.token}`;
-    const group = this.#groups.getOrInsertComputed(key, () => new Group(order.address, this.report, () => this.#groups.delete(key)));
+    const group = this.#groups.get(key) ?? new Group(order.address, this.report, () => this.#groups.delete(key));
+    this.#groups.set(key, group);
     group.add(order);
   }
 }
