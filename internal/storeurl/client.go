@@ -1,7 +1,6 @@
 package storeurl
 
 import (
-	"slices"
 	"strconv"
 	"time"
 
@@ -20,41 +19,36 @@ var clientParams = []string{EpochParam, TTLParam}
 // Epoch returns the epoch that a URL sets, or nil. The store reports a malformed URL.
 func Epoch(raw string) *uint8 {
 	params, _ := parseQuery(split(raw))
-	_, epoch, _ := cutEpoch(params)
+	epoch, _, _ := parseClientParams(params)
 	return epoch
 }
 
 // TTL returns the default TTL that a URL sets, or 0. The store reports a malformed URL.
 func TTL(raw string) time.Duration {
 	params, _ := parseQuery(split(raw))
-	_, ttl, _ := cutTTL(params)
+	_, ttl, _ := parseClientParams(params)
 	return ttl
 }
 
-func cutEpoch(params []Param) (others []Param, epoch *uint8, _ error) {
-	isEpoch := func(p Param) bool { return p.Name == EpochParam }
-	i := slices.IndexFunc(params, isEpoch)
-	if i < 0 {
-		return params, nil, nil
+func parseClientParams(params []Param) (epoch *uint8, ttl time.Duration, _ error) {
+	for _, p := range params {
+		switch p.Name {
+		case EpochParam:
+			n, err := strconv.ParseUint(usertext.Clean(p.Value), 10, 8)
+			if err != nil || epoch != nil {
+				return nil, 0, lockerr.Invalid("parameter epoch must be set once, to a number from 0 to 255")
+			}
+			epoch = new(uint8(n))
+		case TTLParam:
+			d, err := p.Duration()
+			if err != nil {
+				return nil, 0, err
+			}
+			if d <= 0 || ttl != 0 {
+				return nil, 0, lockerr.Invalid("parameter ttl must be set once, to a positive duration such as 80s")
+			}
+			ttl = d
+		}
 	}
-	n, err := strconv.ParseUint(usertext.Clean(params[i].Value), 10, 8)
-	if others = slices.Delete(params, i, i+1); err != nil || slices.ContainsFunc(others, isEpoch) {
-		return nil, nil, lockerr.Invalid("parameter epoch must be set once, to a number from 0 to 255")
-	}
-	return others, new(uint8(n)), nil
-}
-
-func cutTTL(params []Param) (others []Param, ttl time.Duration, err error) {
-	isTTL := func(p Param) bool { return p.Name == TTLParam }
-	i := slices.IndexFunc(params, isTTL)
-	if i < 0 {
-		return params, 0, nil
-	}
-	if ttl, err = params[i].Duration(); err != nil {
-		return nil, 0, err
-	}
-	if others = slices.Delete(params, i, i+1); ttl <= 0 || slices.ContainsFunc(others, isTTL) {
-		return nil, 0, lockerr.Invalid("parameter ttl must be set once, to a positive duration such as 80s")
-	}
-	return others, ttl, nil
+	return epoch, ttl, nil
 }

@@ -167,13 +167,11 @@ func (p parts) checkDelimiters() error {
 
 // form returns the form of a URL with the scheme of p.
 func (p parts) form() string {
-	switch info := row(resolve(p.scheme)); {
-	case info.Package == "":
+	info := row(resolve(p.scheme))
+	if info.Package == "" {
 		return "SCHEME://USER:PASSWORD@HOST:PORT"
-	case info.form != "":
-		return info.form
 	}
-	return p.scheme + "://USER:PASSWORD@HOST:PORT"
+	return cmp.Or(info.form, p.scheme+"://USER:PASSWORD@HOST:PORT")
 }
 
 func (u *URL) parsePathAndQuery(p parts) (err error) {
@@ -188,12 +186,10 @@ func (u *URL) parsePathAndQuery(p parts) (err error) {
 	if u.Params, err = parseQuery(p); err != nil {
 		return err
 	}
-	if u.Params, _, err = cutEpoch(u.Params); err != nil {
+	if _, _, err := parseClientParams(u.Params); err != nil {
 		return err
 	}
-	if u.Params, _, err = cutTTL(u.Params); err != nil {
-		return err
-	}
+	u.Params = slices.DeleteFunc(u.Params, func(p Param) bool { return slices.Contains(clientParams, p.Name) })
 	return u.checkLookalikes()
 }
 
