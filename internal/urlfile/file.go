@@ -51,6 +51,8 @@ func (f *file) load() (err error) {
 	switch {
 	case f.param.Value == "":
 		return errors.New("no path is set")
+	case f.folder:
+		f.content, err = readCertificates(f.path)
 	case err != nil:
 	case info.Mode().IsRegular():
 		// The number of a descriptor may later belong to an unrelated file.

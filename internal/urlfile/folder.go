@@ -1,8 +1,6 @@
 package urlfile
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"strings"
 
@@ -15,15 +13,9 @@ import (
 var hashedName = lazyregexp.New(`^[0-9a-f]{8}\.\d+$`)
 
 // openFolder reads a folder of certificates for the first time.
-func openFolder(param storeurl.Param) (f *file, err error) {
-	f = &file{param: param, folder: true}
-	if f.path, err = Absolute(param.Value); err == nil {
-		f.content, err = readCertificates(f.path)
-	}
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		err = pathErr.Err
-	}
-	switch {
+func openFolder(param storeurl.Param) (*file, error) {
+	f := &file{param: param, folder: true}
+	switch err := f.load(); {
 	case err != nil:
 		return nil, lockerr.Invalid("%v: %w; specify a readable folder of certificates", f, err)
 	case f.content == "":

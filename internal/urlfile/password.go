@@ -22,13 +22,12 @@ type Password struct {
 	accepted [2]string                    // newest first; the servers of one store do not all change at once
 }
 
-// ExactPassword returns the Password that is one of the given strings, most likely
-// first. It returns nil if all are empty.
-func ExactPassword(readings ...string) *Password {
-	if strings.Join(readings, "") == "" {
+// ExactPassword returns the Password that has only the given reading, or nil if that is empty.
+func ExactPassword(password string) *Password {
+	if password == "" {
 		return nil
 	}
-	return &Password{readings: readings}
+	return &Password{readings: []string{password}}
 }
 
 // EnvPassword returns the Password in the value of an environment variable, or nil if
