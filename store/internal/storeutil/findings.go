@@ -3,8 +3,10 @@ package storeutil
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/outage"
 )
 
 // VotersFinding judges the size of a cluster that needs a majority. One server is fine, as on
@@ -20,6 +22,16 @@ func VotersFinding(check string, voters int) driver.Finding {
 		f.Remedy = "Run three or five servers."
 	}
 	return f
+}
+
+// FailoverFinding says which TTL outlasts a failover of the given length. Settings names what decides
+// that length. If they could not be read, it comes from the server's defaults.
+func FailoverFinding(length time.Duration, settings string, read bool) driver.Finding {
+	found := fmt.Sprintf("a failover can take %v, by %s", length.Round(time.Second), settings)
+	if !read {
+		found = "with the server's defaults, " + found
+	}
+	return driver.Finding{Check: "failover-time", Severity: driver.Fine, Found: found, NeededTTL: outage.TTL(length)}
 }
 
 // NewStoreFinding replaces the test lock in a store that lacks what the first lock creates. err
@@ -41,10 +53,10 @@ func NamedRightsFinding() driver.Finding {
 
 // NoMajorityFindings describe a cluster that replies, but cannot commit a write. They replace the
 // test lock, which would only time out.
-func NoMajorityFindings(check, found string) []driver.Finding {
+func NoMajorityFindings(found string) []driver.Finding {
 	return []driver.Finding{
 		{
-			Check: check, Severity: driver.Critical, Found: found,
+			Check: "members", Severity: driver.Critical, Found: found,
 			Risk: "No lock can be acquired or renewed.", Remedy: "Start the missing members, or repair the network between them.",
 		},
 		{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: "the test lock needs a majority"},
