@@ -63,15 +63,14 @@ func (b *backend) checkPermissions(ctx context.Context) (f driver.Finding, named
 	if slices.Contains(missing, "update") {
 		named, _ = b.namedLeases(ctx, "update")
 	}
-	if named != nil {
+	switch {
+	case named != nil:
 		f.Found = "this user's rights are limited to named Leases"
-		return f, named, nil
-	}
-	if missing != nil {
+	case missing != nil:
 		f.Severity, f.Found = driver.Warning, "this user lacks these rights on the namespace's Leases: "+strings.Join(missing, ", ")
 		f.Risk, f.Remedy = strings.Join(risks, " "), "Apply the output of holdfast init --print, with --account for this user."
 	}
-	return f, nil, nil
+	return f, named, nil
 }
 
 func (b *backend) checkNamespace() driver.Finding {

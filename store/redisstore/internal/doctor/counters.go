@@ -47,18 +47,12 @@ func (d *Doctor) checkCounters(ctx context.Context) []driver.Finding {
 
 // readMark returns the token mark, 0 if there is none, or a negative number if it is corrupt.
 func (d *Doctor) readMark(ctx context.Context) (int64, error) {
-	text, err := d.Client.Get(ctx, d.Keys.Mark()).Result()
-	switch {
+	mark, err := d.Client.Get(ctx, d.Keys.Mark()).Int64()
+	switch _, malformed := errors.AsType[*strconv.NumError](err); {
 	case errors.Is(err, redis.Nil):
 		return 0, nil
-	case redis.HasErrorPrefix(err, "WRONGTYPE "):
-		return -1, nil
-	case err != nil:
-		return 0, err
-	}
-	mark, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || mark >= markLimit {
+	case malformed, redis.HasErrorPrefix(err, "WRONGTYPE "), mark >= markLimit:
 		return -1, nil
 	}
-	return mark, nil
+	return mark, err
 }

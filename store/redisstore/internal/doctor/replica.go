@@ -8,16 +8,15 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
 
 // This file checks the settings that a replica would have as the master.
 
 // A replicaState is what a replica has told about itself.
 type replicaState struct {
-	addr         string
-	info, config serverinfo.Fields
-	err          error
+	addr  string
+	state *snapshot
+	err   error
 }
 
 // queryReplicas connects with the settings of rdb, the client of their master.
@@ -28,28 +27,25 @@ func (d *Doctor) queryReplicas(ctx context.Context, rdb dial.Client, addrs []str
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, d.Timeout/2)
 			defer cancel()
-			info, config, err := queryReplica(ctx, rdb, addr)
-			replicas[i] = replicaState{addr, info, config, err}
+			state, err := queryReplica(ctx, rdb, addr)
+			replicas[i] = replicaState{addr, state, err}
 		})
 	}
 	wg.Wait()
 	return replicas
 }
 
-func queryReplica(ctx context.Context, master dial.Client, addr string) (info, config serverinfo.Fields, err error) {
+func queryReplica(ctx context.Context, master dial.Client, addr string) (*snapshot, error) {
 	rdb, err := dial.NewReplicaClient(master, addr)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer rdb.Close()
 	s, err := queryServer(ctx, rdb)
-	if err != nil {
-		return nil, nil, err
+	if err == nil && len(s.info) == 0 {
+		return nil, errors.New("INFO is refused")
 	}
-	if len(s.info) == 0 {
-		return nil, nil, errors.New("INFO is refused")
-	}
-	return s.info, s.config, nil
+	return s, err
 }
 
 // checkReplicaSettings runs a master's checks of settings on each replica.
@@ -71,7 +67,7 @@ func (s *snapshot) checkReplicaSettings() (findings []driver.Finding) {
 			continue
 		}
 		promoted := *s
-		promoted.node, promoted.info, promoted.config = r.addr, r.info, r.config
+		promoted.node, promoted.info, promoted.config = r.addr, r.state.info, r.state.config
 		for _, f := range slices.Concat(
 			promoted.checkEviction(), promoted.checkMemory(), promoted.checkPersistence(), promoted.checkConnections(),
 			[]driver.Finding{promoted.checkMinReplicas(all, s.healthyReplicas())},
