@@ -1,6 +1,7 @@
 package storeurl
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -108,10 +109,7 @@ func (p Param) Timeout() (time.Duration, error) {
 	if err == nil && d <= 0 {
 		err = lockerr.Invalid("parameter %s must be positive; use a duration such as 10s", p.Name)
 	}
-	if err == nil {
-		err = p.CheckTimeout(d)
-	}
-	return d, err
+	return d, cmp.Or(err, p.CheckTimeout(d))
 }
 
 // CheckTimeout returns an error if p's duration d is positive, but too short for any request.

@@ -145,11 +145,9 @@ var addressParts = lazyregexp.New(`(?s)^//(?:([^:@/]*):?([^@/]*)@)?(\[[^\]]*\]|[
 // dropThoseIn removes the settings that an address has.
 func (s settings) dropThoseIn(address string) {
 	parts := addressParts().FindStringSubmatch(address)
-	for i, keywords := range [][]string{{"user"}, {"password"}, {"host"}, {"port"}, {"dbname", "database"}} {
-		for _, keyword := range keywords {
-			if parts[i+1] != "" {
-				delete(s, keyword)
-			}
+	for keyword, part := range map[string]int{"user": 1, "password": 2, "host": 3, "port": 4, "dbname": 5, "database": 5} {
+		if parts[part] != "" {
+			delete(s, keyword)
 		}
 	}
 }

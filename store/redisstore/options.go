@@ -111,10 +111,7 @@ type Options struct {
 }
 
 func (o *Options) withDefaults() Options {
-	var r Options
-	if o != nil {
-		r = *o
-	}
+	r := *cmp.Or(o, &Options{})
 	r.Layout = cmp.Or(r.Layout, HashLayout)
 	r.Tokens = cmp.Or(r.Tokens, OwnTokens)
 	r.Peers = cmp.Or(r.Peers, AnyPeers)

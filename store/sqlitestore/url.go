@@ -19,13 +19,7 @@ func parseURL(s string) (*Options, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkURLPath(u.Path); err != nil {
-		return nil, err
-	}
-	if err := checkLeftover(u.RawPath); err != nil {
-		return nil, err
-	}
-	if err := u.CheckRepeats(); err != nil {
+	if err := cmp.Or(checkURLPath(u.Path), checkLeftover(u.RawPath), u.CheckRepeats()); err != nil {
 		return nil, err
 	}
 	o := &Options{Dir: u.Path}
@@ -36,10 +30,7 @@ func parseURL(s string) (*Options, error) {
 		o.System, err = p.Bool()
 		return err
 	})
-	if err := cmp.Or(err, checkAbsolute(u.Path)); err != nil {
-		return nil, err
-	}
-	return o, nil
+	return o, cmp.Or(err, checkAbsolute(u.Path))
 }
 
 // checkAbsolute rejects a path that would select other locks in each working directory. On

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -55,11 +54,11 @@ func Load(q Query) (c *Config, err error) {
 		c.paths = []string{absolute(q.File, home)}
 	case env("KUBECONFIG") != "":
 		for _, path := range filepath.SplitList(env("KUBECONFIG")) {
-			if path != "" {
+			if path != "" && exists(absolute(path, home)) {
 				c.paths = append(c.paths, absolute(path, home))
 			}
 		}
-		if c.paths = slices.DeleteFunc(c.paths, func(p string) bool { return !exists(p) }); len(c.paths) == 0 {
+		if len(c.paths) == 0 {
 			return nil, lockerr.Invalid("none of the files in KUBECONFIG exists; correct the variable")
 		}
 	case inPod && exists(token):
