@@ -140,6 +140,11 @@ func FlagError(c *cobra.Command, err error) error {
 	return exit.Usagef("invalid %s %s: %w", name, value, invalid.Unwrap())
 }
 
+// Run returns the RunE of a subcommand. It gives each error of run an exit code.
+func Run(run func(*cobra.Command, []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error { return exit.Wrap(run(c, args)) }
+}
+
 // RejectArgs is like cobra.NoArgs, but does not repeat the argument.
 func RejectArgs(c *cobra.Command, args []string) error {
 	if len(args) > 0 {

@@ -23,8 +23,9 @@ func (b *Command) Register(c *cobra.Command) {
 	c.Flags().BoolVar(&b.Quiet, "quiet", false, "suppress warnings and informational messages")
 }
 
-// RegisterJSON defines --json.
-func (b *Command) RegisterJSON(c *cobra.Command) {
+// RegisterWithJSON is like Register, and also defines --json.
+func (b *Command) RegisterWithJSON(c *cobra.Command) {
+	b.Register(c)
 	c.Flags().BoolVar(&b.JSON, "json", false, "print one JSON object per line to standard output")
 }
 

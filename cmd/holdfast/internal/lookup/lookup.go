@@ -24,9 +24,6 @@ const freeTime = 20 * time.Millisecond
 // need an open store.
 type Command struct{ connect.Command }
 
-// New returns a Command that prints its messages to out.
-func New(out *output.Printer) Command { return Command{connect.Command{Out: out}} }
-
 // Holders returns the holders of a lock. It looks a free lock up again, because one in
 // constant use is free for a moment between two holds.
 func (in *Command) Holders(ctx context.Context, name string) ([]holdfast.Holder, error) {

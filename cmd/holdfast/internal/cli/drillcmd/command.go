@@ -78,8 +78,7 @@ func NewDrill(out *output.Printer) *cobra.Command {
 	c.Flags().Var(cmdline.Duration(&d.length), "for", "end the drill after this time (default 10m)")
 	c.Flags().Var(cmdline.Duration(&d.ttl), "ttl", "TTL of the drill's locks; use your own (default the URL's ttl, or 30s)")
 	c.Flags().Var(cmdline.String(&d.name, "NAME"), "name", "prefix of the locks' names (default holdfast:drill:RANDOM)")
-	d.Register(c)
-	d.RegisterJSON(c)
+	d.RegisterWithJSON(c)
 	c.Flags().Lookup("quiet").Usage = "print only the result"
 	return c
 }

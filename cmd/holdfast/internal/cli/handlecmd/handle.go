@@ -92,10 +92,9 @@ func newHandleCmd(out *output.Printer, use func(context.Context, *holdfast.Clien
 	}
 	c := &cobra.Command{
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              func(c *cobra.Command, args []string) error { return exit.Wrap(run(c, args)) },
+		RunE:              cmdline.Run(run),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	return c
 }
 

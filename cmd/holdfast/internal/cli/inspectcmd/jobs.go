@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
@@ -31,7 +30,7 @@ type jobsCommand struct {
 
 // NewJobs returns the subcommand jobs.
 func NewJobs(out *output.Printer) *cobra.Command {
-	in := &jobsCommand{inspector: inspector{lookup.New(out)}}
+	in := &jobsCommand{Out: out}
 	c := &cobra.Command{
 		Use:     "jobs [flags] [NAME | PATTERN]",
 		Short:   "List, run, pause or forget scheduled jobs",
@@ -42,14 +41,10 @@ func NewJobs(out *output.Printer) *cobra.Command {
 			help.Notes:       jobsNotes,
 			help.SeeAlso:     "stores schedule json",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     in.Complete,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.run(c, args))
-		},
+		ValidArgsFunction: in.Complete,
+		RunE:              cmdline.Run(in.run),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	f := c.Flags()
 	f.Var(cmdline.String(&in.state, "STATE"), "state", "select only the jobs in this state, or in any of a list with commas")
 	f.BoolVar(&in.replicas, "replicas", false, "list the replicas of holdfast cron in place of their jobs")

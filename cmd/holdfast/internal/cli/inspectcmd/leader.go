@@ -26,7 +26,7 @@ type leaderReader struct {
 
 // NewLeader returns the subcommand leader.
 func NewLeader(out *output.Printer) *cobra.Command {
-	in := &leaderReader{Command: lookup.New(out), waiter: wait.Waiter{Out: out}}
+	in := &leaderReader{Out: out, waiter: wait.Waiter{Out: out}}
 	c := &cobra.Command{
 		Use:        "leader [flags] NAME",
 		Short:      "Print the value of an election's leader",
@@ -38,14 +38,10 @@ func NewLeader(out *output.Printer) *cobra.Command {
 			help.Notes:       leaderNotes,
 			help.SeeAlso:     "stores elections",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     in.Complete,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.leader(c, args))
-		},
+		ValidArgsFunction: in.Complete,
+		RunE:              cmdline.Run(in.leader),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	in.waiter.RegisterLimit(c, "maximum time to wait for the store and for a leader")
 	c.Flags().BoolVar(&in.watch, "watch", false, "keep running, and print a line for each change")
 	return c

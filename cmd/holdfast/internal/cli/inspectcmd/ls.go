@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 )
 
@@ -21,7 +20,7 @@ type lister struct {
 
 // NewLs returns the subcommand ls.
 func NewLs(out *output.Printer) *cobra.Command {
-	in := &lister{inspector: inspector{lookup.New(out)}}
+	in := &lister{Out: out}
 	c := &cobra.Command{
 		Use:     "ls [flags] [PATTERN]",
 		Short:   "List held locks",
@@ -32,14 +31,10 @@ func NewLs(out *output.Printer) *cobra.Command {
 			help.Notes:       lsNotes,
 			help.SeeAlso:     "stores listing json",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     cobra.NoFileCompletions,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.list(c, args))
-		},
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              cmdline.Run(in.list),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	c.Flags().BoolVarP(&in.all, "all", "a", false, "also list closed latches and the last run of each job")
 	c.Flags().BoolVar(&in.watch, "watch", false, "keep running, and show each change")
 	return c
@@ -85,7 +80,7 @@ func (in *lister) print(s output.Snapshot) (err error) {
 		in.Out.Warnf("%s", note)
 	}
 	for _, err := range s.Failures {
-		in.Out.PrintError(exit.Wrap(err))
+		in.Out.PrintError(err)
 	}
 	if len(s.Failures) > 0 {
 		return exit.Silent(exit.Code(s.Failures[0]))

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
@@ -20,7 +19,7 @@ import (
 
 // NewShow returns the subcommand show.
 func NewShow(out *output.Printer) *cobra.Command {
-	in := &inspector{lookup.New(out)}
+	in := &inspector{Out: out}
 	c := &cobra.Command{
 		Use:        "show [flags] NAME",
 		Short:      "Show a lock, its holders and its waiters",
@@ -32,14 +31,10 @@ func NewShow(out *output.Printer) *cobra.Command {
 			help.Notes:       showNotes,
 			help.SeeAlso:     "stores listing json",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     in.Complete,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.show(c, args))
-		},
+		ValidArgsFunction: in.Complete,
+		RunE:              cmdline.Run(in.show),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	return c
 }
 

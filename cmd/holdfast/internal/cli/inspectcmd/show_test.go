@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
@@ -21,7 +20,7 @@ import (
 // newTestInspector returns an inspector of s and its standard error.
 func newTestInspector(t *testing.T, s driver.Store) (*inspector, *strings.Builder) {
 	out, stderr := clitest.NewPrinter()
-	in := &inspector{lookup.New(out)}
+	in := &inspector{Out: out}
 	in.Store = clitest.Open(t, s)
 	return in, stderr
 }

@@ -76,8 +76,7 @@ func (s subcommand) newCmd(out *output.Printer) *cobra.Command {
 			help.SeeAlso:     "stores latches",
 		},
 		ValidArgsFunction: func(c *cobra.Command, args []string, prefix string) ([]cobra.Completion, cobra.ShellCompDirective) {
-			names := lookup.New(out)
-			names.Flags = l.StoreFlags
+			names := lookup.Command{Flags: l.StoreFlags, Out: out}
 			return names.Complete(c, args, prefix)
 		},
 		RunE: func(c *cobra.Command, args []string) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/help"
@@ -31,12 +32,9 @@ func NewDoctor(out *output.Printer) *cobra.Command {
 			help.SeeAlso: "stores",
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(d.diagnose(c, args))
-		},
+		RunE:              cmdline.Run(d.diagnose),
 	}
-	d.Register(c)
-	d.RegisterJSON(c)
+	d.RegisterWithJSON(c)
 	c.Flags().Lookup("quiet").Usage = "omit the checks that passed"
 	return c
 }

@@ -54,12 +54,9 @@ func NewInit(out *output.Printer) *cobra.Command {
 			help.SeeAlso: "stores setup",
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(in.run(c, args))
-		},
+		RunE:              cmdline.Run(in.run),
 	}
-	in.Register(c)
-	in.RegisterJSON(c)
+	in.RegisterWithJSON(c)
 	c.Flags().BoolVar(&in.newQuorum, "new-quorum", false, "skip the first quarantine; no lock may be held")
 	c.Flags().BoolVar(&in.print, "print", false, "print the SQL, Role or policy, and change nothing")
 	c.Flags().Var(cmdline.String(&in.account, "NAME"), "account", "with --print: who gets the rights")

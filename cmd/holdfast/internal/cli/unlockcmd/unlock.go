@@ -38,7 +38,7 @@ type unlocker struct {
 
 // NewUnlock returns the subcommand unlock.
 func NewUnlock(out *output.Printer) *cobra.Command {
-	u := &unlocker{Command: lookup.New(out)}
+	u := &unlocker{Out: out}
 	c := &cobra.Command{
 		Use:        "unlock [flags] NAME",
 		Short:      "Revoke a lock, open a latch, or forget a last run",
@@ -50,14 +50,10 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 			help.Notes:       unlockNotes,
 			help.SeeAlso:     "stores revoking",
 		},
-		DisableFlagsInUseLine: true,
-		ValidArgsFunction:     u.Complete,
-		RunE: func(c *cobra.Command, args []string) error {
-			return exit.Wrap(u.run(c, args))
-		},
+		ValidArgsFunction: u.Complete,
+		RunE:              cmdline.Run(u.run),
 	}
-	u.Register(c)
-	u.RegisterJSON(c)
+	u.RegisterWithJSON(c)
 	f := c.Flags()
 	f.BoolVar(&u.now, "now", false, "free the lock immediately, even if the holder is still running")
 	f.BoolVarP(&u.yes, "yes", "y", false, "do not ask for confirmation")

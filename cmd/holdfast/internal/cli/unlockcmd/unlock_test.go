@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/memstore"
@@ -19,7 +18,7 @@ import (
 // newTestUnlocker returns an unlocker of s with --yes, and its standard error.
 func newTestUnlocker(t *testing.T, s driver.Store) (*unlocker, *strings.Builder) {
 	out, stderr := clitest.NewPrinter()
-	u := &unlocker{Command: lookup.New(out), yes: true}
+	u := &unlocker{Out: out, yes: true}
 	u.Store = clitest.Open(t, s)
 	return u, stderr
 }
