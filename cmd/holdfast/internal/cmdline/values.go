@@ -33,6 +33,11 @@ func (v value[T]) Set(s string) error {
 	return err
 }
 
+// Parsed returns a flag that has no default, and whose value the help shows as placeholder.
+func Parsed[T any](p *T, placeholder string, parse func(string) (T, error)) pflag.Value {
+	return value[T]{p, placeholder, parse, func(T) string { return "" }}
+}
+
 // String returns a string flag whose value the help shows as placeholder.
 func String(p *string, placeholder string) pflag.Value {
 	parse := func(s string) (string, error) { return s, nil }

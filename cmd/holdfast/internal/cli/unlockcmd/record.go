@@ -60,7 +60,7 @@ func (u *unlocker) forgetRun(ctx context.Context, name string) error {
 		return exit.Errorf(exit.NotHeld, "%q has no last run%s; for a pattern, use holdfast jobs --forget", name, u.Store.LocationSuffix())
 	case r.Kind != output.KindOnce:
 		return exit.Errorf(exit.NotHeld, "%q has no last run%s%s", name, u.Store.LocationSuffix(), u.SuggestJob(ctx, name))
-	case u.token.given && !u.isToken(r.LastRun.Token):
+	case u.token != nil && !u.isToken(r.LastRun.Token):
 		return recordChangedError(r)
 	}
 	flags, question, text := describeReset(r)

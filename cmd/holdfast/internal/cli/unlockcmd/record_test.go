@@ -36,12 +36,12 @@ func TestResetForgetsATickInTheFuture(t *testing.T) {
 			}
 
 			u.reset = true
-			u.token.given, u.token.value = true, 8
+			u.token = new(int64(8))
 			want := fmt.Sprintf("(tick %d-01-01 00:00:00 UTC, succeeded, token 7)", year)
 			if text := clitest.ErrorText(u.unlock(t.Context(), "k")); !strings.Contains(text, want) {
 				t.Errorf("with another token, unlock = %q, want %q", text, want)
 			}
-			u.token.value = 7
+			*u.token = 7
 			if err := u.unlock(t.Context(), "k"); err != nil || !strings.Contains(stderr.String(), "so any tick may run") {
 				t.Errorf("unlock = %v with %q, want a message about ticks", err, stderr)
 			}

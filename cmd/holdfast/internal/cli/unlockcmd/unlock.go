@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -32,8 +33,8 @@ type unlocker struct {
 	now, yes, reset bool
 	unrecognized    bool
 	owner           string
-	token           tokenValue
-	selected        bool // --owner or --token was given
+	token           *int64 // nil without --token
+	selected        bool   // --owner or --token was given
 }
 
 // NewUnlock returns the subcommand unlock.
@@ -60,8 +61,16 @@ func NewUnlock(out *output.Printer) *cobra.Command {
 	f.BoolVar(&u.unrecognized, "unrecognized", false, "also overwrite or delete what may be other data than a lock")
 	f.BoolVar(&u.reset, "reset", false, "forget a job's last run and end its pause; it starts no run")
 	f.Var(cmdline.String(&u.owner, "FINGERPRINT"), "owner", "revoke only the hold with this fingerprint, from show (implies --yes)")
-	f.Var(&u.token, "token", "revoke only the hold with this fencing token (implies --yes)")
+	f.Var(cmdline.Parsed(&u.token, "N", parseToken), "token", "revoke only the hold with this fencing token (implies --yes)")
 	return c
+}
+
+func parseToken(s string) (*int64, error) {
+	n, err := strconv.ParseInt(s, 10, 64)
+	if err != nil || n < 0 {
+		return nil, errors.New("expected the number that holdfast show prints")
+	}
+	return &n, nil
 }
 
 func (u *unlocker) run(c *cobra.Command, args []string) error {
@@ -72,7 +81,7 @@ func (u *unlocker) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	u.selected = u.owner != "" || u.token.given
+	u.selected = u.owner != "" || u.token != nil
 	if !u.selected && c.Flags().Changed("owner") { // with --yes, it would revoke any holder
 		return exit.Usagef("--owner is empty; is a variable unset?")
 	}
@@ -159,7 +168,7 @@ func (u *unlocker) revoke(ctx context.Context, h holdfast.Holder) (holdfast.Hold
 
 // isToken reports whether --token is a token of the store, with or without the epoch.
 func (u *unlocker) isToken(token int64) bool {
-	return u.token.value == token || u.token.value == epoch.Add(token, u.Store.Client.Epoch())
+	return *u.token == token || *u.token == epoch.Add(token, u.Store.Client.Epoch())
 }
 
 // selectHolds returns the one hold that matches --owner and --token or, without these
@@ -171,7 +180,7 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 	}
 	var matches []holdfast.Holder
 	for _, h := range all {
-		if (u.owner == "" || h.Fingerprint == u.owner) && (!u.token.given || u.isToken(h.Token)) {
+		if (u.owner == "" || h.Fingerprint == u.owner) && (u.token == nil || u.isToken(h.Token)) {
 			matches = append(matches, h)
 		}
 	}
