@@ -48,7 +48,7 @@ func WriteLocks(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Lock, total 
 		newFreshness(s.ReadAt, s.Err), total, s.Omitted,
 		messages(append([]error{s.RecordsErr, s.DeadlocksErr, searchErr}, s.Failures...)...), newDeadlocks(s.Deadlocks),
 	}
-	cycles := indexDeadlocks(s.Deadlocks)
+	cycles := lockjson.NewDeadlocks(s.Deadlocks)
 	return writeList(w, head, "locks", page, func(l *snapshot.Lock) []any { return newEntries(l, cycles, lockjson.NewStored) })
 }
 
@@ -102,7 +102,7 @@ type span struct {
 func NewLock(d *snapshot.Detail) Lock {
 	reply := Lock{
 		freshness: newFreshness(d.ReadAt, d.Err), Name: d.Name, Failures: messages(d.QueueErr),
-		Locks: newEntries(d.Lock, indexDeadlocks(d.Deadlocks), lockjson.NewStoredInFull), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
+		Locks: newEntries(d.Lock, lockjson.NewDeadlocks(d.Deadlocks), lockjson.NewStoredInFull), Timeline: []span{}, Deadlocks: newDeadlocks(d.Deadlocks),
 	}
 	if len(d.Queue) > 0 || !d.NoQueue && d.QueueErr == nil && !d.MayHaveWaiters() {
 		reply.Queue = lockjson.NewQueue(d.Queue)

@@ -2,18 +2,10 @@ package api
 
 import (
 	"io"
-	"time"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
-
-type job struct {
-	lockjson.Unheld
-	NextTick  time.Time   `json:"next_tick,omitzero"`
-	NextTicks []time.Time `json:"next_ticks,omitempty"`
-	Abandoned bool        `json:"abandoned,omitempty"`
-}
 
 // WriteJobs writes the reply of /api/v1/jobs: a page of the total results of a search in s.
 func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total int) error {
@@ -24,7 +16,7 @@ func WriteJobs(w io.Writer, s *snapshot.Snapshot, page []*snapshot.Job, total in
 	}{newFreshness(s.ReadAt, s.Err), total, lockjson.NewCronGroups(s.GroupsOf(page))}
 	return writeList(w, head, "jobs", page, func(j *snapshot.Job) []any {
 		ticks := j.Timeline()
-		entry := job{lockjson.NewUnheld(*j.Record), lockjson.Time(ticks.NextTick()), ticks.NextTicks(), j.Group.IsAbandoned()}
+		entry := lockjson.Job{Unheld: lockjson.NewUnheld(*j.Record), NextTick: lockjson.Time(ticks.NextTick()), NextTicks: ticks.NextTicks(), Abandoned: j.Group.IsAbandoned()}
 		entry.Stored = lockjson.NewStoredInFull(*j.Record)
 		return []any{entry}
 	})

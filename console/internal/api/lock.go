@@ -9,7 +9,7 @@ import (
 
 // newEntries returns the objects that "holdfast ls --json" has for l: one for each hold, and
 // one for a record without a hold.
-func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, stored func(admin.Record) lockjson.Stored) []any {
+func newEntries(l *snapshot.Lock, cycles lockjson.Deadlocks, stored func(admin.Record) lockjson.Stored) []any {
 	entries := make([]any, 0, len(l.Holds))
 	var content lockjson.Stored
 	if l.Record != nil {
@@ -17,7 +17,8 @@ func newEntries(l *snapshot.Lock, cycles map[string][]lockjson.DeadlockMember, s
 	}
 	for _, h := range l.Holds {
 		hold := lockjson.NewHold(h, l.ReadAt)
-		hold.Usage, hold.Deadlock = lockjson.Usage{InUse: l.InUse, Limit: l.Limit}, cycles[h.Fingerprint]
+		hold.Usage = lockjson.Usage{InUse: l.InUse, Limit: l.Limit}
+		cycles.Annotate(&hold)
 		if l.HeldForRecord() {
 			hold.Stored = content
 		}
@@ -41,16 +42,4 @@ func newDeadlocks(cycles []holdfast.Deadlock) []deadlock {
 		all[i].Members = lockjson.NewDeadlock(cycle)
 	}
 	return all
-}
-
-// indexDeadlocks maps the fingerprint of each hold in a cycle to that cycle.
-func indexDeadlocks(cycles []holdfast.Deadlock) map[string][]lockjson.DeadlockMember {
-	index := make(map[string][]lockjson.DeadlockMember)
-	for _, cycle := range cycles {
-		members := lockjson.NewDeadlock(cycle)
-		for _, m := range cycle.Members {
-			index[m.Fingerprint] = members
-		}
-	}
-	return index
 }

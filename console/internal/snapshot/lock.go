@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
-	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
@@ -48,11 +47,7 @@ func newLock(name string, holds []holdfast.Holder, record *admin.Record, readAt 
 
 // HeldForRecord reports whether the lock is held by the leader or the run of its record.
 func (l *Lock) HeldForRecord() bool {
-	if l.Record == nil || len(l.Holds) == 0 {
-		return false
-	}
-	token := l.Holds[0].Token
-	return token != 0 && token == epoch.Strip(l.Record.Leader.Token) || timeline.HasToken(*l.Record, token)
+	return l.Record != nil && len(l.Holds) > 0 && timeline.HasToken(*l.Record, l.Holds[0].Token)
 }
 
 // Kind returns the kind of the record or else of the holds, or "" if there is neither.

@@ -3,6 +3,7 @@
 package lockjson
 
 import (
+	"slices"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -158,4 +159,35 @@ func NewDeadlock(d holdfast.Deadlock) (members []DeadlockMember) {
 		})
 	}
 	return members
+}
+
+// Deadlocks maps the fingerprint of each hold in a deadlock to that deadlock.
+type Deadlocks map[string]*holdfast.Deadlock
+
+// NewDeadlocks indexes ds.
+func NewDeadlocks(ds []holdfast.Deadlock) Deadlocks {
+	index := make(Deadlocks)
+	for i, d := range ds {
+		for _, m := range d.Members {
+			index[m.Fingerprint] = &ds[i]
+		}
+	}
+	return index
+}
+
+// Of returns the deadlocks that any of the holds is in.
+func (index Deadlocks) Of(hs []holdfast.Holder) (ds []*holdfast.Deadlock) {
+	for _, h := range hs {
+		if d := index[h.Fingerprint]; d != nil && !slices.Contains(ds, d) {
+			ds = append(ds, d)
+		}
+	}
+	return ds
+}
+
+// Annotate adds its deadlock to r, if it is in one.
+func (index Deadlocks) Annotate(r *Hold) {
+	if d := index[r.Fingerprint]; d != nil {
+		r.Deadlock = NewDeadlock(*d)
+	}
 }

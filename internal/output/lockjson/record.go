@@ -23,6 +23,14 @@ func NewUnheld(r admin.Record) Unheld {
 	return Unheld{Name: r.Name, Kind: r.Kind, State: RecordState(r), Stored: NewStored(r)}
 }
 
+// A Job is a line of "holdfast jobs --json", or an entry of the console's list of jobs.
+type Job struct {
+	Unheld
+	NextTick  time.Time   `json:"next_tick,omitzero"` // the console only
+	NextTicks []time.Time `json:"next_ticks,omitempty"`
+	Abandoned bool        `json:"abandoned,omitempty"`
+}
+
 // RecordState returns the state of a record that has no hold, such as "closed".
 func RecordState(r admin.Record) string {
 	switch {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/epoch"
 )
 
 // NoRun stands in for the outcome of a job that has not run.
@@ -111,9 +112,10 @@ func Current(r admin.Record) holdfast.RunInfo {
 	return last
 }
 
-// HasToken reports whether a hold with that token belongs to the job's last run or to a manual one.
+// HasToken reports whether a hold with that token belongs to the leader in r, to the job's last run
+// or to a manual one.
 func HasToken(r admin.Record, token int64) bool {
-	return token != 0 && (token == r.LastRun.Token ||
+	return token != 0 && (token == epoch.Strip(r.Leader.Token) || token == r.LastRun.Token ||
 		r.State != nil && slices.ContainsFunc(r.State.Runs, func(run holdfast.RunInfo) bool { return run.Token == token }))
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 func crowdedList(name string) []Entry {
@@ -17,7 +18,7 @@ func crowdedList(name string) []Entry {
 	uncounted := h
 	uncounted.Name, uncounted.Waiters = "api", -1
 	return []Entry{
-		{Holds: []holdfast.Holder{h}, Deadlocks: Deadlocks{"f": {}}},
+		{Holds: []holdfast.Holder{h}, Deadlocks: lockjson.Deadlocks{"f": {}}},
 		{Holds: []holdfast.Holder{uncounted}, Record: admin.Record{Kind: KindElection, Leader: holdfast.Leader{Value: "10.0.0.7:8080"}}},
 	}
 }

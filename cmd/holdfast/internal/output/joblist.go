@@ -38,17 +38,10 @@ func PauseList(records []admin.Record) string {
 	return align(rows, 0)
 }
 
-// A JobObject is a line of "holdfast jobs --json".
-type JobObject struct {
-	lockjson.Unheld
-	NextTicks []time.Time `json:"next_ticks,omitempty"`
-	Abandoned bool        `json:"abandoned,omitempty"`
-}
-
 // JobsJSON converts the records of jobs.
-func JobsJSON(records []admin.Record, groups []timeline.Group, withRuns bool) (objects []JobObject) {
+func JobsJSON(records []admin.Record, groups []timeline.Group, withRuns bool) (objects []lockjson.Job) {
 	for _, r := range records {
-		o := JobObject{lockjson.NewUnheld(r), newJob(r).timeline.NextTicks(), timeline.GroupOf(r, groups).IsAbandoned()}
+		o := lockjson.Job{Unheld: lockjson.NewUnheld(r), NextTicks: newJob(r).timeline.NextTicks(), Abandoned: timeline.GroupOf(r, groups).IsAbandoned()}
 		if withRuns {
 			o.Stored = lockjson.NewStoredInFull(r)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/console"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -72,7 +73,7 @@ func TestListJSON(t *testing.T) {
 		cycles, err3 := c.Deadlocks(t.Context())
 		entries := NewEntries(holders, records)
 		for i := range entries {
-			entries[i].Deadlocks = NewDeadlocks(cycles)
+			entries[i].Deadlocks = lockjson.NewDeadlocks(cycles)
 		}
 		text, err4 := json.Marshal(ListJSON(entries))
 		var fromLs []any

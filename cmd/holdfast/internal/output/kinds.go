@@ -29,11 +29,6 @@ func recordToken(r admin.Record) int64 {
 	return cmp.Or(epoch.Strip(r.Leader.Token), timeline.Current(r).Token)
 }
 
-// describes reports whether h is the hold of the leader or the run in r.
-func describes(r admin.Record, h holdfast.Holder) bool {
-	return r.Name == h.Name && h.Token != 0 && (h.Token == epoch.Strip(r.Leader.Token) || timeline.HasToken(r, h.Token))
-}
-
 // shownKind returns the kind of a hold for people. A mutex with a record is a leader or a job.
 func shownKind(h holdfast.Holder, r admin.Record) string {
 	return listing.Kind(cmp.Or(r.Kind, h.Kind))

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
+	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
 // An Entry is one row of "holdfast ls". It has holds, a record, or both.
@@ -17,7 +18,7 @@ type Entry struct {
 	Holds  []holdfast.Holder // a group from [GroupShared]
 	Record admin.Record
 
-	Deadlocks Deadlocks // may include those of other entries
+	Deadlocks lockjson.Deadlocks // may include those of other entries
 }
 
 // Name returns the name of the lock or the record.
@@ -42,7 +43,7 @@ func NewEntries(hs []holdfast.Holder, rs []admin.Record) (entries []Entry) {
 	for _, group := range GroupShared(hs) {
 		e := Entry{Holds: group}
 		i, found := slices.BinarySearchFunc(rs, e.Name(), func(r admin.Record, name string) int { return strings.Compare(r.Name, name) })
-		if found && describes(rs[i], group[0]) {
+		if found && timeline.HasToken(rs[i], group[0].Token) {
 			e.Record, joined[i] = rs[i], true
 		}
 		entries = append(entries, e)

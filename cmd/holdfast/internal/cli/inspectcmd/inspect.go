@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/lookup"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // inspector has the lookups that ls and show share.
@@ -29,7 +30,7 @@ func recordList(r admin.Record) []admin.Record {
 
 // deadlocks returns the store's deadlocks if there are holds that could be in one. A failure
 // must not hide the state of the locks.
-func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder, warnf func(string, ...any)) output.Deadlocks {
+func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder, warnf func(string, ...any)) lockjson.Deadlocks {
 	if len(hs) == 0 {
 		return nil
 	}
@@ -37,12 +38,12 @@ func (in *inspector) deadlocks(ctx context.Context, hs []holdfast.Holder, warnf 
 	if err != nil && !errors.Is(err, holdfast.ErrRefused) {
 		warnf("deadlocks are not shown: %v", err)
 	}
-	return output.NewDeadlocks(ds)
+	return lockjson.NewDeadlocks(ds)
 }
 
 // explainDeadlocks names the members of each deadlock that one of the holds is in. In JSON they
 // are part of the holds.
-func explainDeadlocks(all output.Deadlocks, hs []holdfast.Holder, warnf func(string, ...any)) {
+func explainDeadlocks(all lockjson.Deadlocks, hs []holdfast.Holder, warnf func(string, ...any)) {
 	for _, d := range all.Of(hs) {
 		warnf("%s; stop one of these processes, or revoke one of the locks with holdfast unlock", output.DescribeDeadlock(*d))
 	}

@@ -90,7 +90,7 @@ func (in *inspector) showText(hs []holdfast.Holder, r admin.Record, ws []holdfas
 }
 
 // showJSON prints the queue only once, because both lists can be long.
-func (in *inspector) showJSON(hs []holdfast.Holder, r admin.Record, ws []holdfast.Waiter, deadlocks output.Deadlocks, group *shardgroup.Group) error {
+func (in *inspector) showJSON(hs []holdfast.Holder, r admin.Record, ws []holdfast.Waiter, deadlocks lockjson.Deadlocks, group *shardgroup.Group) error {
 	records := output.NewHolds(hs)
 	for i := range records {
 		records[i].Store, records[i].Scope, records[i].Place = in.Store.Client.Store(), in.Store.Address(), admin.Of(in.Store.Client).Place()

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/listing"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 // read returns what ls shows for the optional PATTERN argument. An error means that there is no list.
@@ -20,7 +21,7 @@ func (in *lister) read(ctx context.Context, args []string) (output.Snapshot, err
 		return output.Snapshot{}, err
 	}
 	s := output.Snapshot{Time: time.Now(), Failures: list.Failures}
-	var deadlocks output.Deadlocks
+	var deadlocks lockjson.Deadlocks
 	records, err := in.findRecords(ctx, args)
 	switch {
 	case err == nil: // Deadlocks are read in the same way as the records.
