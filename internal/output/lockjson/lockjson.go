@@ -17,6 +17,14 @@ func Time(t time.Time) time.Time { return record.Stamp(t.Round(time.Millisecond)
 // Seconds converts d for a JSON field, with millisecond precision.
 func Seconds(d time.Duration) *float64 { return new(float64(d.Milliseconds()) / 1000) }
 
+// SecondsIfAny is like Seconds, but returns nil unless d is positive.
+func SecondsIfAny(d time.Duration) *float64 {
+	if d <= 0 {
+		return nil
+	}
+	return Seconds(d)
+}
+
 // A Client is the process that holds a lock or waits for it.
 type Client struct {
 	Host     string    `json:"host,omitempty"`

@@ -122,17 +122,11 @@ type Run struct {
 
 // NewRun converts r.
 func NewRun(r holdfast.RunInfo) Run {
-	run := Run{
+	return Run{
 		Outcome: r.Outcome, Details: r.Details, Tick: Time(r.Tick), Attempt: r.Attempt, Started: Time(r.Started),
 		Due: Time(r.Due), Token: r.Token, Host: r.Host, PID: r.PID, Manual: r.Manual, Overlapping: r.Overlapping,
+		Took: SecondsIfAny(r.Took), Period: SecondsIfAny(r.Period),
 	}
-	if r.Took > 0 {
-		run.Took = Seconds(r.Took)
-	}
-	if r.Period > 0 {
-		run.Period = Seconds(r.Period)
-	}
-	return run
 }
 
 func newRuns(all []holdfast.RunInfo) (runs []Run) {

@@ -22,14 +22,10 @@ type RunRequest struct {
 
 // NewRunRequest describes a request that has ended.
 func NewRunRequest(r jobrequest.Request, joined bool, code int) RunRequest {
-	result := RunRequest{
+	return RunRequest{
 		Name: r.Job, ID: r.ID, By: r.By, Joined: joined, State: r.State, Host: r.Host, PID: r.PID,
-		Code: code, Details: r.Details, Output: r.Output,
+		Code: code, Took: lockjson.SecondsIfAny(r.Took), Details: r.Details, Output: r.Output,
 	}
-	if r.Took > 0 {
-		result.Took = lockjson.Seconds(r.Took)
-	}
-	return result
 }
 
 // WriteFailureOutput prints the kept output of a run that has just failed, which may be empty.

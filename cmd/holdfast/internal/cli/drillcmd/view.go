@@ -147,18 +147,12 @@ type resultJSON struct {
 }
 
 func (r result) json() resultJSON {
-	optional := func(d time.Duration) *float64 {
-		if d == 0 {
-			return nil
-		}
-		return lockjson.Seconds(d)
-	}
 	return resultJSON{
 		Time: time.Now().UTC(), Event: "result", Severity: r.severity().String(),
 		Duration: lockjson.Seconds(r.length), TTL: lockjson.Seconds(r.ttl),
 		Interruptions: r.interruptions, LongestPause: lockjson.Seconds(r.longestPause), Unfinished: r.unfinished,
 		Leases: r.leases, LeasesLost: r.lost(), SecondHolders: r.secondHolders, TokensGoneBack: r.tokensBack,
-		LocksStranded: r.stranded, LongestStranded: optional(r.longestStrand),
-		Stalled: optional(r.stalled), NeededTTL: optional(r.neededTTL()), Advice: r.advice(),
+		LocksStranded: r.stranded, LongestStranded: lockjson.SecondsIfAny(r.longestStrand),
+		Stalled: lockjson.SecondsIfAny(r.stalled), NeededTTL: lockjson.SecondsIfAny(r.neededTTL()), Advice: r.advice(),
 	}
 }
