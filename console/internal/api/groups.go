@@ -16,14 +16,10 @@ func (m *metrics) groups(s *snapshot.Snapshot) {
 	shown := slices.DeleteFunc(slices.Clone(s.Groups), func(g *snapshot.Group) bool { return g.Partial })
 	slices.SortStableFunc(shown, func(a, b *snapshot.Group) int { return cmp.Compare(len(b.Unserved), len(a.Unserved)) })
 	shown = shown[:min(len(shown), maxGroups)]
-	m.header("shards", "Shards of a group.")
-	for _, g := range shown {
-		m.sample("shards"+label("name", g.Name), float64(g.Shards))
-	}
-	m.header("shards_unserved", "Shards of a group that no live worker holds.")
-	for _, g := range shown {
-		m.sample("shards_unserved"+label("name", g.Name), float64(len(g.Unserved)))
-	}
+	m.perName("shards", "Shards of a group.", shown,
+		func(g *snapshot.Group) (string, float64) { return g.Name, float64(g.Shards) })
+	m.perName("shards_unserved", "Shards of a group that no live worker holds.", shown,
+		func(g *snapshot.Group) (string, float64) { return g.Name, float64(len(g.Unserved)) })
 }
 
 // cronGroups leaves out the abandoned groups last.
@@ -39,16 +35,10 @@ func (m *metrics) cronGroups(s *snapshot.Snapshot) {
 			m.sample("cron_replicas{"+pair("name", g.Name)+","+pair("state", state)+"}", float64(g.Count(state)))
 		}
 	}
-	m.header("cron_abandoned", "1 if no replica of the group is live, none of its ticks has run since, and not all of its jobs are paused.")
-	for _, g := range shown {
-		m.sample("cron_abandoned"+label("name", g.Name), oneIf(g.Abandoned))
-	}
-	m.header("cron_reload_refused", "1 if a live replica of the group has refused the latest version of its crontab.")
-	for _, g := range shown {
-		m.sample("cron_reload_refused"+label("name", g.Name), oneIf(g.ReloadRefused))
-	}
-	m.header("cron_jobs_differ", "1 if the live replicas of the group do not all have the same jobs.")
-	for _, g := range shown {
-		m.sample("cron_jobs_differ"+label("name", g.Name), oneIf(g.Differ))
-	}
+	m.perName("cron_abandoned", "1 if no replica of the group is live, none of its ticks has run since, and not all of its jobs are paused.", shown,
+		func(g timeline.Group) (string, float64) { return g.Name, oneIf(g.Abandoned) })
+	m.perName("cron_reload_refused", "1 if a live replica of the group has refused the latest version of its crontab.", shown,
+		func(g timeline.Group) (string, float64) { return g.Name, oneIf(g.ReloadRefused) })
+	m.perName("cron_jobs_differ", "1 if the live replicas of the group do not all have the same jobs.", shown,
+		func(g timeline.Group) (string, float64) { return g.Name, oneIf(g.Differ) })
 }

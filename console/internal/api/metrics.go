@@ -77,29 +77,32 @@ func (m *metrics) jobs(s *snapshot.Snapshot) {
 	m.sample("jobs_omitted"+label("healthy", "true"), float64(len(s.Jobs)-len(shown)-unhealthy))
 	m.sample("jobs_omitted"+label("healthy", "false"), float64(unhealthy))
 
-	perJob := func(name, help string, value func(*snapshot.Job) float64) {
-		m.header(name, help)
-		for _, j := range shown {
-			m.sample(name+label("name", j.Name), value(j)) // Prometheus has its own label "job"
-		}
-	}
-	perJob("job_last_success_timestamp_seconds", "End of the latest successful run, or 0 if none is on record.",
-		func(j *snapshot.Job) float64 { return timestamp(j.LastSuccess) })
-	perJob("job_overdue", "1 if no run has started for a tick that is due.",
-		func(j *snapshot.Job) float64 { return oneIf(j.Overdue) })
-	perJob("job_failed", "1 if the latest run that has ended failed or was interrupted, or the job failed to start since.",
-		func(j *snapshot.Job) float64 { return oneIf(j.Failed) })
-	perJob("job_paused", "1 if the job is paused.",
-		func(j *snapshot.Job) float64 { return oneIf(j.InState("paused")) })
-	perJob("job_waiting", "1 if a replica is still trying to start a tick, or to repeat it.",
-		func(j *snapshot.Job) float64 { return oneIf(j.InState("waiting")) })
-	perJob("job_removed", "1 if the job has been removed from its crontab.",
-		func(j *snapshot.Job) float64 { return oneIf(j.Removed) })
+	m.perName("job_last_success_timestamp_seconds", "End of the latest successful run, or 0 if none is on record.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, timestamp(j.LastSuccess) })
+	m.perName("job_overdue", "1 if no run has started for a tick that is due.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, oneIf(j.Overdue) })
+	m.perName("job_failed", "1 if the latest run that has ended failed or was interrupted, or the job failed to start since.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, oneIf(j.Failed) })
+	m.perName("job_paused", "1 if the job is paused.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, oneIf(j.InState("paused")) })
+	m.perName("job_waiting", "1 if a replica is still trying to start a tick, or to repeat it.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, oneIf(j.InState("waiting")) })
+	m.perName("job_removed", "1 if the job has been removed from its crontab.", shown,
+		func(j *snapshot.Job) (string, float64) { return j.Name, oneIf(j.Removed) })
 }
 
 func (m *metrics) gauge(name, help string, value float64) {
 	m.header(name, help)
 	m.sample(name, value)
+}
+
+// perName writes a gauge with a series for each item. Prometheus has its own label "job".
+func (m *metrics) perName[T any](name, help string, items []T, sample func(T) (string, float64)) {
+	m.header(name, help)
+	for _, item := range items {
+		itemName, value := sample(item)
+		m.sample(name+label("name", itemName), value)
+	}
 }
 
 func (m *metrics) header(name, help string) {
