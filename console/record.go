@@ -25,8 +25,7 @@ type recordChange struct {
 	// unchanged reports whether the state that the visitor saw, which the form repeats, is that of r.
 	unchanged func(form url.Values, r admin.Record) bool
 
-	// check says why the change makes no sense for r. It may be nil.
-	check func(r admin.Record) error
+	needsPause bool // the change makes no sense for a job that is not paused
 }
 
 var (
@@ -45,17 +44,10 @@ var (
 		apply: jobbatch.Forget.Do,
 	}
 	pauseJob  = recordChange{verb: "Pause", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Pause.Do}
-	resumeJob = recordChange{verb: "Resume", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Resume.Do, check: checkPaused}
+	resumeJob = recordChange{verb: "Resume", kind: "once", next: "lock", unchanged: samePause, apply: jobbatch.Resume.Do, needsPause: true}
 )
 
 func samePause(form url.Values, r admin.Record) bool { return form.Get("paused") == view.PauseID(r) }
-
-func checkPaused(r admin.Record) error {
-	if !r.State.Paused() {
-		return errors.New("the job is not paused, so there is nothing to resume")
-	}
-	return nil
-}
 
 // read returns the record from the store, because the snapshot may be behind. Otherwise it replies.
 func (c recordChange) read(x *exchange) (r admin.Record, ok bool) {
@@ -74,10 +66,9 @@ func (c recordChange) read(x *exchange) (r admin.Record, ok bool) {
 			m.Lock = ""
 		}
 		x.explain(http.StatusConflict, "Nothing was changed", m)
-	case c.check != nil:
-		if m.Err = c.check(r); m.Err != nil {
-			x.explain(http.StatusConflict, "Nothing was changed", m)
-		}
+	case c.needsPause && !r.State.Paused():
+		m.Err = errors.New("the job is not paused, so there is nothing to resume")
+		x.explain(http.StatusConflict, "Nothing was changed", m)
 	}
 	return r, m.Err == nil
 }

@@ -90,10 +90,8 @@ func (c *cache[T]) forget(key string) {
 }
 
 func (c *cache[T]) expired(e *entry[T]) bool {
-	select {
-	case <-e.done:
-		return time.Since(e.result.ReadAt) >= c.ttl || c.failed != nil && c.failed(e.result)
-	default:
+	if !task.IsClosed(e.done) {
 		return false
 	}
+	return time.Since(e.result.ReadAt) >= c.ttl || c.failed != nil && c.failed(e.result)
 }

@@ -215,8 +215,5 @@ func (r *Reader) Refresh(ctx context.Context, name string) {
 		return
 	case <-ctx.Done():
 	}
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
+	task.AwaitBriefly(ctx, done, slowRead)
 }

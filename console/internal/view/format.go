@@ -19,10 +19,13 @@ import (
 
 // Text spells out the characters of s that are invisible or would reorder other text, so that
 // one name cannot pass for another. The templates escape HTML.
-func Text(s string) string {
+func Text(s string) string { return spellOut(s, "") }
+
+// spellOut is like Text, but leaves the characters in keep as they are.
+func spellOut(s, keep string) string {
 	var b strings.Builder
 	for _, r := range s {
-		if unicode.IsGraphic(r) {
+		if unicode.IsGraphic(r) || strings.ContainsRune(keep, r) {
 			b.WriteRune(r)
 		} else {
 			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))

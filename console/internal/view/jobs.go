@@ -132,15 +132,7 @@ func (r runRow) Title() string {
 
 // outputText is like Text, but keeps the lines and tabs of a run's output.
 func outputText(output string) string {
-	lines := timeline.Lines(output)
-	for i, line := range lines {
-		fields := strings.Split(line, "\t")
-		for k, field := range fields {
-			fields[k] = Text(field)
-		}
-		lines[i] = strings.Join(fields, "\t")
-	}
-	return strings.Join(lines, "\n")
+	return spellOut(strings.Join(timeline.Lines(output), "\n"), "\n\t")
 }
 
 // lastLine returns the line of a run's output that is the most likely to say why it failed.
