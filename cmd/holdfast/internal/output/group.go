@@ -1,6 +1,7 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -11,10 +12,7 @@ import (
 func GroupDetails(g *shardgroup.Group, sanitize func(string) string) string {
 	rows := [][]string{{"CLIENT", "HOST", "PID", "WHAT", "SHARE", "SHARDS"}}
 	for _, w := range g.Workers {
-		shards := "-"
-		if len(w.Shards) > 0 {
-			shards = shardgroup.Ranges(w.Shards)
-		}
+		shards := cmp.Or(shardgroup.Ranges(w.Shards), "-")
 		rows = append(rows, []string{
 			quoteField(w.Owner), quoteField(w.Permit.Host), formatInt(w.Permit.PID), NewHolder(w.Permit).what(), strconv.Itoa(len(w.Shards)), shards,
 		})

@@ -15,12 +15,7 @@ func JobList(records []admin.Record, width int) string {
 	rows := [][]string{{"NAME", "STATE", "LAST", "NEXT", "SCHEDULE", "HOST"}}
 	for _, r := range records {
 		t, run := newJob(r).timeline, timeline.Current(r)
-		brief := func(at time.Time) string {
-			if at.IsZero() {
-				return "-"
-			}
-			return formatTime("2006-01-02T15:04", at, t.Now)
-		}
+		brief := func(at time.Time) string { return formatTime("2006-01-02T15:04", at, t.Now) }
 		rows = append(rows, []string{
 			quoteField(r.Name), jobState(r), brief(run.Started), brief(cmp.Or(t.NextTick(), jobDue(r))), jobTiming(r), quoteCell(run.Host),
 		})

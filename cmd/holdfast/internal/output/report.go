@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast"
@@ -61,22 +62,18 @@ type findingGroup struct {
 
 // groupFindings merges findings that differ only in their server, in order of first
 // appearance.
-func groupFindings(findings []holdfast.Finding) (groups []*findingGroup) {
-next:
+func groupFindings(findings []holdfast.Finding) (groups []findingGroup) {
 	for _, f := range findings {
 		node := f.Node
 		f.Node = ""
-		for _, g := range groups {
-			if node != "" && reflect.DeepEqual(g.Finding, f) {
-				g.nodes = append(g.nodes, node)
-				continue next
-			}
+		i := slices.IndexFunc(groups, func(g findingGroup) bool { return reflect.DeepEqual(g.Finding, f) })
+		if i < 0 || node == "" {
+			i = len(groups)
+			groups = append(groups, findingGroup{Finding: f})
 		}
-		g := &findingGroup{Finding: f}
 		if node != "" {
-			g.nodes = []string{node}
+			groups[i].nodes = append(groups[i].nodes, node)
 		}
-		groups = append(groups, g)
 	}
 	return groups
 }

@@ -33,15 +33,13 @@ func FormatTimeLeft(h holdfast.Holder) string {
 	return duration.Brief(time.Until(h.Until))
 }
 
-func formatSince(since, now time.Time) string {
-	if since.IsZero() {
+func formatSince(since, now time.Time) string { return formatTime(time.DateOnly, since, now) }
+
+// formatTime returns the time of day if t is today, and a dash if it is zero. Otherwise it uses layout.
+func formatTime(layout string, t, now time.Time) string {
+	if t.IsZero() {
 		return "-"
 	}
-	return formatTime(time.DateOnly, since, now)
-}
-
-// formatTime returns the time of day if t is today. Otherwise it uses layout.
-func formatTime(layout string, t, now time.Time) string {
 	t, now = t.Local(), now.Local()
 	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
 		layout = time.TimeOnly
