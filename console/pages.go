@@ -80,7 +80,8 @@ func (x *exchange) lockPage() {
 	if d == nil {
 		return
 	}
-	content := view.Lock{Detail: d, Change: view.ParseChange(x.r.Form), AllowRevoke: x.opts.AllowRevoke, AllowRun: x.opts.AllowRun}
+	change := view.Change{Done: x.r.Form.Get("done"), Revoked: x.r.Form.Get("hold")}
+	content := view.Lock{Detail: d, Change: change, AllowRevoke: x.opts.AllowRevoke, AllowRun: x.opts.AllowRun}
 	if x.opts.AllowRun && d.Job.InCron() {
 		content.Request = x.reader.Request(x.r.Context(), s, d.Job)
 	}

@@ -16,9 +16,6 @@ type Change struct {
 	Revoked string // the fingerprint of the hold that was revoked
 }
 
-// ParseChange reads the parameters done and hold.
-func ParseChange(v url.Values) Change { return Change{v.Get("done"), v.Get("hold")} }
-
 // Notice returns the case of the template "done" that is true of the lock as it is now, or "".
 func (l Lock) Notice() string {
 	switch {

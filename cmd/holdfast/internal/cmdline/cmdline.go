@@ -93,7 +93,7 @@ func (l *commandLine) readFlags() error {
 		n := 1
 		if last := flags[len(flags)-1]; takesValue(last) && !hasValue {
 			if n++; len(l.rest) < n {
-				return missingValue(last)
+				return exit.Usagef("%s needs a value; use --%s %s", flagName(last), last.Name, last.Value.Type())
 			}
 			if last.Name == "also" && strings.HasPrefix(l.rest[1], "-") { // as after an unset variable
 				return exit.Usagef("--also needs a lock name; if the name starts with a hyphen, use --also=NAME")

@@ -115,10 +115,6 @@ func checkWholeSchedule(spec string) error {
 	return exit.Usagef("--schedule got only the word %s; put the whole cron expression in quotes, as in --schedule '0 * * * *'", argtext.QuoteValue(spec))
 }
 
-func missingValue(f *pflag.Flag) error {
-	return exit.Usagef("%s needs a value; use --%s %s", flagName(f), f.Name, f.Value.Type())
-}
-
 // flagName names both forms of a flag, because pflag does not report which was used.
 func flagName(f *pflag.Flag) string {
 	if f.Shorthand != "" {

@@ -64,11 +64,3 @@ func recoveredEvent(ago time.Duration, i *interruption) event {
 	}
 	return e
 }
-
-func stalledEvent(d time.Duration) event {
-	return event{Event: "stalled", ago: d, Duration: lockjson.Seconds(d), Message: "the drill itself stood still for " + seconds(d)}
-}
-
-func tokenEvent(lease *holdfast.Lease, floor int64) event {
-	return event{Event: "token_back", Name: lease.Name(), Message: fmt.Sprintf("a token went back from %d to %d", floor, lease.Token())}
-}

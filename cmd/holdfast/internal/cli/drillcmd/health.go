@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 const (
@@ -62,7 +63,7 @@ func (h *health) readClock() {
 	h.stalled += stall
 	if stall >= longStall {
 		h.stallAt = now
-		h.emit(stalledEvent(stall))
+		h.emit(event{Event: "stalled", ago: stall, Duration: lockjson.Seconds(stall), Message: "the drill itself stood still for " + seconds(stall)})
 	}
 	h.noteBlur()
 }

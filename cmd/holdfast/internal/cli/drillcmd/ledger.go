@@ -170,7 +170,7 @@ func (l *ledger) begin(lease *holdfast.Lease, floor int64) *tenure {
 	}
 	if lease.Token() <= floor {
 		l.tally.tokensBack++
-		l.emit(tokenEvent(lease, floor))
+		l.emit(event{Event: "token_back", Name: lease.Name(), Message: fmt.Sprintf("a token went back from %d to %d", floor, lease.Token())})
 		a.token = 0 // The grants that follow from this one are no further findings.
 	}
 	a.token = max(a.token, lease.Token())
