@@ -34,7 +34,6 @@ func (in *inside) Wrap(ctx context.Context, op, name string, err error) error {
 	return wrapContext(ctx, op, name, err)
 }
 
-func (in *inside) CheckTick(t Tick) error          { return t.check(t.Time) }
 func (in *inside) Leader(r record.Record) Leader   { return in.client.newLeader(r) }
 func (in *inside) RunInfo(r record.Record) RunInfo { return newRunInfo(r) }
 func (in *inside) Holder(h driver.Holding) Holder  { return newHolder(h) }

@@ -13,10 +13,6 @@ type Replica struct {
 
 	// A replica that is neither live nor stopped has been silent for two minutes.
 	Live bool
-
-	// ReloadRefused means that it keeps an earlier crontab, because the file has errors or looks
-	// damaged.
-	ReloadRefused bool
 }
 
 // Replicas returns the replicas of the job's group, in the order in which they joined it. It includes
@@ -41,7 +37,7 @@ func newJobGroup(g *record.GroupState, now time.Time) *jobGroup {
 	}
 	group := &jobGroup{GroupState: g}
 	for _, r := range g.Replicas {
-		group.replicas = append(group.replicas, Replica{Replica: r, Live: r.IsLive(now), ReloadRefused: r.Refused})
+		group.replicas = append(group.replicas, Replica{Replica: r, Live: r.IsLive(now)})
 	}
 	return group
 }

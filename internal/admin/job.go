@@ -60,9 +60,6 @@ func (j *Job) Ticks(ctx context.Context) (Record, error) {
 // tick has no run. If the job already has the tick's Schedule, Register only makes the state last
 // for another 90 days.
 func (j *Job) Register(ctx context.Context, first holdfast.Tick) error {
-	if err := access.Of(j.client.Client).CheckTick(first); err != nil {
-		return j.wrap(ctx, "register", err)
-	}
 	return j.update(ctx, "register", func(s *record.JobState, now time.Time) {
 		s.SetSchedule(first.Schedule, first.Time, first.Next, now)
 	})

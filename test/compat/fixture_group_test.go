@@ -110,7 +110,7 @@ func checkGroups(t *testing.T, c *holdfast.Client, f fixture) {
 func sameReplica(r admin.Replica, l listedReplica) bool {
 	return r.Host == l.Host && r.PID == l.PID && r.Version == l.Version && r.Jobs == l.Jobs && r.Crontab == l.Digest &&
 		r.Stopped == (l.State == "stopped") && sameTime(r.Started, l.Started) && sameTime(r.Seen, l.Seen) &&
-		r.ReloadRefused == l.ReloadRefused
+		r.Refused == l.ReloadRefused
 }
 
 func sameWait(a, b admin.WaitingTick) bool {

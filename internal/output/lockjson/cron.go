@@ -58,7 +58,7 @@ func NewCronGroups(groups []timeline.Group) []CronGroup {
 		for _, r := range g.Replicas {
 			group.Replicas = append(group.Replicas, Replica{
 				State: timeline.ReplicaState(r), Host: r.Host, PID: r.PID, Version: r.Version,
-				Started: Time(r.Started), Seen: Time(r.Seen), Jobs: r.Jobs, Digest: r.Crontab, ReloadRefused: r.ReloadRefused,
+				Started: Time(r.Started), Seen: Time(r.Seen), Jobs: r.Jobs, Digest: r.Crontab, ReloadRefused: r.Refused,
 			})
 		}
 		all = append(all, group)

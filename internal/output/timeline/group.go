@@ -120,7 +120,7 @@ func newGroup(name string, replicas []admin.Replica) *Group {
 	for _, r := range replicas {
 		if r.Live {
 			g.Live++
-			g.ReloadRefused = g.ReloadRefused || r.ReloadRefused
+			g.ReloadRefused = g.ReloadRefused || r.Refused
 			crontabs[r.Crontab] = true
 		}
 	}

@@ -32,7 +32,7 @@ func GroupProblem(g timeline.Group) string {
 		return fmt.Sprintf("group %q has no live replica, and the last was seen %s ago; start one or, if the group is retired, use holdfast jobs --forget %q",
 			g.Name, duration.Brief(time.Since(g.LastSeen())), g.Name+"/*")
 	case g.ReloadRefused:
-		i := slices.IndexFunc(g.Replicas, func(r admin.Replica) bool { return r.Live && r.ReloadRefused })
+		i := slices.IndexFunc(g.Replicas, func(r admin.Replica) bool { return r.Live && r.Refused })
 		return fmt.Sprintf("the replica of group %q on %s has refused its changed crontab, and keeps the previous one; repair the file before a restart, as its log says",
 			g.Name, quoteCell(g.Replicas[i].Host))
 	case g.Differ:
