@@ -2,7 +2,6 @@ package postgresstore
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,14 +14,11 @@ import (
 type brokenConns struct {
 	patience context.Context
 	giveUp   context.CancelFunc
-
-	mu      sync.Mutex // guards closed, and is held for pending.Go
-	closed  bool
-	pending sync.WaitGroup
+	pending  *task.Group
 }
 
 func newBrokenConns() *brokenConns {
-	b := new(brokenConns)
+	b := &brokenConns{pending: task.NewGroup()}
 	b.patience, b.giveUp = context.WithCancel(context.Background())
 	return b
 }
@@ -32,12 +28,8 @@ func (b *brokenConns) release(c *pgxpool.Conn) {
 		c.Release()
 		return
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.closed {
+	if !b.pending.Go(func() { b.releaseAfterCleanup(c) }) {
 		go b.releaseAfterCleanup(c)
-	} else {
-		b.pending.Go(func() { b.releaseAfterCleanup(c) })
 	}
 }
 
@@ -53,9 +45,7 @@ func (b *brokenConns) releaseAfterCleanup(c *pgxpool.Conn) {
 
 // close returns once the pool is rid of the connections, at the latest at the deadline.
 func (b *brokenConns) close(deadline time.Time) {
-	b.mu.Lock()
-	b.closed = true
-	b.mu.Unlock()
+	b.pending.Stop()
 	defer b.giveUp()
 	defer time.AfterFunc(time.Until(deadline), b.giveUp).Stop()
 	b.pending.Wait()

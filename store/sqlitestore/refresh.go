@@ -39,7 +39,7 @@ type ownTicket struct {
 func (s *waitSet) keepTicket(r driver.Request, saved int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed {
+	if s.tasks.Stopped() {
 		return
 	}
 	s.startLocked()

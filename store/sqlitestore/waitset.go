@@ -2,12 +2,12 @@ package sqlitestore
 
 import (
 	"container/heap"
-	"context"
 	"math"
 	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -50,18 +50,16 @@ const never = math.MaxInt64
 // waitSet holds the waiters of an openDB and delivers notifications to them. It starts one
 // goroutine that reads the pipe and one for checks and refreshes, each on first use.
 type waitSet struct {
-	odb *openDB
-	wg  sync.WaitGroup
+	odb   *openDB
+	tasks *task.Group // stopped under mu
 
-	mu       sync.Mutex // guards the following
-	closed   bool
+	mu       sync.Mutex   // guards the following
 	pipe     *pipe.Reader // nil if not open
 	byKey    map[pipe.Message]*waiter
 	byFile   map[string]map[*waiter]struct{}
 	schedule waiterHeap
-	timer    *time.Timer        // fires when a check is due; nil before the first ticket or waiter
-	cancel   context.CancelFunc // stops the checks
-	received [1024]uint32       // number of messages, by their low bits
+	timer    *time.Timer  // fires when a check is due; nil before the first ticket or waiter
+	received [1024]uint32 // number of messages, by their low bits
 
 	tickets      map[pipe.Message]ownTicket
 	refreshAt    int64       // instant of the next refresh
@@ -70,7 +68,7 @@ type waitSet struct {
 
 func newWaitSet(odb *openDB) *waitSet {
 	return &waitSet{
-		odb: odb, tickets: map[pipe.Message]ownTicket{}, refreshAt: never,
+		odb: odb, tasks: task.NewGroup(), tickets: map[pipe.Message]ownTicket{}, refreshAt: never,
 		byKey: map[pipe.Message]*waiter{}, byFile: map[string]map[*waiter]struct{}{},
 	}
 }
@@ -78,9 +76,8 @@ func newWaitSet(odb *openDB) *waitSet {
 // startLocked starts the checks and refreshes if necessary.
 func (s *waitSet) startLocked() {
 	if s.timer == nil {
-		ctx, cancel := context.WithCancel(context.Background())
-		s.timer, s.refreshTimer, s.cancel = time.NewTimer(never), time.NewTimer(never), cancel
-		s.wg.Go(func() { s.runChecks(ctx) })
+		s.timer, s.refreshTimer = time.NewTimer(never), time.NewTimer(never)
+		s.tasks.Go(func() { s.runChecks(s.tasks.Context()) })
 	}
 }
 
@@ -88,7 +85,7 @@ func (s *waitSet) startLocked() {
 func (s *waitSet) openPipe() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.pipe != nil || s.closed {
+	if s.pipe != nil || s.tasks.Stopped() {
 		return
 	}
 	r, err := pipe.Create(s.odb.store.dir, s.odb.liveness.ID)
@@ -96,7 +93,7 @@ func (s *waitSet) openPipe() {
 		return
 	}
 	s.pipe = r
-	s.wg.Go(func() {
+	s.tasks.Go(func() {
 		r.Receive(s.onMessage, s.checkAll)
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -126,7 +123,7 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || *s.counter(w.key | pipe.Retry) != last.messages[pipe.Retry] {
+	if s.tasks.Stopped() || *s.counter(w.key | pipe.Retry) != last.messages[pipe.Retry] {
 		w.wake()
 		return
 	}
@@ -236,18 +233,15 @@ func (s *waitSet) checkAll() {
 // close wakes all waiters, removes the pipe and waits for the goroutines.
 func (s *waitSet) close() {
 	s.mu.Lock()
-	s.closed = true
+	s.tasks.Stop()
 	for _, w := range s.byKey {
 		s.wakeLocked(w)
-	}
-	if s.cancel != nil {
-		s.cancel()
 	}
 	if s.pipe != nil {
 		s.pipe.Close()
 	}
 	s.mu.Unlock()
-	s.wg.Wait()
+	s.tasks.Wait()
 }
 
 // waiterHeap implements heap.Interface. It orders waiters by their next check.

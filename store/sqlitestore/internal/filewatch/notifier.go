@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -28,12 +29,11 @@ type Notifier struct {
 	dispatch func(file string)
 	notify   func(driver.Event)
 
-	wg sync.WaitGroup // counts goroutines; incremented only under mu while not closed
+	tasks *task.Group // stopped under mu
 
-	mu      sync.Mutex // guards the following
-	watcher *watcher   // nil if not started or failed
-	down    bool       // the watcher has failed and not recovered
-	closed  bool
+	mu      sync.Mutex          // guards the following
+	watcher *watcher            // nil if not started or failed
+	down    bool                // the watcher has failed and not recovered
 	owners  map[string]struct{} // the holds that timer is running for
 	timer   *time.Timer         // calls delayedStart
 }
@@ -42,7 +42,7 @@ type Notifier struct {
 // calls dispatch when a file may have had an event, with "" for any file. It calls notify when
 // the watcher has failed or recovered.
 func NewNotifier(d statedir.Dir, ownFile string, dispatch func(file string), notify func(driver.Event)) *Notifier {
-	return &Notifier{dir: d, ownFile: ownFile, dispatch: dispatch, notify: notify}
+	return &Notifier{dir: d, ownFile: ownFile, dispatch: dispatch, notify: notify, tasks: task.NewGroup()}
 }
 
 // Start starts the watcher if necessary and reports whether it is running.
@@ -57,7 +57,7 @@ func (n *Notifier) Start() bool {
 }
 
 func (n *Notifier) startLocked() (running bool, event *driver.Event) {
-	if n.watcher != nil || n.closed {
+	if n.watcher != nil || n.tasks.Stopped() {
 		return n.watcher != nil, nil
 	}
 	w, err := newWatcher(n.dir.Path)
@@ -77,7 +77,7 @@ func (n *Notifier) startLocked() (running bool, event *driver.Event) {
 		event = &driver.Event{Kind: driver.SubscriptionUp}
 	}
 	n.watcher, n.down = w, false
-	n.wg.Go(func() { n.run(w) })
+	n.tasks.Go(func() { n.run(w) })
 	return true, event
 }
 
@@ -86,11 +86,11 @@ func (n *Notifier) startLocked() (running bool, event *driver.Event) {
 func (n *Notifier) ScheduleStart(owner string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.watcher != nil || n.closed {
+	if n.watcher != nil || n.tasks.Stopped() {
 		return
 	}
 	if n.owners == nil {
-		n.owners, n.timer = map[string]struct{}{}, time.AfterFunc(watchDelay, n.delayedStart)
+		n.owners, n.timer = map[string]struct{}{}, time.AfterFunc(watchDelay, func() { n.tasks.Go(n.delayedStart) })
 	} else if len(n.owners) == 0 {
 		n.timer.Reset(watchDelay)
 	}
@@ -109,14 +109,8 @@ func (n *Notifier) CancelStart(owner string) {
 // delayedStart starts the watcher and checks for earlier revocations.
 func (n *Notifier) delayedStart() {
 	n.mu.Lock()
-	if n.closed {
-		n.mu.Unlock()
-		return
-	}
 	n.owners = nil
-	n.wg.Add(1)
 	n.mu.Unlock()
-	defer n.wg.Done()
 	if n.Start() {
 		n.dispatch(n.ownFile)
 	}
@@ -169,7 +163,7 @@ func (n *Notifier) WatchLock(name string, clients ...string) []string {
 // Close stops the watcher and waits for its goroutine.
 func (n *Notifier) Close() {
 	n.mu.Lock()
-	n.closed = true
+	n.tasks.Stop()
 	if n.timer != nil {
 		n.timer.Stop()
 	}
@@ -179,5 +173,5 @@ func (n *Notifier) Close() {
 	if w != nil {
 		w.close()
 	}
-	n.wg.Wait()
+	n.tasks.Wait()
 }
