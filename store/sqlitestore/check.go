@@ -35,7 +35,7 @@ func (c *check) nearFront() bool { return c.wantsFiles || c.position <= watchPos
 // restChanged reports whether the waiter should learn that a tombstone has come or gone.
 func (c *check) restChanged(h hold) bool {
 	if c.resting != "" {
-		return h.version() != holdVersion{c.resting, tombstone}
+		return h.owner != c.resting || h.state != tombstone
 	}
 	return h.state == tombstone && storeutil.WorthWaking(c.position, c.left)
 }

@@ -36,15 +36,6 @@ func (h *hold) columns() []any {
 	return []any{&h.owner, &h.kind, &h.state, &h.token, &h.client, &h.boot, &h.expires, &h.ttl}
 }
 
-// holdVersion identifies a hold. Owner IDs are never reused, so it changes
-// with every release and every new holder.
-type holdVersion struct {
-	owner string
-	state state
-}
-
-func (h hold) version() holdVersion { return holdVersion{h.owner, h.state} }
-
 // remaining returns the time until h expires. It is zero or negative if the lock is
 // free.
 func (odb *openDB) remaining(name string, h hold) time.Duration {

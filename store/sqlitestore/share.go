@@ -147,16 +147,15 @@ func (c *change) pruneShares() error {
 	return err
 }
 
-// deleteShare deletes the owner's share, if any, and reports whether that freed the lock.
+// deleteShare deletes the owner's share of the cover, if any, and reports whether that freed the lock.
 func (c *change) deleteShare(owner string) (freed bool, err error) {
-	before := c.hold
 	if err := c.q.Exec("delete_share", c.name, owner); err != nil {
 		return false, err
 	}
 	if err := c.pruneShares(); err != nil {
 		return false, err
 	}
-	if freed = before.isCover() && !c.hold.isCover(); freed {
+	if freed = !c.hold.isCover(); freed {
 		c.deleted = true
 	}
 	return freed, nil

@@ -203,7 +203,7 @@ func (c *change) shortenOffer(own ticket, ttl time.Duration) error {
 // busy describes one of the lock's shares, or else the given owner.
 func (c *change) busy(r driver.Request, owner string, kind driver.Kind, left time.Duration) (b *driver.Busy, err error) {
 	b = &driver.Busy{Owner: owner, Kind: kind, Left: left, Resting: c.hold.state == tombstone, Reserved: c.left() <= 0, Seen: &seen{
-		odb: c.odb, at: c.now, hold: c.hold.version(), holder: c.hold.client,
+		odb: c.odb, at: c.now, owner: c.hold.owner, holder: c.hold.client,
 		messages: c.odb.waits.messageCounts(pipe.Key(c.name, r.Owner)),
 	}}
 	if c.hold.isCover() && (owner == c.hold.owner || c.left() > 0) {

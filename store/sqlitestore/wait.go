@@ -11,8 +11,8 @@ import (
 // seen is the value of Busy.Seen.
 type seen struct {
 	odb      *openDB
-	at       int64 // instant of the Try
-	hold     holdVersion
+	at       int64     // instant of the Try
+	owner    string    // of the hold or cover
 	holder   string    // client ID
 	messages [2]uint32 // see waitSet.messageCounts
 }

@@ -138,7 +138,7 @@ func (s *waitSet) add(w *waiter, last *seen, left time.Duration) {
 	if w.position <= 1 || w.alerted {
 		left = min(left, s.odb.store.timing.first) // file events since Try were missed
 	}
-	if w.kind == driver.Permit || w.kind == driver.Read && last.hold.owner == readersOwner {
+	if w.kind == driver.Permit || w.kind == driver.Read && last.owner == readersOwner {
 		left = min(left, s.odb.store.timing.first) // the check finds the clients to watch
 	}
 	s.planLocked(w, last.at, left)
