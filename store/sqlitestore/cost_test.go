@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/database"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/pipe"
 )
 
@@ -80,7 +79,7 @@ func TestCostOfCycle(t *testing.T) {
 // liveHeap keeps s from checking its waiters meanwhile, because that garbage would count as live.
 func liveHeap(t *testing.T, s *Store) int {
 	var m runtime.MemStats
-	err := database.TestHooks{DB: s.current.Load().db}.WhileBlocked(func() error {
+	err := s.WhileBlocked(func() error {
 		runtime.GC()
 		runtime.GC() // empties the pools
 		runtime.ReadMemStats(&m)

@@ -42,7 +42,7 @@ func (s *Store) WatchesHolder() bool {
 
 // WhileBlocked calls f while s cannot use its database.
 func (s *Store) WhileBlocked(f func() error) error {
-	return database.TestHooks{DB: s.current.Load().db}.WhileBlocked(f)
+	return s.current.Load().db.Read(context.Background(), func(*database.Queries) error { return f() })
 }
 
 // WhileWriting calls f in a write transaction.

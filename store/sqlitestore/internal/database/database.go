@@ -15,6 +15,7 @@ import (
 	"time"
 
 	_ "modernc.org/sqlite" // registers the database/sql driver "sqlite"
+	codes "modernc.org/sqlite/lib"
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
@@ -207,7 +208,10 @@ func (d *DB) commit() error {
 		return nil
 	}
 	_ = d.q.Exec("rollback")
-	return wrapCommitError(d.path, err)
+	if resultCode(err) == codes.SQLITE_IOERR {
+		return fmt.Errorf("%w: %s: %w", driver.ErrUnknown, d.path, err)
+	}
+	return wrapSQLiteError(d.path, err)
 }
 
 // Flush writes all commits to the disk, so that they survive a power failure. Unlike SQLite's

@@ -74,15 +74,6 @@ func wrapSQLiteError(path string, err error) error {
 	return fmt.Errorf("%w: %s: %w", driver.ErrRefused, path, err)
 }
 
-// wrapCommitError is like wrapSQLiteError, but for a commit, whose outcome is unknown
-// after an I/O error.
-func wrapCommitError(path string, err error) error {
-	if resultCode(err) == codes.SQLITE_IOERR {
-		return fmt.Errorf("%w: %s: %w", driver.ErrUnknown, path, err)
-	}
-	return wrapSQLiteError(path, err)
-}
-
 // wrapOpenError is like statedir.WrapError, for a database file that existed a moment ago.
 func wrapOpenError(path string, err error) error {
 	switch {
