@@ -23,15 +23,17 @@ const (
 	lateGrant = time.Second
 )
 
-// A RenewFunc is driver.Store.Renew.
-type RenewFunc func(context.Context, []driver.Hold, func(int, driver.Validity, error))
+// A Renewer has the method of driver.Store that standin.Server needs too.
+type Renewer interface {
+	Renew(context.Context, []driver.Hold, func(int, driver.Validity, error))
+}
 
 // A Guard follows the life of the server for one client.
 type Guard struct {
 	backend sqlstore.Backend
 	tasks   *task.Group
 	sender  *send.Sender
-	renew   RenewFunc
+	Renewer
 
 	latest  atomic.Pointer[reading] // never nil
 	used    atomic.Bool             // the client has had a grant, so a missing row is a loss
@@ -51,8 +53,8 @@ type reading struct {
 }
 
 // NewGuard returns a guard that knows no life yet.
-func NewGuard(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, renew RenewFunc) *Guard {
-	g := &Guard{backend: b, tasks: tasks, sender: sender, renew: renew}
+func NewGuard(b sqlstore.Backend, tasks *task.Group, sender *send.Sender, store Renewer) *Guard {
+	g := &Guard{backend: b, tasks: tasks, sender: sender, Renewer: store}
 	g.latest.Store(new(reading))
 	return g
 }
@@ -81,9 +83,7 @@ func (g *Guard) Grant(ctx context.Context, ops []*sqlstore.Op, undecided func(*s
 	took := time.Since(sent)
 	usual := g.measure(took)
 	if slices.ContainsFunc(ops, func(op *sqlstore.Op) bool { return op.Applied }) {
-		if !g.used.Load() {
-			g.used.Store(true)
-		}
+		g.used.Store(true)
 		if took > lateGrant+2*usual {
 			return g.sender.AfterWrite(g.confirm(ctx, sent))
 		}

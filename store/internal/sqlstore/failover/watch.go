@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore/send"
@@ -126,9 +125,4 @@ func (g *Guard) Prolong(ctx context.Context, _ string) (standin.Status, error) {
 		}
 		return g.settle(ctx)
 	})
-}
-
-// Renew implements standin.Server.
-func (g *Guard) Renew(ctx context.Context, holds []driver.Hold, done func(int, driver.Validity, error)) {
-	g.renew(ctx, holds, done)
 }
