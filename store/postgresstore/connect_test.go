@@ -30,7 +30,7 @@ func TestConnectTimeoutAppliesToEachHost(t *testing.T) {
 	}
 	db, err := openPool(config.Config)
 	check(t, err)
-	s := place{TB: t}.adopt(newStore(db, table, 3*time.Second, true), nil)
+	s := place{TB: t}.adopt(newStore(db, table, 3*time.Second), nil)
 	start := time.Now()
 	err = s.Ping(t.Context())
 	if err != nil && time.Since(start) >= 3*limit {
@@ -80,5 +80,5 @@ func pingOnLoopback(t *testing.T, url string) error {
 	config.ConnConfig.LookupFunc = func(context.Context, string) ([]string, error) { return []string{"127.0.0.1"}, nil }
 	db, err := openPool(config.Config)
 	check(t, err)
-	return place{TB: t}.adopt(newStore(db, table, testutil.Timeout, true), nil).Ping(t.Context())
+	return place{TB: t}.adopt(newStore(db, table, testutil.Timeout), nil).Ping(t.Context())
 }

@@ -27,10 +27,6 @@ func (c Connections) Crowded() bool { return 2*c.Used > c.Limit }
 
 // A Pool has the connections of a backend.
 type Pool interface {
-	// Connections counts the connections that are in use on the server. It may return zero if
-	// the backend has none that it could give up.
-	Connections(ctx context.Context) (Connections, error)
-
 	// OwnsPool reports whether the connections are the backend's, and not the application's.
 	OwnsPool() bool
 
