@@ -71,9 +71,9 @@ func (b *backend) takeTokens(ctx context.Context, ops []*sqlstore.Op) (admitted 
 	return admitted, nil
 }
 
-// extendCovers makes the covers outlast the readers. It reports whether it changed them
-// all, which it does unless one of the readers is void.
-func (b *backend) extendCovers(ctx context.Context, readers []*sqlstore.Op) (all bool, err error) {
+// coverReaders makes the covers outlast the readers. It reports whether it changed them
+// all, which it does unless one of the readers is void. If so, it marks the readers as applied.
+func (b *backend) coverReaders(ctx context.Context, readers []*sqlstore.Op) (all bool, err error) {
 	ops := coverOps(readers)
 	c := single("cover_extend", rand.Int64(), ops[0].TTL.Microseconds(), toHex(ops[0].Name), ops[0].Token)
 	if len(ops) > 1 {
@@ -84,7 +84,13 @@ func (b *backend) extendCovers(ctx context.Context, readers []*sqlstore.Op) (all
 		}, rand.Int64())
 	}
 	affected, err := b.write(ctx, c)
-	return affected == len(ops), err
+	if affected != len(ops) {
+		return false, err
+	}
+	for _, op := range readers {
+		op.Applied, op.Row = true, sqlstore.Row{State: sqlstore.Held, Owner: op.Owner, Token: op.Token}
+	}
+	return true, err
 }
 
 // timeAndOwner splits the result of a subquery, which can have only one value.

@@ -211,12 +211,9 @@ func (b *backend) inspect(ctx context.Context, file, name string) (rows []sqlsto
 }
 
 func (b *backend) Break(ctx context.Context, name, owner string, token int64, now bool) (found bool, err error) {
-	affected, _, err := b.exec(ctx, plain("break", nil, now, now, toHex(name), toHex(owner), token))
-	if err != nil || affected > 0 {
+	affected, err := b.write(ctx, plain("break", nil, now, now, toHex(name), toHex(owner), token))
+	if err != nil || affected > 0 || now {
 		return affected > 0, err
-	}
-	if err := b.checkWritable(ctx); err != nil || now {
-		return false, err
 	}
 	rows, err := b.Inspect(ctx, name) // A revoked or resting row was not changed.
 	return len(rows) == 1 && rows[0].Owner == owner && rows[0].Token == token && rows[0].State != sqlstore.Held, err

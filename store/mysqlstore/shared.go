@@ -84,16 +84,6 @@ func (b *backend) confirmReaders(ctx context.Context, ops []*sqlstore.Op, reques
 	return err
 }
 
-// coverReaders extends the covers, and marks all operations as applied if none is void.
-func (b *backend) coverReaders(ctx context.Context, ops []*sqlstore.Op) (done bool, err error) {
-	if done, err = b.extendCovers(ctx, ops); done {
-		for _, op := range ops {
-			op.Applied, op.Row = true, sqlstore.Row{State: sqlstore.Held, Owner: op.Owner, Token: op.Token}
-		}
-	}
-	return done, err
-}
-
 func (b *backend) RenewShared(ctx context.Context, ops []*sqlstore.Op) error {
 	if done, err := b.renewAll(ctx, ops); done || err != nil {
 		return err
