@@ -24,7 +24,7 @@ func (g *SQL) check(ctx context.Context, tx sqltx.Tx, writer bool, lease Lease, 
 		if err := sqltx.Scan(ctx, tx, &newest, form.Record.Text, form.Record.Args(lease)...); err != nil {
 			return table.RecordError(lease, cmp.Or(ctx.Err(), err))
 		}
-		return compare(lease, newest)
+		return token.Compare(lease, newest)
 	}
 
 	probe, err := ask(ctx, tx, g.table)
@@ -38,7 +38,7 @@ func (g *SQL) check(ctx context.Context, tx sqltx.Tx, writer bool, lease Lease, 
 	if err != nil {
 		return table.RecordError(lease, cmp.Or(ctx.Err(), err))
 	}
-	if err := compare(lease, newest); err != nil {
+	if err := token.Compare(lease, newest); err != nil {
 		return err
 	}
 	if err := probe.Pass(lease, origin); err != nil {
@@ -60,11 +60,4 @@ func recordOnMySQL(ctx context.Context, tx sqltx.Tx, form table.Form, lease Leas
 	}
 	_, err = fmt.Sscan(row, &newest, &origin)
 	return newest, origin, err
-}
-
-func compare(lease Lease, newest int64) error {
-	if lease.Token() < newest {
-		return token.Stale(lease, newest)
-	}
-	return nil
 }

@@ -82,10 +82,7 @@ func check(ctx context.Context, tx pgx.Tx, form table.Form, lease fence.Lease) e
 	if err := tx.QueryRow(ctx, form.Record.Text, form.Record.Args(lease)...).Scan(&newest); err != nil {
 		return table.RecordError(lease, err)
 	}
-	if lease.Token() < newest {
-		return token.Stale(lease, newest)
-	}
-	return nil
+	return token.Compare(lease, newest)
 }
 
 // RDo is the reader's form of [Guard.Do]. It calls fn once in a read-only transaction,

@@ -1,6 +1,7 @@
 package token
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -50,13 +51,9 @@ func Ended(l Lease) error {
 // AndHeld adds the end of l to the result of a check of its token. A guard calls it once no other
 // holder can pass, because an adopter has the same token.
 func AndHeld(l Lease, checked error) error {
-	switch ended := Ended(l); {
-	case ended == nil:
-		return checked
-	case checked == nil:
-		return ended
-	case errors.Is(checked, ErrStale):
+	ended := Ended(l)
+	if ended != nil && errors.Is(checked, ErrStale) {
 		return lockerr.Matching(checked, ended)
 	}
-	return checked
+	return cmp.Or(checked, ended)
 }

@@ -86,6 +86,14 @@ func Parse(source, text string) (int64, error) {
 
 const acquireAgain = "acquire the lock again. If new leases are stale too, raise the epoch after a change of store"
 
+// Compare returns the result of Stale if the token of l is below newest, and otherwise nil.
+func Compare(l Lease, newest int64) error {
+	if l.Token() < newest {
+		return Stale(l, newest)
+	}
+	return nil
+}
+
 // Stale returns the error for l from a guard that has seen newest.
 func Stale(l Lease, newest int64) error {
 	remedy := acquireAgain
