@@ -15,7 +15,22 @@ import (
 // Break implements driver.Store.
 func (s *Store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
 	err := s.withDB(ctx, func(odb *openDB) error {
-		return odb.breakHold(ctx, name, owner, token, now)
+		var holder string
+		err := odb.change(ctx, database.Urgent, name, func(c *change) error {
+			h, err := c.holdOf(owner)
+			if err != nil {
+				return err
+			}
+			if h.owner == "" || h.token != token {
+				return driver.ErrGone
+			}
+			holder = h.client
+			return c.revoke(h, now)
+		})
+		if err == nil && holder != "" {
+			filewatch.Touch(s.dir, liveness.FileName(holder))
+		}
+		return err
 	})
 	if errors.Is(err, driver.ErrGone) {
 		other, readErr := s.neighbors.storeOf(ctx, name, owner)
@@ -23,25 +38,6 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 			return other.Break(ctx, name, owner, token, now)
 		}
 		return cmp.Or(readErr, err)
-	}
-	return err
-}
-
-func (odb *openDB) breakHold(ctx context.Context, name, owner string, token int64, now bool) error {
-	var holder string
-	err := odb.change(ctx, database.Urgent, name, func(c *change) error {
-		h, err := c.holdOf(owner)
-		if err != nil {
-			return err
-		}
-		if h.owner == "" || h.token != token {
-			return driver.ErrGone
-		}
-		holder = h.client
-		return c.revoke(h, now)
-	})
-	if err == nil && holder != "" {
-		filewatch.Touch(odb.store.dir, liveness.FileName(holder))
 	}
 	return err
 }
