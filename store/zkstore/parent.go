@@ -148,11 +148,8 @@ func (s *Store) pathACL(c *conn, node string) ([]zk.ACL, error) {
 // nodeACL returns the ACL for new nodes, which is that of the store's path. ZooKeeper
 // has no inheritance, and everyone who shares a lock needs access to its nodes.
 func (s *Store) nodeACL(c *conn) ([]zk.ACL, error) {
-	c.mu.Lock()
-	acl := c.acl
-	c.mu.Unlock()
-	if acl != nil {
-		return acl, nil
+	if acl := c.acl.Load(); acl != nil {
+		return *acl, nil
 	}
 	acl, _, err := c.GetACL(s.root)
 	if err == zk.ErrNoNode {
@@ -172,8 +169,6 @@ func (s *Store) nodeACL(c *conn) ([]zk.ACL, error) {
 			acl[i] = zk.AuthACL(a.Perms)[0]
 		}
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.acl = acl
+	c.acl.Store(&acl)
 	return acl, nil
 }

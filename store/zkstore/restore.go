@@ -15,12 +15,6 @@ import (
 // restored servers would keep the nodes alive that it has deleted since. No zxid shows a restore,
 // because an ensemble starts a new epoch, so each resumed session is compared with the entries.
 
-// ownedNodes are the nodes that a session has for one owner of one lock.
-type ownedNodes struct {
-	nodes   []string // relative to the lock
-	permits int      // 0 unless the lock is a semaphore
-}
-
 // dropForgottenNodes sees to it that the session's nodes end unless an entry accounts for them. It
 // takes one request if there are no others.
 func (s *Store) dropForgottenNodes(c *conn) error {
@@ -33,40 +27,36 @@ func (s *Store) dropForgottenNodes(c *conn) error {
 		s.cannotList.Store(errors.Is(err, errors.ErrUnsupported))
 		return err
 	}
-	for key, owned := range groupByOwner(paths) {
-		if err := s.dropForgotten(c, key, owned); err != nil {
+	byOwner := map[entryKey][]string{}
+	for _, p := range paths {
+		if key, _ := entryKeyOf(p); key.owner != "" {
+			byOwner[key] = append(byOwner[key], strings.TrimPrefix(p, key.dir+"/"))
+		}
+	}
+	for key, nodes := range byOwner {
+		if err := s.dropForgotten(c, key, nodes); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func groupByOwner(paths []string) map[entryKey]ownedNodes {
-	groups := map[entryKey]ownedNodes{}
-	for _, p := range paths {
-		key, permits := entryKeyOf(p)
-		if key.owner != "" {
-			groups[key] = ownedNodes{append(groups[key].nodes, strings.TrimPrefix(p, key.dir+"/")), permits}
-		}
-	}
-	return groups
-}
-
-// dropForgotten is like dropForgottenNodes for one owner.
-func (s *Store) dropForgotten(c *conn, key entryKey, owned ownedNodes) error {
+// dropForgotten is like dropForgottenNodes for one owner, whose nodes are relative to the lock.
+func (s *Store) dropForgotten(c *conn, key entryKey, nodes []string) error {
 	s.mu.Lock()
 	e := s.entries[key]
 	s.mu.Unlock()
 	if e != nil {
-		err := s.withSem(c.Context(), e, func() error { return c.deleteFormerNodes(e, owned.nodes) })
+		err := s.withSem(c.Context(), e, func() error { return c.deleteFormerNodes(e, nodes) })
 		if err != driver.ErrGone {
 			return err
 		}
 	}
 	// The owner may merely have left since the list was made.
-	found, _, err := c.Exists(key.dir + "/" + owned.nodes[0])
+	node := key.dir + "/" + nodes[0]
+	found, _, err := c.Exists(node)
 	if found && err == nil {
-		s.addForgotten(c, key, owned.permits)
+		s.addForgotten(c, node)
 	}
 	return err
 }
@@ -89,10 +79,11 @@ func (c *conn) deleteFormerNodes(e *entry, nodes []string) error {
 	return nil
 }
 
-// addForgotten adds an entry whose expiry deletes the owner's nodes. It lasts for a session
+// addForgotten adds an entry whose expiry deletes all nodes of node's owner. It lasts for a session
 // timeout, as the nodes of a dead client would, because the restore may have erased a later holder
 // that is still at work.
-func (s *Store) addForgotten(c *conn, key entryKey, permits int) {
+func (s *Store) addForgotten(c *conn, node string) {
+	key, permits := entryKeyOf(node)
 	name, _ := unescape(path.Base(key.dir))
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -31,9 +30,7 @@ type conn struct {
 	checking       atomic.Bool // see checkConn
 	queues         sharedread.Group[queue]
 	semaphoreNodes sharedread.Group[[]ticket]
-
-	mu  sync.Mutex
-	acl []zk.ACL // for new nodes; nil until it is read
+	acl            atomic.Pointer[[]zk.ACL] // for new nodes; nil until it is read
 }
 
 // An attempt tries each server once. Concurrent callers share it.
