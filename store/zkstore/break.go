@@ -48,7 +48,7 @@ func (c *conn) revoke(l lockState, owner string, token int64, now bool) error {
 		}
 		ops = append(ops, &zk.SetDataRequest{Path: l.dir + "/" + t.node, Data: data, Version: -1})
 		if now {
-			ops = append(ops, deletionOf(l.dir, nodes)...)
+			ops = append(ops, deletionOf(l.dir, nodes...)...)
 		}
 	} else if m := l.resting; m == nil || m.owner != owner || m.Token != token {
 		return driver.ErrGone

@@ -189,11 +189,13 @@ func (t ticket) kind() driver.Kind {
 	return kindOf(t.node)
 }
 
-// deletion returns the operations that delete the ticket.
-func (t ticket) deletion(dir string) []any {
-	ops := []any{&zk.DeleteRequest{Path: dir + "/" + t.node, Version: -1}}
-	if t.twin != "" {
-		ops = append(ops, &zk.DeleteRequest{Path: dir + "/" + t.twin, Version: -1})
+// deletionOf returns the operations that delete tickets or permits.
+func deletionOf(dir string, tickets ...ticket) (ops []any) {
+	for _, t := range tickets {
+		ops = append(ops, &zk.DeleteRequest{Path: dir + "/" + t.node, Version: -1})
+		if t.twin != "" {
+			ops = append(ops, &zk.DeleteRequest{Path: dir + "/" + t.twin, Version: -1})
+		}
 	}
 	return ops
 }

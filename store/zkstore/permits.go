@@ -90,14 +90,6 @@ func ownedBy(owner string, nodes ...[]ticket) []ticket {
 	return slices.DeleteFunc(slices.Concat(nodes...), func(t ticket) bool { return t.owner != owner })
 }
 
-// deletionOf returns the operations that delete the nodes of a semaphore.
-func deletionOf(dir string, nodes []ticket) (ops []any) {
-	for _, t := range nodes {
-		ops = append(ops, t.deletion(dir)...)
-	}
-	return ops
-}
-
 func sumPermits(tickets []ticket) (n int) {
 	for _, t := range tickets {
 		n += t.permits

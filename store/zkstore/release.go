@@ -81,7 +81,7 @@ func (s *Store) leaveQueue(c *conn, e *entry) (found bool, err error) {
 }
 
 func (s *Store) deleteTicket(c *conn, e *entry, t ticket) error {
-	ops := t.deletion(e.dir)
+	ops := deletionOf(e.dir, t)
 	if rest := time.Until(e.restUntil); rest > 0 {
 		op, err := s.markerWrite(c, e, rest)
 		if err != nil {

@@ -138,7 +138,7 @@ func (s *Store) exchangeTicket(c *conn, e *entry, acl []zk.ACL) error {
 		latest += firstMark
 	}
 	ops := []any{&zk.SetDataRequest{Path: e.dir + "/" + permitsNode, Data: []byte(latest), Version: -1}}
-	ops = append(ops, e.ticket.deletion(e.dir)...)
+	ops = append(ops, deletionOf(e.dir, e.ticket)...)
 	data := s.record
 	for _, p := range permits {
 		ops = append(ops, &zk.CreateRequest{Path: e.dir + "/" + p.node, Data: data, Acl: acl, Flags: zk.FlagEphemeral})
@@ -184,7 +184,7 @@ func (c *conn) deleteSemaphoreNodes(e *entry) (found bool, err error) {
 		if e.ticket.isPermit() {
 			nodes = permitsFor(e.ticket)
 		}
-		_, err = c.Write(key, deletionOf(e.dir, nodes)...)
+		_, err = c.Write(key, deletionOf(e.dir, nodes...)...)
 		found, e.unsure = err == nil, err != nil
 	}
 	// Look up the nodes if a reply was lost, or if someone else has deleted one.
@@ -195,7 +195,7 @@ func (c *conn) deleteSemaphoreNodes(e *entry) (found bool, err error) {
 		}
 		nodes := ownedBy(e.owner, tickets, permits)
 		if e.unsure = len(nodes) > 0; e.unsure {
-			_, err = c.Write(key, deletionOf(e.dir, nodes)...)
+			_, err = c.Write(key, deletionOf(e.dir, nodes...)...)
 			found = found || err == nil && slices.Contains(nodes, e.ticket)
 		}
 	}
