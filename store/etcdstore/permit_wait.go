@@ -3,7 +3,6 @@ package etcdstore
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"slices"
 	"sort"
 	"time"
@@ -80,7 +79,7 @@ func (v view) unblocked(waiters []*waiter) []*waiter {
 
 // awaitPermits wakes each waiter of g when it may fit. It returns when g has no waiters, or
 // when it can no longer tell.
-func (s *Store) awaitPermits(open context.Context, g *group, name string) {
+func (s *Store) awaitPermits(g *group, name string) {
 	ticker := time.NewTicker(min(g.id.ttl/3, s.poll))
 	defer ticker.Stop()
 	w := s.etcd.WatchDeletions([]byte(g.id.key), []byte(g.id.end))
@@ -89,8 +88,6 @@ func (s *Store) awaitPermits(open context.Context, g *group, name string) {
 	started, heard := false, false // heard: the watch has reported a deletion since the last poll
 	for ok := true; ok; {
 		select {
-		case <-open.Done():
-			return
 		case <-g.ctx.Done():
 			return
 		case <-w.Done:

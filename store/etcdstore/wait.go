@@ -123,11 +123,11 @@ func (s *Store) watchKeys(r driver.Request, b *driver.Busy, wake func()) (stop f
 	switch last := b.Seen.(type) {
 	case seen:
 		id := groupID{key: string(last.kv.Key), modRevision: last.kv.ModRevision, ttl: r.TTL}
-		return s.join(id, w, func(ctx context.Context, g *group) { s.wakeAll(g, s.await(ctx, g, last)) })
+		return s.join(id, w, func(g *group) { s.wakeAll(g, s.await(g, last)) })
 	case place:
 		w.place = last
-		return s.join(groupID{key: last.from, end: last.to, ttl: r.TTL}, w, func(ctx context.Context, g *group) {
-			s.awaitPermits(ctx, g, r.Name)
+		return s.join(groupID{key: last.from, end: last.to, ttl: r.TTL}, w, func(g *group) {
+			s.awaitPermits(g, r.Name)
 			s.wakeAll(g, nil)
 		})
 	}
@@ -135,10 +135,11 @@ func (s *Store) watchKeys(r driver.Request, b *driver.Busy, wake func()) (stop f
 	return func() {}
 }
 
-// join adds w to a group. If that group is new, it calls serve in the background.
-func (s *Store) join(id groupID, w *waiter, serve func(context.Context, *group)) (leave func()) {
+// join adds w to a group. If that group is new, it calls serve in the background, which must
+// return when its watch ends, as all do at Close.
+func (s *Store) join(id groupID, w *waiter, serve func(*group)) (leave func()) {
 	g, created := s.waiters.join(id, w)
-	if created && !s.etcd.Go(func(ctx context.Context) { serve(ctx, g) }) {
+	if created && !s.etcd.Go(func(context.Context) { serve(g) }) {
 		s.wakeAll(g, nil)
 	}
 	return func() { s.waiters.leave(g, w) }
@@ -148,15 +149,13 @@ func (s *Store) join(id groupID, w *waiter, serve func(context.Context, *group))
 //
 // The watch starts at the present, and a read covers the time since Try. A past revision
 // may have been compacted, and etcd serves watches of the past only every 100 ms.
-func (s *Store) await(open context.Context, g *group, last seen) *mvccpb.Event {
+func (s *Store) await(g *group, last seen) *mvccpb.Event {
 	ticker := time.NewTicker(min(g.id.ttl/3, s.poll))
 	defer ticker.Stop()
 	w := s.etcd.WatchValue(last.kv)
 	defer w.Stop()
 	for waiting := true; waiting; {
 		select {
-		case <-open.Done():
-			return nil
 		case <-g.ctx.Done():
 			return nil
 		case <-w.Done:
