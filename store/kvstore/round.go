@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/ownerid"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/kvstore/internal/state"
 )
 
@@ -20,10 +21,8 @@ import (
 
 // lead runs a round, unless the previous one has served own. The caller holds c.writing.
 func (c *cell) lead(ctx context.Context, own *attempt) {
-	select {
-	case <-own.done:
+	if task.IsClosed(own.done) {
 		return
-	default:
 	}
 	c.mu.Lock()
 	attempts, cached := c.pending, c.cachedLocked(own)

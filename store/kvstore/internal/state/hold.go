@@ -21,18 +21,14 @@ func (tx *Tx) liveHold(owner string) (*Entry, error) {
 	}
 }
 
-func (tx *Tx) regrant(h *Entry, ttl time.Duration) Grant {
-	valid := tx.extend(&h.Term, ttl)
-	return Grant{Entry: *h, Valid: valid}
-}
-
 // Renew raises the remaining time of an owner's hold to ttl.
 func (tx *Tx) Renew(owner string, ttl time.Duration) (Grant, error) {
 	h, err := tx.liveHold(owner)
 	if err != nil {
 		return Grant{}, err
 	}
-	return tx.regrant(h, ttl), nil
+	valid := tx.extend(&h.Term, ttl)
+	return Grant{Entry: *h, Valid: valid}, nil
 }
 
 // Release removes an owner's ticket and hold, and reports whether it held the lock. If rest is
@@ -71,7 +67,7 @@ func (tx *Tx) Transfer(t driver.Transfer) (Grant, error) {
 		return Grant{}, err
 	}
 	h.Owner, h.Detached = t.To, t.Detached
-	return tx.regrant(h, t.TTL), nil
+	return tx.Renew(t.To, t.TTL)
 }
 
 // Break is driver.Store.Break.

@@ -28,8 +28,8 @@ type Grant struct {
 
 // Try is driver.Store.Try. It may also return *Deferred.
 func (tx *Tx) Try(r Request) (Grant, error) {
-	if h, err := tx.liveHold(r.Owner); err == nil {
-		return tx.regrant(h, r.TTL), nil
+	if g, err := tx.Renew(r.Owner, r.TTL); err == nil {
+		return g, nil
 	}
 	if busy := tx.erased(r); busy != nil {
 		return Grant{}, busy

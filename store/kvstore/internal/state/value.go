@@ -25,14 +25,12 @@ func (tx *Tx) Get() driver.Value {
 	return v
 }
 
-// Put is driver.ValueStore.Put. It keeps p.Data.
+// Put is driver.ValueStore.Put, once the caller has checked p.IfAtMost. It keeps p.Data.
 func (tx *Tx) Put(p driver.Put) driver.Value {
-	if tx.Value.Version <= p.IfAtMost {
-		tx.Value = Value{Version: p.Version, Data: p.Data, Written: tx.Now.roughLatest()}
-		if p.TTL > 0 {
-			tx.Value.End = tx.Now.Latest.Add(Skew + p.TTL)
-		}
-		tx.Changes++
+	tx.Value = Value{Version: p.Version, Data: p.Data, Written: tx.Now.roughLatest()}
+	if p.TTL > 0 {
+		tx.Value.End = tx.Now.Latest.Add(Skew + p.TTL)
 	}
+	tx.Changes++
 	return tx.Get()
 }
