@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -21,12 +22,12 @@ const (
 func (b *backend) Watch(ctx context.Context, key string, changed func(kvstore.Item)) error {
 	limited, cancel := context.WithTimeout(ctx, watchLimit)
 	defer cancel()
-	body, err := b.api.Stream(limited, b.leases()+"?watch=true&fieldSelector=metadata.name%3D"+key)
+	resp, err := b.api.Open(limited, http.MethodGet, b.leases()+"?watch=true&fieldSelector=metadata.name%3D"+key, nil)
 	if err != nil {
 		return err
 	}
-	defer body.Close()
-	stream := &io.LimitedReader{R: body}
+	defer resp.Body.Close()
+	stream := &io.LimitedReader{R: resp.Body}
 	for events := json.NewDecoder(stream); ; {
 		var event struct {
 			Type   string

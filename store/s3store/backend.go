@@ -51,7 +51,7 @@ func newBackend(cfg aws.Config, s *settings) (*backend, error) {
 	}
 	b.client, b.ownsClient = s.httpClient(cfg, u.Hostname())
 	quoted, bare := newForm(b, `"`), newForm(b, "")
-	quoted.other, bare.other, b.creates = bare, quoted, newCheck(quoted.probeCreate)
+	quoted.other, bare.other, b.creates = bare, quoted, newCheck(quoted.probePut("If-None-Match", ""))
 	b.matches = newCheck(b.probeMatch)
 	b.form.Store(quoted)
 	return b, nil

@@ -64,7 +64,7 @@ type etagForm struct {
 
 func newForm(b *backend, quote string) *etagForm {
 	f := &etagForm{backend: b, quote: quote}
-	f.updates, f.absences, f.deletes = newCheck(f.probeUpdate), newCheck(f.probeAbsent), newCheck(f.probeDelete)
+	f.updates, f.absences, f.deletes = newCheck(f.probePut("If-Match", wrongVersion)), newCheck(f.probeAbsent), newCheck(f.probeDelete)
 	return f
 }
 
@@ -75,14 +75,6 @@ func (f *etagForm) checkWrites(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-func (f *etagForm) probeCreate(ctx context.Context) error {
-	return f.probePut(ctx, "If-None-Match", "")
-}
-
-func (f *etagForm) probeUpdate(ctx context.Context) error {
-	return f.probePut(ctx, "If-Match", wrongVersion)
 }
 
 // probeAbsent finds out whether If-Match succeeds on an absent key. Only such a server ever
@@ -103,13 +95,16 @@ func (f *etagForm) probeAbsent(ctx context.Context) error {
 	return nil
 }
 
-func (f *etagForm) probePut(ctx context.Context, header, version string) error {
-	for range 2 { // the first write may create the object
-		if applied, err := f.probe(ctx, http.MethodPut, "write", version); !applied {
-			return err
+// probePut returns the probe for a write with the given condition.
+func (f *etagForm) probePut(header, version string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for range 2 { // the first write may create the object
+			if applied, err := f.probe(ctx, http.MethodPut, "write", version); !applied {
+				return err
+			}
 		}
+		return unusable("the server ignores " + header + " in a write, so two clients could hold one lock")
 	}
-	return unusable("the server ignores " + header + " in a write, so two clients could hold one lock")
 }
 
 // probeDelete returns errors.ErrUnsupported unless records can be deleted safely.

@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -51,7 +50,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) (now 
 		defer cancel()
 		defer func() { err = limit.Explain(ctx, err) }()
 	}
-	resp, err := c.open(ctx, method, path, body)
+	resp, err := c.Open(ctx, method, path, body)
 	if f, ok := errors.AsType[*Failure](err); ok {
 		return f.date, err
 	} else if err != nil {
@@ -67,18 +66,9 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) (now 
 	return reply.Date, nil
 }
 
-// Stream sends a GET without a time limit, and returns the body of the reply.
-func (c *Client) Stream(ctx context.Context, path string) (io.ReadCloser, error) {
-	resp, err := c.open(ctx, http.MethodGet, path, nil)
-	if err != nil {
-		return nil, err
-	}
-	return resp.Body, nil
-}
-
-// open returns a successful response. A request that failed for its credentials had no
-// effect, so it is sent once more if there are new ones.
-func (c *Client) open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
+// Open returns a successful response, without a time limit. A request that failed for its
+// credentials had no effect, so it is sent once more if there are new ones.
+func (c *Client) Open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
 	access := c.Current()
 	resp, err := c.send(ctx, access, method, path, body)
 	forbidden := Status(err) == http.StatusForbidden && access.FromFiles // they may now have another account
