@@ -31,7 +31,8 @@ type Client struct {
 	nameChecked atomic.Bool // see CheckCapitals
 	reached     atomic.Bool // a request has succeeded since the last one that found no primary
 
-	spare    spare
+	spare    *Client                         // see spare.go
+	overdue  atomic.Int32                    // the number of overdue requests of patient renewals
 	flushing atomic.Pointer[context.Context] // done when the flush is
 	mu       sync.Mutex                      // guards login
 	login    *login
@@ -40,7 +41,8 @@ type Client struct {
 // Open returns a client that connects on first use.
 func Open(config mongourl.Config) *Client {
 	config.Timeout = cmp.Or(config.Timeout, task.Timeout)
-	return &Client{Config: config, Tasks: task.NewGroup()}
+	tasks := task.NewGroup()
+	return &Client{Config: config, Tasks: tasks, spare: &Client{Config: config, Tasks: tasks}}
 }
 
 // Borrow returns a client that uses the connections of db, but none of its settings.
