@@ -144,16 +144,11 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 			return 0, nil, p
 		}
 		return a.joinAndAnswer(ctx, b, o, body.spec(), patience)
-	case "renew":
+	case "renew", "stall", "detach":
 		if p := o.read(&noFields{}); p != nil {
 			return 0, nil, p
 		}
-		return a.renew(o.ID)
-	case "stall":
-		if p := o.read(&noFields{}); p != nil {
-			return 0, nil, p
-		}
-		return a.stall(o.ID)
+		return a.performWithoutBody(ctx, b.Caller, o, patience)
 	case "release":
 		var outcome report
 		if p := o.read(&outcome); p != nil {
@@ -165,20 +160,27 @@ func (a *Agent) perform(ctx context.Context, b *batch, o operation, patience tim
 		}
 		c.end(errReleased, outcome)
 		return a.confirmOrPostpone(ctx, b.Caller, c, patience)
-	case "detach":
-		if p := o.read(&noFields{}); p != nil {
-			return 0, nil, p
-		}
-		c, p := a.find(o.ID, false)
-		if c == nil {
-			return detached(p)
-		}
-		if p := c.detach(ctx, patience); p != nil {
-			return detached(p)
-		}
-		return a.postpone(b.Caller, c, c.retired)
 	}
 	return 0, nil, invalid("unknown op %.40q; use acquire, renew, stall, release, detach or adopt", o.Op)
+}
+
+func (a *Agent) performWithoutBody(ctx context.Context, caller string, o operation, patience time.Duration) (int, any, *problem) {
+	c, p := a.find(o.ID, false)
+	switch {
+	case c == nil && o.Op == "detach":
+		return detached(p)
+	case c == nil:
+		return 0, nil, asGone(p)
+	case o.Op == "renew":
+		g, p := c.promise(false)
+		return http.StatusOK, g, p
+	case o.Op == "stall":
+		return http.StatusNoContent, nil, c.stall()
+	}
+	if p := c.detach(ctx, patience); p != nil {
+		return detached(p)
+	}
+	return a.postpone(caller, c, c.retired)
 }
 
 func (a *Agent) joinAndAnswer(ctx context.Context, b *batch, o operation, s spec, patience time.Duration) (int, any, *problem) {

@@ -219,18 +219,10 @@ func (c *call) finishPoll(ctx context.Context, asked time.Time, patience time.Du
 
 // await reports whether done is closed within d, and while the caller is connected.
 func await(ctx context.Context, done <-chan struct{}, d time.Duration) bool {
-	if d == 0 || task.IsClosed(done) {
-		return task.IsClosed(done) && ctx.Err() == nil
+	if d > 0 && !task.IsClosed(done) {
+		task.AwaitBriefly(ctx, done, d)
 	}
-	limit := time.NewTimer(d)
-	defer limit.Stop()
-	select {
-	case <-done:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-	case <-limit.C:
-	}
-	return false
+	return task.IsClosed(done) && ctx.Err() == nil
 }
 
 func (c *call) addPolls(n int) {

@@ -74,7 +74,11 @@ func (c *call) unlock(reason *problem, r report) *problem {
 	if loss != nil {
 		reason = problemOf(loss)
 	}
-	return reason.withWarnings(warnings)
+	if warnings != nil {
+		reason = new(*reason) // Many calls may share it.
+		reason.Warnings = warnings
+	}
+	return reason
 }
 
 // record stores the outcome of the call's run, and returns a warning if that has failed.

@@ -36,14 +36,11 @@ func (a *Agent) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	for pattern, serve := range routes {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			status, body, p := serve(a, r)
-			if p != nil {
-				status, body = p.status, p
-			}
-			if g, ok := body.(*grant); ok {
+			result := resultOf(serve(a, r))
+			if g, ok := result.Body.(*grant); ok {
 				g.ID = r.PathValue("id")
 			}
-			reply(w, status, body)
+			reply(w, result.Status, result.Body)
 		})
 	}
 	mux.HandleFunc(streamRoute, a.upgrade)
@@ -83,15 +80,6 @@ func single(op string, patience time.Duration) endpoint {
 		}
 		return a.perform(r.Context(), &batch{}, operation{Op: op, ID: id, Body: text}, patience)
 	}
-}
-
-func (a *Agent) renew(id string) (int, any, *problem) {
-	c, p := a.find(id, false)
-	if p != nil {
-		return 0, nil, asGone(p)
-	}
-	g, p := c.promise(false)
-	return http.StatusOK, g, p
 }
 
 // released returns the reply to a release, given how the lease has ended.

@@ -18,19 +18,14 @@ type helloReply struct {
 	Features []string `json:"features"`
 }
 
-// features returns what clients may ask for.
-func (a *Agent) features() []string {
-	list := []string{"ahead", "every", "handles", "label", "stall", "stream"}
-	if a.config.Private {
-		list = append(list, "release_at_exit")
-	}
-	return list
-}
-
 func (a *Agent) hello(r *http.Request) (int, any, *problem) {
 	var body helloRequest
 	if p := readBody(r, &body); p != nil {
 		return 0, nil, p
 	}
-	return http.StatusOK, helloReply{a.config.Version, append([]string{}, a.config.Warnings...), a.features()}, nil
+	features := []string{"ahead", "every", "handles", "label", "stall", "stream"} // what clients may ask for
+	if a.config.Private {
+		features = append(features, "release_at_exit")
+	}
+	return http.StatusOK, helloReply{a.config.Version, append([]string{}, a.config.Warnings...), features}, nil
 }

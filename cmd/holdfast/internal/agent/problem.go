@@ -23,16 +23,6 @@ func newProblem(status int, code, message string) *problem {
 	return &problem{status: status, Code: code, Message: message}
 }
 
-// withWarnings leaves p alone, because many calls may share it.
-func (p *problem) withWarnings(warnings []string) *problem {
-	if len(warnings) == 0 {
-		return p
-	}
-	warned := *p
-	warned.Warnings = warnings
-	return &warned
-}
-
 const (
 	codeInvalid     = "invalid"
 	codeUnavailable = "unavailable"

@@ -1,22 +1,10 @@
 package agent
 
-import (
-	"net/http"
-
-	"github.com/holdfast-go/holdfast/internal/task"
-)
+import "github.com/holdfast-go/holdfast/internal/task"
 
 // A leader's progress timeout runs in its own process, where a reset needs no request. When it
 // passes, the caller stops renewing, which alone frees the lock when its promise ends. A stall
 // also ends the lease at once, so that observers see no leader and operators see the cause.
-
-func (a *Agent) stall(id string) (int, any, *problem) {
-	c, p := a.find(id, false)
-	if p != nil {
-		return 0, nil, asGone(p)
-	}
-	return http.StatusNoContent, nil, c.stall()
-}
 
 // stall ends a leader's lease but keeps its lock, because the leader may still work.
 func (c *call) stall() *problem {
