@@ -15,10 +15,10 @@ import (
 // attempt makes an attempt once the replica has room for it.
 func (f *follower) attempt() verdict {
 	switch {
-	case f.member.Holds(f.job()):
+	case f.Member.Holds(f.job()):
 		f.blockedBy("this replica was checking whether another has an earlier version of the line")
 		return pending
-	case f.member.RanBeforeEdit(f.name, f.tick.Time):
+	case f.Member.RanBeforeEdit(f.name, f.tick.Time):
 		f.logf("skipped", "skipped, because another replica has run an earlier version of the line")
 		return settled
 	case f.isInDoubt():

@@ -19,7 +19,7 @@ func (d *Daemon) catchUpAll(ctx context.Context, added []*follower, loaded time.
 	defer delayed.Wait()
 	// The tick may only seem to need a run, because the store has lost it and this replica never saw it.
 	askOthers := sync.OnceFunc(func() {
-		if d.member.MayHaveOthers(ctx) {
+		if d.Member.MayHaveOthers(ctx) {
 			d.losses.AskOthers(loaded)
 		}
 	})

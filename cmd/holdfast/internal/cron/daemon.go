@@ -90,6 +90,8 @@ type Config struct {
 // A Daemon is one replica.
 type Daemon struct {
 	Config
+	// Member must admit each file before Run and before a reload, and must check a job before RunNow.
+	Member   *roster.Member
 	store    *jobstore.Store
 	entries  map[string]*entry // used only by the goroutine of Run
 	latest   time.Time         // the latest reading of the clock, likewise
@@ -100,7 +102,6 @@ type Daemon struct {
 	room     *connlimit.Room
 	starting *semaphore.Weighted
 	spread   spread
-	member   *roster.Member
 	losses   *losses.Guard
 	hook     alert.Hook
 }
@@ -129,8 +130,8 @@ func New(c Config) *Daemon {
 		Patience: statePatience, HeadStart: 2 * maxPoll,
 	}
 	d.room = connlimit.NewRoom(d.connections, d.takeTurn, c.Log)
-	d.member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
-	d.losses = losses.New(losses.Config{Group: c.Group, Store: d.store, Now: c.Now, Log: c.Log, Register: d.member.Repair})
+	d.Member = roster.New(roster.Config{Group: c.Group, Host: c.Host, Version: c.Version, File: c.File, Store: d.store, Now: c.Now, Log: c.Log})
+	d.losses = losses.New(losses.Config{Group: c.Group, Store: d.store, Now: c.Now, Log: c.Log, Register: d.Member.Repair})
 	d.jobs = semaphore.NewWeighted(int64(cmp.Or(c.MaxJobs, math.MaxInt)))
 	return d
 }
@@ -141,7 +142,7 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 	defer d.tasks.Wait()
 	d.latest = d.Now().Round(0)
 	d.load(ctx, jobs)
-	d.tasks.Go(func() { d.member.Run(ctx) })
+	d.tasks.Go(func() { d.Member.Run(ctx) })
 	d.tasks.Go(func() { d.losses.Run(ctx) })
 	d.tasks.Go(func() { d.serveRequests(ctx) })
 	for {
@@ -155,15 +156,6 @@ func (d *Daemon) Run(ctx context.Context, jobs []*crontab.Job, reloads <-chan []
 		}
 	}
 }
-
-// Admit must precede Run and each reload; see [roster.Member.Admit].
-func (d *Daemon) Admit(ctx context.Context, jobs []*crontab.Job) <-chan error {
-	return d.member.Admit(ctx, jobs)
-}
-
-// SetRefused tells operators whether this replica has refused the latest version of its file. It is
-// safe for concurrent use.
-func (d *Daemon) SetRefused(refused bool) { d.member.SetRefused(refused) }
 
 // load replaces the jobs. One that keeps its name and schedule also keeps its current tick.
 func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
@@ -205,7 +197,7 @@ func (d *Daemon) load(ctx context.Context, jobs []*crontab.Job) {
 			<-before
 		}
 	})
-	d.member.Load(l)
+	d.Member.Load(l)
 }
 
 // advance follows the ticks that have come, and returns the time until it must be called again.

@@ -21,7 +21,7 @@ const (
 // deploy starts a replica as the command does, and returns the verdict on its file.
 func (f *fleet) deploy(text string) (*replica, <-chan error) {
 	r, jobs := f.newReplica(), f.parse(text)
-	verdict := r.Admit(f.Context(), jobs)
+	verdict := r.Member.Admit(f.Context(), jobs)
 	f.run(r, jobs)
 	return r, verdict
 }
@@ -36,7 +36,7 @@ func (f *fleet) mustDeploy(text string) *replica {
 
 // tryReload reloads as the command does.
 func (f *fleet) tryReload(r *replica, text string) error {
-	err := <-r.Admit(f.Context(), f.parse(text))
+	err := <-r.Member.Admit(f.Context(), f.parse(text))
 	if err == nil {
 		f.reload(r, text)
 	}
@@ -86,7 +86,7 @@ func TestRefusedReloadKeepsTheOldJobs(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		first, second := f.mustDeploy(original), f.mustDeploy(original)
 		end := time.Now().Add(time.Minute)
-		verdicts := []<-chan error{first.Admit(f.Context(), f.parse(edited)), second.Admit(f.Context(), f.parse(edited))}
+		verdicts := []<-chan error{first.Member.Admit(f.Context(), f.parse(edited)), second.Member.Admit(f.Context(), f.parse(edited))}
 		keep, _ := f.remedies(<-verdicts[0])
 		f.remedies(<-verdicts[1])
 		f.wantRuns(time.Until(end), "12:01Z")
@@ -204,7 +204,7 @@ func TestOutageDelaysOnlyADoubtfulReload(t *testing.T) {
 		r, _ := f.mustDeploy(original), f.mustDeploy(original)
 		r.net.Partition(driver.ErrUnavailable)
 		f.must(f.tryReload(r, original+"@yearly ./flaky\n"))
-		verdict := r.Admit(f.Context(), f.parse(edited))
+		verdict := r.Member.Admit(f.Context(), f.parse(edited))
 		time.Sleep(time.Minute)
 		r.net.Heal()
 		f.remedies(<-verdict)
@@ -229,7 +229,7 @@ func TestOneOfTwoReplicasThatStartTogetherIsRefused(t *testing.T) {
 			r, jobs := f.newReplica(), f.parse(text)
 			r.net.Plan(func(drivertest.Call) drivertest.Fault { return drivertest.Fault{Before: 100 * time.Millisecond} })
 			go func() {
-				verdict := r.Admit(f.Context(), jobs)
+				verdict := r.Member.Admit(f.Context(), jobs)
 				go r.Run(f.Context(), jobs, nil)
 				verdicts <- <-verdict
 			}()
@@ -257,10 +257,10 @@ func TestManualRunIsRefusedOnlyForTheEditedLine(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		const other = "@yearly ./flaky\n"
 		r, file := f.mustDeploy(original+other), f.parse(edited+other)
-		f.must(f.newReplica().CheckManual(f.Context(), file, file[1]))
-		f.remedies(f.newReplica().CheckManual(f.Context(), file, file[0]))
+		f.must(f.newReplica().Member.CheckManual(f.Context(), file, file[1]))
+		f.remedies(f.newReplica().Member.CheckManual(f.Context(), file, file[0]))
 		r.stop()
-		f.must(f.newReplica().CheckManual(f.Context(), file, file[0]))
+		f.must(f.newReplica().Member.CheckManual(f.Context(), file, file[0]))
 	})
 }
 

@@ -152,7 +152,7 @@ func (f *follower) judgeAttempt(run holdfast.RunInfo) verdict {
 		return settled
 	}
 	if f.delayed < f.used {
-		f.pausesAfter(run)
+		f.wait.set(waitState{attempts: f.used, obstacle: describeAttempt(run), planned: true})
 	}
 	pause := f.backoff(f.used)
 	if f.own == f.used { // The fault may be this machine's, so let another replica go first.

@@ -15,11 +15,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
 
-// CheckManual must precede RunNow; see [roster.Member.CheckManual].
-func (d *Daemon) CheckManual(ctx context.Context, file []*crontab.Job, job *crontab.Job) error {
-	return d.member.CheckManual(ctx, file, job)
-}
-
 // RunNow makes a manual run, as for "holdfast cron --run", and returns once that is on record.
 func (d *Daemon) RunNow(ctx context.Context, job *crontab.Job) Result {
 	s := Start{Job: job, Tick: latestTick(job, d.Now()), Manual: true}

@@ -109,7 +109,3 @@ func (p *progress) obstacle() string { return p.wait.get().obstacle }
 func (p *progress) blockedBy(obstacle string) {
 	p.wait.set(waitState{attempts: p.used, obstacle: obstacle})
 }
-
-func (p *progress) pausesAfter(run holdfast.RunInfo) {
-	p.wait.set(waitState{attempts: p.used, obstacle: describeAttempt(run), planned: true})
-}

@@ -16,9 +16,9 @@ import (
 func (d *Daemon) serveRequests(ctx context.Context) {
 	s := inbox.Server{
 		Group: d.Group, Store: d.store, Log: d.Log,
-		Replica: jobrequest.Replica{ID: d.member.ID(), Host: d.Host, PID: os.Getpid()},
+		Replica: jobrequest.Replica{ID: d.Member.ID(), Host: d.Host, PID: os.Getpid()},
 		Polled:  d.losses.NotePoll,
-		Has:     func(name string) bool { return d.member.Job(name) != nil },
+		Has:     func(name string) bool { return d.Member.Job(name) != nil },
 		Reserve: func(name string) (inbox.Run, func()) { return d.reserve(ctx, name) },
 	}
 	s.Serve(ctx)
@@ -27,8 +27,8 @@ func (d *Daemon) serveRequests(ctx context.Context) {
 // reserve leaves a request to the other replicas if this one has no room within MaxJobs. The name is
 // all that a run takes from its request, and only selects one of the replica's own lines.
 func (d *Daemon) reserve(ctx context.Context, name string) (run inbox.Run, release func()) {
-	job := d.member.Job(name)
-	if job == nil || d.member.Holds(job) {
+	job := d.Member.Job(name)
+	if job == nil || d.Member.Holds(job) {
 		return nil, nil
 	}
 	if !d.jobs.TryAcquire(1) {

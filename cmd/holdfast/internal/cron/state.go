@@ -42,7 +42,7 @@ func (f *follower) checkState() verdict {
 		return settled
 	}
 	if err == nil && state.Group == "" {
-		f.member.RequestPass()
+		f.Member.RequestPass()
 	}
 	if f.job().Overlap {
 		f.reportSilentRuns(state)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
@@ -44,18 +45,17 @@ type watcher struct {
 func (f *follower) watch(known bool) (stop func()) {
 	w := &watcher{follower: f, stored: known && !f.job().Each, logged: -1}
 	ctx, cancel := context.WithCancel(f.ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
+	var watching sync.WaitGroup
+	watching.Go(func() {
 		for pause := waitNotice; ; pause = w.check() {
 			if backoff.Sleep(ctx, pause); ctx.Err() != nil {
 				return
 			}
 		}
-	}()
+	})
 	return func() {
 		cancel()
-		<-done
+		watching.Wait()
 	}
 }
 

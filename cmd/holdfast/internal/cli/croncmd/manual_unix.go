@@ -54,7 +54,7 @@ func (cmd *command) runNow() error {
 		return exit.Silent(children.attempt(cron.Start{Job: jobs[i], Tick: rebootTick(), Manual: true}, func(int64) {}).Code)
 	}
 	daemon := cron.New(config)
-	if err := cmd.printEdits(daemon.CheckManual(ctx, file.Jobs, jobs[i])); err != nil {
+	if err := cmd.printEdits(daemon.Member.CheckManual(ctx, file.Jobs, jobs[i])); err != nil {
 		return err
 	}
 	return exit.Silent(daemon.RunNow(ctx, jobs[i]).Code)

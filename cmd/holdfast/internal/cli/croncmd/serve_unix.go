@@ -60,7 +60,7 @@ func (cmd *command) serve() error {
 		config.OnFailure = hook.notify
 	}
 	daemon := cron.New(config)
-	admission := daemon.Admit(ctx, table.Jobs)
+	admission := daemon.Member.Admit(ctx, table.Jobs)
 	select {
 	case verdict := <-admission:
 		if err := cmd.printEdits(verdict); err != nil {
@@ -84,7 +84,7 @@ func (cmd *command) serve() error {
 		runs.Wait()
 	}()
 	waits := &stopLog{children: children, rebooted: rebooted}
-	reloader := &reloader{command: cmd, file: file, admit: daemon.Admit, jobs: reloads}
+	reloader := &reloader{command: cmd, file: file, admit: daemon.Member.Admit, jobs: reloads}
 	for checks := time.Tick(watchInterval); ; {
 		select {
 		case <-checks:
@@ -119,7 +119,7 @@ func (cmd *command) serve() error {
 				time.AfterFunc(hookGrace, hook.abort)
 			}
 		}
-		daemon.SetRefused(file.refused)
+		daemon.Member.SetRefused(file.refused)
 	}
 }
 

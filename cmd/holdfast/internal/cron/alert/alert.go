@@ -65,26 +65,13 @@ func (r *Reporter) alertOnce(key string, run holdfast.RunInfo, own bool) {
 	})
 }
 
-// ReportGap logs the ticks from first to last as missed, if there are any, and tells the hook.
+// ReportGap logs the ticks from first to last as missed, if there are any, and tells the hook. In an
+// outage, it tells the hook only of the first that a job misses.
 func (r *Reporter) ReportGap(first, last time.Time, cause string) {
-	if !first.After(last) {
-		r.Log(MissedEvent(r.name, first, last, cause))
-		r.alertMissed(first, last, cause)
+	if first.After(last) {
+		return
 	}
-}
-
-// MissedEvent returns the log entry for the missed ticks from first to last.
-func MissedEvent(name string, first, last time.Time, cause string) output.Event {
-	e := output.Event{Event: "missed", Name: name, Tick: first.In(last.Location()), Message: "missed: " + cause}
-	if first.Before(last) {
-		e.LastTick, e.Message = last.UTC(), fmt.Sprintf("missed, with all ticks up to %s: %s", last.Format(time.RFC3339), cause)
-	}
-	return e
-}
-
-// alertMissed is Alert for the ticks from first to last. In an outage, it reports only the first that
-// a job misses.
-func (r *Reporter) alertMissed(first, last time.Time, cause string) {
+	r.Log(MissedEvent(r.name, first, last, cause))
 	run := r.missedRun(first, last, cause)
 	if !r.job().Each {
 		switch down, repeated := r.Store.NoteInOutage(r.name); {
@@ -95,6 +82,15 @@ func (r *Reporter) alertMissed(first, last time.Time, cause string) {
 		}
 	}
 	r.alertOnce(missedKey(last), run, false)
+}
+
+// MissedEvent returns the log entry for the missed ticks from first to last.
+func MissedEvent(name string, first, last time.Time, cause string) output.Event {
+	e := output.Event{Event: "missed", Name: name, Tick: first.In(last.Location()), Message: "missed: " + cause}
+	if first.Before(last) {
+		e.LastTick, e.Message = last.UTC(), fmt.Sprintf("missed, with all ticks up to %s: %s", last.Format(time.RFC3339), cause)
+	}
+	return e
 }
 
 // missedKey identifies a report by its last tick, because an earlier one may have had the same first tick.

@@ -173,7 +173,9 @@ func (s *Server) take(ctx context.Context, job string, claim *jobrequest.Claim) 
 	end := run(r.ID, startBy)
 	beats.Stop()
 	beats.Wait()
-	if err := report(ctx, claim, end); err != nil {
+	reporting, cancel := jobstore.Outlast(ctx) // The write is repeated in an outage, until the limit or shortly after a stop.
+	defer cancel()
+	if err := jobrequest.Retry(reporting, func(ctx context.Context) error { return claim.Report(ctx, end) }); err != nil {
 		s.Log(output.Event{Event: "warning", Name: job, Manual: true, Message: "the requester may not learn the outcome: " + err.Error()})
 	}
 	return end.State, nil
@@ -187,11 +189,4 @@ func keepClaim(ctx context.Context, claim *jobrequest.Claim) {
 			pause = retryPause
 		}
 	}
-}
-
-// report repeats the write in an outage, until the limit or shortly after the end of running.
-func report(running context.Context, claim *jobrequest.Claim, end jobrequest.Progress) error {
-	ctx, release := jobstore.Outlast(running)
-	defer release()
-	return jobrequest.Retry(ctx, func(ctx context.Context) error { return claim.Report(ctx, end) })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -50,10 +51,7 @@ func (m *Member) Admit(ctx context.Context, file []*crontab.Job) <-chan error {
 		defer notify()
 		result <- untilDecided(ctx, once, notify)
 	}()
-	select {
-	case <-checked:
-	case <-time.After(firstCheckLimit):
-	}
+	task.AwaitBriefly(context.Background(), checked, firstCheckLimit)
 	return result
 }
 
