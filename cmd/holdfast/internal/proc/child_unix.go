@@ -120,7 +120,7 @@ func (c *Child) readStatuses() {
 			c.childless.Store(true)
 			c.statuses <- Status{}
 		default:
-			status := statusOf(syscall.WaitStatus(m.Value))
+			status := StatusOf(syscall.WaitStatus(m.Value))
 			c.reaped.Store(status.Exited)
 			c.statuses <- status
 		}
@@ -163,7 +163,8 @@ func awaitExit(pid int) (ws syscall.WaitStatus) {
 	}
 }
 
-func statusOf(ws syscall.WaitStatus) Status {
+// StatusOf converts the result of a wait for a process.
+func StatusOf(ws syscall.WaitStatus) Status {
 	switch {
 	case ws.Exited():
 		return Status{Exited: true, Code: ws.ExitStatus()}

@@ -124,7 +124,7 @@ func (r *interruptRelay) flush() bool {
 		return false
 	}
 	r.input.Close()
-	status := statusOf(awaitExit(r.pid))
+	status := StatusOf(awaitExit(r.pid))
 	r.pid = 0
 	return status.Code == codeInterrupted
 }

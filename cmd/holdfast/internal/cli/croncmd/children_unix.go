@@ -71,8 +71,8 @@ func (cs *children) attempt(s cron.Start, started func(token int64)) cron.Result
 	reports := orphan.Reports{Daemon: os.Getpid(), Job: s.Job.Name, Run: s.Run, Locked: !s.Job.Unlocked(), Request: s.Request}
 	if s.Job.Ping != nil {
 		reports.Ping = s.Job.Ping.NewHandover()
+		a.log = cs.withPings(s, reports.Ping, a.log)
 	}
-	a.log = cs.withPings(s, reports.Ping, a.log)
 	err := cs.runChild(s, reports, a.handle)
 	switch a.Code = exitCode(err); {
 	case a.Attempt > 0 && a.Outcome == "":
@@ -92,10 +92,7 @@ func exitCode(err error) int {
 	case !ok:
 		return exit.NotExecutable
 	}
-	if status := exited.Sys().(syscall.WaitStatus); status.Signaled() {
-		return exit.SignalBase + int(status.Signal())
-	}
-	return exited.ExitCode()
+	return proc.StatusOf(exited.Sys().(syscall.WaitStatus)).Code
 }
 
 func (cs *children) runChild(s cron.Start, reports orphan.Reports, handle func(output.Event)) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/proc"
 )
 
 // runAsInit starts the daemon as a child, forwards sigs to it and reaps orphans. A reaper inside the
@@ -30,11 +31,8 @@ func runAsInit(sigs <-chan os.Signal) error {
 		switch pid, err := syscall.Wait4(-1, &status, 0, nil); {
 		case err != nil && !errors.Is(err, syscall.EINTR):
 			return err
-		case pid != daemon.Process.Pid:
-		case status.Signaled():
-			return exit.Silent(exit.SignalBase + int(status.Signal()))
-		default:
-			return exit.Silent(status.ExitStatus())
+		case pid == daemon.Process.Pid:
+			return exit.Silent(proc.StatusOf(status).Code)
 		}
 	}
 }

@@ -16,9 +16,6 @@ import (
 // withPings returns an attempt's log that also reports to the job's monitor, in the background.
 // The child does not report, because its wait for a slow monitor would hold up the next attempt.
 func (cmd *command) withPings(s cron.Start, h ping.Handover, log func(output.Event)) func(output.Event) {
-	if s.Job.Ping == nil {
-		return log
-	}
 	var run *ping.Run
 	return func(e output.Event) {
 		log(e)

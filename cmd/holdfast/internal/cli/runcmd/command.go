@@ -59,7 +59,8 @@ func NewRun(out *output.Printer) *cobra.Command {
 	f.StringVar(&r.output.label, cronchild.LabelFlag, "", "")
 	f.BoolVar(&r.output.keep, cronchild.KeepOutputFlag, false, "")
 	f.VisitAll(func(f *pflag.Flag) { f.Hidden = f.Usage == "" }) // Those without a text are for the cron daemon.
-	r.ping.register(f)
+	// jobPing.parse validates --ping, because the error for a flag's value quotes that value.
+	f.Var(cmdline.String(&r.ping.text, "URL"), "ping", "report the start and the outcome to a monitor such as Healthchecks")
 	f.Var(&r.onLost, "on-lost", "action when the lock is lost")
 	r.registerShared(f, "print only errors, and nothing if the lock is held")
 	f.VarP(cmdline.String(&r.script, "STRING"), "command", "c", "run STRING with $SHELL, or /bin/sh, instead of COMMAND")

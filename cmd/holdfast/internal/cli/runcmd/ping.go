@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cmdline"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/exit"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/ping"
 )
@@ -14,11 +13,6 @@ type jobPing struct {
 	text string
 	url  *ping.URL // nil without the flag
 	run  *ping.Run // nil until the command has started
-}
-
-// register leaves the validation to parse, because the error for a flag's value quotes that value.
-func (p *jobPing) register(f *pflag.FlagSet) {
-	f.Var(cmdline.String(&p.text, "URL"), "ping", "report the start and the outcome to a monitor such as Healthchecks")
 }
 
 func (p *jobPing) parse(f *pflag.FlagSet) (err error) {
