@@ -12,7 +12,9 @@ import (
 	"github.com/go-co-op/gocron/v2"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // retryInterval is the pause after a failed campaign or a lost term. It is also how long a campaign
@@ -161,10 +163,8 @@ func (e *Elector) run(t *term, err error) {
 			t, err = e.record(e.election.Campaign(e.open, e.value))
 			continue
 		}
-		select {
-		case <-e.open.Done():
+		if backoff.Sleep(e.open, retryInterval); e.open.Err() != nil {
 			return
-		case <-time.After(retryInterval):
 		}
 		// Unlike Campaign, this also returns if the store is back and another machine leads.
 		t, err = e.record(e.election.TryCampaign(e.open, e.value))
@@ -213,10 +213,7 @@ func (e *Elector) lead(t *term) error {
 		t.tasks.Wait()
 		close(stopped)
 	}()
-	select {
-	case <-stopped:
-	case <-time.After(t.lease.Margin()):
-	}
+	task.AwaitBriefly(context.Background(), stopped, t.lease.Margin())
 	if err := t.lease.Unlock(); ended == nil {
 		e.resignErr = err
 	}

@@ -3,6 +3,8 @@ package nesting
 import (
 	"slices"
 	"strings"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A Job has the processes of an outer run's command.
@@ -73,12 +75,7 @@ func (l *Lender) Borrowers() []int {
 
 func (l *Lender) isOver(t *turn) bool {
 	if !t.inJob {
-		select {
-		case <-t.hungUp:
-			return true
-		default:
-			return false
-		}
+		return task.IsClosed(t.hungUp)
 	}
 	t.exited = t.exited || !l.job.Contains(t.pid)
 	if !t.exited {

@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/record"
 	"github.com/holdfast-go/holdfast/internal/storeurl"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -164,12 +165,8 @@ func awaitEnd(in io.Reader, runs func() bool) {
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, in)
 	}()
-	for ticks := time.Tick(time.Second); runs(); {
-		select {
-		case <-ended:
-			return
-		case <-ticks:
-		}
+	for !task.IsClosed(ended) && runs() {
+		task.AwaitBriefly(context.Background(), ended, time.Second)
 	}
 }
 
