@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
-	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/epoch"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -34,12 +33,12 @@ func (j *journal) read(ctx context.Context) (err error) {
 	if err := j.judge(err); err != nil {
 		return err
 	}
-	state, err := j.records.GetJob(ctx, j.name, 0)
+	state, err := j.records.FindJob(ctx, j.name, 0)
 	switch {
-	case err == nil && state.Paused():
-		return &holdfast.NotDueError{Name: j.name, Due: time.Now(), Pause: holdfast.Pause(state.Pauses[0])}
-	case isPassing(ctx, err):
+	case err != nil:
 		return fmt.Errorf("look up %q: %w", j.name, err)
+	case state != nil && state.Paused():
+		return &holdfast.NotDueError{Name: j.name, Due: time.Now(), Pause: holdfast.Pause(state.Pauses[0])}
 	}
 	return nil // A client that may not read a pause ignores it.
 }
@@ -65,11 +64,6 @@ func (e *coveredError) Error() string {
 }
 
 func (e *coveredError) Unwrap() error { return &holdfast.HeldError{Name: e.run.Name} }
-
-// isPassing reports whether err says nothing about the client's rights or the stored data.
-func isPassing(ctx context.Context, err error) bool {
-	return err != nil && (ctx.Err() != nil || errors.Is(err, holdfast.ErrUnavailable) || errors.Is(err, driver.ErrTemporary))
-}
 
 // begin records the run, unless one that has started since read covers the tick.
 func (j *journal) begin(ctx context.Context, lease *holdfast.Lease) error {
