@@ -24,9 +24,6 @@ type failures struct {
 func (f *failures) add(shard int, interval time.Duration) (count int, backoff time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.byShard == nil {
-		f.byShard = make(map[int]streak)
-	}
 	count = f.byShard[shard].count + 1
 	backoff = interval * time.Duration(min(1<<min(count-1, maxBackoff), maxBackoff))
 	f.byShard[shard] = streak{count, time.Now().Add(backoff)}

@@ -86,7 +86,7 @@ func New(locks *holdfast.Client, name string, shards int, o *Options) *Group {
 	opts := *cmp.Or(o, new(Options))
 	opts.TTL, opts.Interval = cmp.Or(opts.TTL, locks.TTL()), cmp.Or(opts.Interval, defaultInterval)
 	opts.Logger = cmp.Or(opts.Logger, slog.Default()).With("group", name)
-	return &Group{locks: locks, name: name, shards: shards, opts: opts}
+	return &Group{locks: locks, name: name, shards: shards, opts: opts, tasks: taskSet{byShard: map[int]*task{}}}
 }
 
 // Of returns the shard of a key: its CRC-32 (IEEE) modulo the number of shards. That will never
@@ -144,7 +144,7 @@ func (g *Group) run(ctx context.Context, fn Func) error {
 		return fmt.Errorf("%w: Run is already running; call New for each worker", holdfast.ErrInvalid)
 	}
 	defer g.running.Store(false)
-	w := &worker{Group: g, fn: fn}
+	w := &worker{Group: g, fn: fn, failures: failures{byShard: map[int]streak{}}}
 	for {
 		if err := cmp.Or(w.join(ctx), ctx.Err()); err != nil {
 			return err
@@ -161,10 +161,4 @@ func (g *Group) pause(ctx context.Context) bool {
 func sleep(ctx context.Context, d time.Duration) bool {
 	backoff.Sleep(ctx, d)
 	return ctx.Err() == nil
-}
-
-// countError words the semaphore's LimitError in terms of shards.
-func countError(limit *holdfast.LimitError) error {
-	err := fmt.Errorf("it is running with %d shards, and this worker has %d; to change the number, stop all workers first", limit.InUse, limit.Wanted)
-	return lockerr.Matching(err, limit)
 }

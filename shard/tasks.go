@@ -28,9 +28,6 @@ func (s *taskSet) add(ctx context.Context, shard int, lease *holdfast.Lease) *ta
 	t := &task{shard, lease, lease.Bind(ctx), stop}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.byShard == nil {
-		s.byShard = make(map[int]*task)
-	}
 	s.byAge, s.byShard[shard] = append(s.byAge, t), t
 	return t
 }

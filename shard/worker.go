@@ -55,7 +55,8 @@ func (w *worker) join(ctx context.Context) error {
 	// A stand-by polls, because a waiting call would look like a problem to operators.
 	permit, err := w.locks.Semaphore(w.name, w.shards, &holdfast.SemaphoreOptions{TTL: w.opts.TTL, Margin: w.opts.Margin}).TryAcquire(ctx, 1)
 	if limit, ok := errors.AsType[*holdfast.LimitError](err); ok {
-		return countError(limit)
+		err = fmt.Errorf("it is running with %d shards, and this worker has %d; to change the number, stop all workers first", limit.InUse, limit.Wanted)
+		return lockerr.Matching(err, limit)
 	}
 	if err != nil {
 		if err = w.tolerate(ctx, err); err == nil {
