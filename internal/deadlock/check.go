@@ -70,10 +70,8 @@ func (d *Detector) awaitWork(ctx context.Context, entries []*entry) {
 	if next <= 0 {
 		return
 	}
-	timer := time.NewTimer(next)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(next):
 	case <-d.wake:
 	case <-ctx.Done():
 	}

@@ -68,17 +68,13 @@ func (d *Detector) Watch(w engine.LongWait) (abort <-chan error, end func()) {
 	if !d.running {
 		d.running = d.store.engine.GoUntilClose(d.run)
 	}
-	d.signal()
+	task.Signal(d.wake)
 	return c.abort, func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.calls.Remove(elem)
-		d.signal()
+		task.Signal(d.wake)
 	}
-}
-
-func (d *Detector) signal() {
-	task.Signal(d.wake)
 }
 
 // holdsOf returns what c holds now. The holds of other processes are not verified.
