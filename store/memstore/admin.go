@@ -10,23 +10,18 @@ import (
 )
 
 func (c *store) Inspect(ctx context.Context, name string) ([]driver.Holding, error) {
-	if err := c.ready(ctx); err != nil {
-		return nil, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	if name != "" {
-		return s.lookup(name, now).holdings(name, now), nil
-	}
-	var all []driver.Holding
-	for name, l := range s.locks {
-		s.settle(l, now)
-		all = append(all, l.holdings(name, now)...)
-	}
-	slices.SortStableFunc(all, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
-	return all, nil
+	return c.step(ctx, func(s *Server, now time.Time) ([]driver.Holding, error) {
+		if name != "" {
+			return s.lookup(name, now).holdings(name, now), nil
+		}
+		var all []driver.Holding
+		for name, l := range s.locks {
+			s.settle(l, now)
+			all = append(all, l.holdings(name, now)...)
+		}
+		slices.SortStableFunc(all, func(a, b driver.Holding) int { return cmp.Compare(a.Name, b.Name) })
+		return all, nil
+	})
 }
 
 func (l *lock) holdings(name string, now time.Time) []driver.Holding {
@@ -44,34 +39,25 @@ func (l *lock) holdings(name string, now time.Time) []driver.Holding {
 	return hs
 }
 
-func (c *store) Break(ctx context.Context, name, owner string, token int64, now bool) error {
-	if err := c.ready(ctx); err != nil {
-		return err
+// Break marks a hold as revoked, and deletes it if freeNow is set. Unlike Release, it
+// also matches tombstones.
+func (c *store) Break(ctx context.Context, name, owner string, token int64, freeNow bool) error {
+	holder, err := c.step(ctx, func(s *Server, now time.Time) (*store, error) {
+		l := s.lookup(name, now)
+		h := l.holds.find(owner)
+		if h == nil || h.token != token {
+			return nil, driver.ErrGone
+		}
+		h.revoked = true
+		if freeNow {
+			s.endHold(l, h, now, 0)
+		}
+		return h.client, nil
+	})
+	if err == nil {
+		holder.sendEvent(driver.Event{Kind: driver.Revoked, Name: name, Owner: owner})
 	}
-	h := c.server.revoke(name, owner, token, now)
-	if h == nil {
-		return driver.ErrGone
-	}
-	h.client.sendEvent(driver.Event{Kind: driver.Revoked, Name: name, Owner: owner})
-	return nil
-}
-
-// revoke marks a hold as revoked, and deletes it if freeNow is set. Unlike Release, it
-// also matches tombstones. It returns nil if there is no such hold.
-func (s *Server) revoke(name, owner string, token int64, freeNow bool) *hold {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	l := s.lookup(name, now)
-	h := l.holds.find(owner)
-	if h == nil || h.token != token {
-		return nil
-	}
-	h.revoked = true
-	if freeNow {
-		s.endHold(l, h, now, 0)
-	}
-	return h
+	return err
 }
 
 // Ping implements driver.Store.

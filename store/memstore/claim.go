@@ -39,14 +39,11 @@ func (l *lock) reserve(token int64, now time.Time) *driver.Busy {
 
 // Withdraw implements driver.Proposer.
 func (c *store) Withdraw(ctx context.Context, name, client string, rank int64) error {
-	if err := c.ready(ctx); err != nil {
-		return err
-	}
-	c.server.mu.Lock()
-	defer c.server.mu.Unlock()
-	l := c.server.lookup(name, time.Now())
-	if l.claim != nil && l.claim.Rank == rank && strings.HasPrefix(l.claim.owner, client+":") {
-		l.claim = nil
-	}
-	return nil
+	return c.do(ctx, func(s *Server, now time.Time) error {
+		l := s.lookup(name, now)
+		if l.claim != nil && l.claim.Rank == rank && strings.HasPrefix(l.claim.owner, client+":") {
+			l.claim = nil
+		}
+		return nil
+	})
 }

@@ -53,44 +53,39 @@ func (s *Server) Forget() {
 
 func (c *store) Propose(ctx context.Context, p driver.Proposal) (driver.Grant, error) {
 	sent := time.Now()
-	if err := c.ready(ctx); err != nil {
-		return driver.Grant{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	if err := c.checkProposal(p, now); err != nil {
-		return driver.Grant{}, err
-	}
-	l := s.lookupOrCreate(p.Name, now)
-	last := max(l.token, s.node.floor)
-	h := l.holdOf(p.Owner)
-	if b := l.holds.first(); b != nil && (h == nil || h.revoked) {
-		b := busy(l, b, now)
-		b.Token = last
-		l.recordClaim(p, b, now)
-		return driver.Grant{}, b
-	}
-	competes := h == nil && !p.Repair
-	if competes && l.claim.precedes(p, now) {
-		return driver.Grant{}, l.reserve(last, now)
-	}
-	if !p.Repair && (p.Token < last || p.Token == last && h == nil) {
-		return driver.Grant{}, &driver.Outdated{Last: last}
-	}
-	if competes {
-		l.claim = nil
-	}
-	if h == nil {
-		h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}
-		l.holds.add(h)
-	}
-	h.first, h.token = p.Token, p.Token
-	l.holds.extend(h, now, p.TTL)
-	l.token = max(last, p.Token)
-	s.node.Mark, s.node.New, s.node.Unused = max(s.node.Mark, p.Token), false, false
-	return grant(p.Request, h, sent, now), nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Grant, error) {
+		if err := c.checkProposal(p, now); err != nil {
+			return driver.Grant{}, err
+		}
+		l := s.lookupOrCreate(p.Name, now)
+		last := max(l.token, s.node.floor)
+		h := l.holdOf(p.Owner)
+		if b := l.holds.first(); b != nil && (h == nil || h.revoked) {
+			b := busy(l, b, now)
+			b.Token = last
+			l.recordClaim(p, b, now)
+			return driver.Grant{}, b
+		}
+		competes := h == nil && !p.Repair
+		if competes && l.claim.precedes(p, now) {
+			return driver.Grant{}, l.reserve(last, now)
+		}
+		if !p.Repair && (p.Token < last || p.Token == last && h == nil) {
+			return driver.Grant{}, &driver.Outdated{Last: last}
+		}
+		if competes {
+			l.claim = nil
+		}
+		if h == nil {
+			h = &hold{kind: p.Kind, owner: p.Owner, since: now, client: c}
+			l.holds.add(h)
+		}
+		h.first, h.token = p.Token, p.Token
+		l.holds.extend(h, now, p.TTL)
+		l.token = max(last, p.Token)
+		s.node.Mark, s.node.New, s.node.Unused = max(s.node.Mark, p.Token), false, false
+		return grant(p.Request, h, sent, now), nil
+	})
 }
 
 // checkProposal returns an error if p must be refused regardless of the lock's state. The
@@ -111,15 +106,11 @@ func (c *store) checkProposal(p driver.Proposal, now time.Time) error {
 }
 
 func (c *store) Standing(ctx context.Context) (driver.Standing, error) {
-	if err := c.ready(ctx); err != nil {
-		return driver.Standing{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	standing := s.node.Standing
-	standing.Clock = time.Now()
-	return standing, nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Standing, error) {
+		standing := s.node.Standing
+		standing.Clock = now
+		return standing, nil
+	})
 }
 
 func (c *store) Quarantine(ctx context.Context, run string, due time.Time) error {
@@ -141,14 +132,10 @@ func (c *store) Admit(ctx context.Context, run string, floor int64) error {
 // updateQuarantined calls update if the node is in quarantine and run is its current
 // run.
 func (c *store) updateQuarantined(ctx context.Context, run string, update func(n *node)) error {
-	if err := c.ready(ctx); err != nil {
-		return err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.node.Run == run && !s.node.Voting {
-		update(&s.node)
-	}
-	return nil
+	return c.do(ctx, func(s *Server, _ time.Time) error {
+		if s.node.Run == run && !s.node.Voting {
+			update(&s.node)
+		}
+		return nil
+	})
 }

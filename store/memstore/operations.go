@@ -21,38 +21,49 @@ func (c *store) ready(ctx context.Context) error {
 	return nil
 }
 
+// step runs f as one atomic step on the server, if the client is ready.
+func (c *store) step[T any](ctx context.Context, f func(s *Server, now time.Time) (T, error)) (none T, _ error) {
+	if err := c.ready(ctx); err != nil {
+		return none, err
+	}
+	c.server.mu.Lock()
+	defer c.server.mu.Unlock()
+	return f(c.server, time.Now())
+}
+
+// do is like step, for an f that returns only an error.
+func (c *store) do(ctx context.Context, f func(s *Server, now time.Time) error) error {
+	_, err := c.step(ctx, func(s *Server, now time.Time) (any, error) { return nil, f(s, now) })
+	return err
+}
+
 func (c *store) Try(ctx context.Context, r driver.Request) (driver.Grant, error) {
 	sent := time.Now()
-	if err := c.ready(ctx); err != nil {
-		return driver.Grant{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	if err := c.checkRequest(r, now); err != nil {
-		return driver.Grant{}, err
-	}
-	l := s.lookupOrCreate(r.Name, now)
-	h := l.holdOf(r.Owner)
-	if h != nil && !h.revoked {
-		return l.regrant(r, h, sent, now), nil
-	}
-	if err := l.checkUse(r, now); err != nil {
-		return driver.Grant{}, err
-	}
-	if b := l.busyFor(r, now); b != nil {
-		if r.Queue {
-			b.Position = l.enqueue(c, r, now)
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Grant, error) {
+		if err := c.checkRequest(r, now); err != nil {
+			return driver.Grant{}, err
 		}
-		return driver.Grant{}, b
-	}
-	h, err := c.acquire(l, r, now)
-	if err != nil {
-		return driver.Grant{}, err
-	}
-	s.schedule(l, now)
-	return grant(r, h, sent, now), nil
+		l := s.lookupOrCreate(r.Name, now)
+		h := l.holdOf(r.Owner)
+		if h != nil && !h.revoked {
+			return l.regrant(r, h, sent, now), nil
+		}
+		if err := l.checkUse(r, now); err != nil {
+			return driver.Grant{}, err
+		}
+		if b := l.busyFor(r, now); b != nil {
+			if r.Queue {
+				b.Position = l.enqueue(c, r, now)
+			}
+			return driver.Grant{}, b
+		}
+		h, err := c.acquire(l, r, now)
+		if err != nil {
+			return driver.Grant{}, err
+		}
+		s.schedule(l, now)
+		return grant(r, h, sent, now), nil
+	})
 }
 
 // regrant answers a request of h's own owner.
@@ -139,20 +150,15 @@ func (c *store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 }
 
 func (c *store) renew(ctx context.Context, x driver.Hold, sent time.Time) (driver.Validity, error) {
-	if err := c.ready(ctx); err != nil {
-		return driver.Validity{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	l := s.lookup(x.Name, now)
-	h, err := l.liveHold(x.Owner)
-	if err != nil {
-		return driver.Validity{}, err
-	}
-	l.holds.extend(h, now, x.TTL)
-	return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Validity, error) {
+		l := s.lookup(x.Name, now)
+		h, err := l.liveHold(x.Owner)
+		if err != nil {
+			return driver.Validity{}, err
+		}
+		l.holds.extend(h, now, x.TTL)
+		return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
+	})
 }
 
 // liveHold returns owner's hold, or the reason that it cannot be used.
@@ -168,41 +174,31 @@ func (l *lock) liveHold(owner string) (*hold, error) {
 }
 
 func (c *store) Downgrade(ctx context.Context, x driver.Hold) error {
-	if err := c.ready(ctx); err != nil {
+	return c.do(ctx, func(s *Server, now time.Time) error {
+		l := s.lookup(x.Name, now)
+		h, err := l.liveHold(x.Owner)
+		if err == nil && h.kind == driver.Write {
+			h.kind = driver.Read
+			s.wake(l)
+			s.settle(l, now)
+		}
 		return err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	l := s.lookup(x.Name, now)
-	h, err := l.liveHold(x.Owner)
-	if err == nil && h.kind == driver.Write {
-		h.kind = driver.Read
-		s.wake(l)
-		s.settle(l, now)
-	}
-	return err
+	})
 }
 
 func (c *store) Release(ctx context.Context, x driver.Hold) (driver.Released, error) {
-	if err := c.ready(ctx); err != nil {
-		return driver.Released{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	l := s.lookup(x.Name, now)
-	l.dequeue(x.Owner)
-	h := l.holdOf(x.Owner)
-	rel := driver.Released{Freed: h != nil, Token: l.token, Waiters: l.waiting.others(c), Unqueued: l.unqueued.others(c)}
-	if h != nil {
-		s.endHold(l, h, now, x.Rest)
-	} else {
-		s.settle(l, now) // the ticket may have held back others
-	}
-	return rel, nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Released, error) {
+		l := s.lookup(x.Name, now)
+		l.dequeue(x.Owner)
+		h := l.holdOf(x.Owner)
+		rel := driver.Released{Freed: h != nil, Token: l.token, Waiters: l.waiting.others(c), Unqueued: l.unqueued.others(c)}
+		if h != nil {
+			s.endHold(l, h, now, x.Rest)
+		} else {
+			s.settle(l, now) // the ticket may have held back others
+		}
+		return rel, nil
+	})
 }
 
 // endHold removes h, or turns it into a tombstone that lasts for minHold. It wakes the

@@ -10,24 +10,19 @@ import (
 
 func (c *store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, error) {
 	sent := time.Now()
-	if err := c.ready(ctx); err != nil {
-		return driver.Grant{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	l := s.lookup(t.From.Name, now)
-	h, err := l.liveHold(t.From.Owner)
-	if errors.Is(err, driver.ErrGone) {
-		h, err = l.liveHold(t.To) // a duplicate
-	}
-	if err != nil {
-		return driver.Grant{}, err
-	}
-	l.holds.remove(h)
-	h.owner, h.first, h.client, h.detached, h.handoff = t.To, h.token, c, t.Detached, nil
-	l.holds.add(h)
-	l.holds.extend(h, now, t.TTL)
-	return grant(driver.Request{Name: t.From.Name, TTL: t.TTL}, h, sent, now), nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Grant, error) {
+		l := s.lookup(t.From.Name, now)
+		h, err := l.liveHold(t.From.Owner)
+		if errors.Is(err, driver.ErrGone) {
+			h, err = l.liveHold(t.To) // a duplicate
+		}
+		if err != nil {
+			return driver.Grant{}, err
+		}
+		l.holds.remove(h)
+		h.owner, h.first, h.client, h.detached, h.handoff = t.To, h.token, c, t.Detached, nil
+		l.holds.add(h)
+		l.holds.extend(h, now, t.TTL)
+		return grant(driver.Request{Name: t.From.Name, TTL: t.TTL}, h, sent, now), nil
+	})
 }

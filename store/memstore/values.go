@@ -66,27 +66,18 @@ func (s *Server) ForgetValue(name string) bool {
 }
 
 func (c *store) Get(ctx context.Context, name string) (driver.Value, error) {
-	if err := c.ready(ctx); err != nil {
-		return driver.Value{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.values.get(name, time.Now()), nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Value, error) {
+		return s.values.get(name, now), nil
+	})
 }
 
 func (c *store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
-	if err := c.ready(ctx); err != nil {
-		return driver.Value{}, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	if s.values.get(p.Name, now).Version <= p.IfAtMost {
-		s.values.put(p, now)
-	}
-	return s.values.get(p.Name, now), nil
+	return c.step(ctx, func(s *Server, now time.Time) (driver.Value, error) {
+		if s.values.get(p.Name, now).Version <= p.IfAtMost {
+			s.values.put(p, now)
+		}
+		return s.values.get(p.Name, now), nil
+	})
 }
 
 func (c *store) WaitValue(ctx context.Context, name string, version int64) error {
@@ -121,19 +112,15 @@ func (c *store) WaitValue(ctx context.Context, name string, version int64) error
 }
 
 func (c *store) Values(ctx context.Context) ([]driver.Value, error) {
-	if err := c.ready(ctx); err != nil {
-		return nil, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var all []driver.Value
-	for _, name := range slices.Sorted(maps.Keys(s.values.all)) {
-		if v := s.values.get(name, time.Now()); v.Version != 0 {
-			all = append(all, v)
+	return c.step(ctx, func(s *Server, now time.Time) ([]driver.Value, error) {
+		var all []driver.Value
+		for _, name := range slices.Sorted(maps.Keys(s.values.all)) {
+			if v := s.values.get(name, now); v.Version != 0 {
+				all = append(all, v)
+			}
 		}
-	}
-	return all, nil
+		return all, nil
+	})
 }
 
 func (c *store) Now(ctx context.Context, _ string) (time.Time, error) {

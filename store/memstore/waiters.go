@@ -34,15 +34,10 @@ func (c *store) BeginWait(name, owner string) (end func()) {
 }
 
 func (c *store) Tickets(ctx context.Context, name string) ([]driver.Ticket, error) {
-	if err := c.ready(ctx); err != nil {
-		return nil, err
-	}
-	s := c.server
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	now := time.Now()
-	ts := s.lookup(name, now).waiters(now)
-	return ts[:min(len(ts), driver.MaxTickets)], nil
+	return c.step(ctx, func(s *Server, now time.Time) ([]driver.Ticket, error) {
+		ts := s.lookup(name, now).waiters(now)
+		return ts[:min(len(ts), driver.MaxTickets)], nil
+	})
 }
 
 // waiters returns the live tickets, and then the owners that wait without one.
