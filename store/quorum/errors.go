@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,23 +13,16 @@ import (
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
-// nodesError means that too few nodes succeeded. It matches ErrUnavailable, but omits
-// that error's text because every node may have replied.
-type nodesError struct {
-	text  string
-	kinds []error
-
-	setting string // behind a node's timeout; see lockerr.SettingOf
+// unavailable returns an error that matches ErrUnavailable and the other kinds. It omits
+// their texts, because every node may have replied.
+func unavailable(text string, kinds ...error) error {
+	return lockerr.Matching(errors.New(text), errors.Join(append(kinds, driver.ErrUnavailable)...))
 }
-
-func (e *nodesError) Error() string          { return e.text }
-func (e *nodesError) TimeoutSetting() string { return e.setting }
-func (e *nodesError) Is(target error) bool   { return slices.Contains(e.kinds, target) }
 
 // nodesError returns an error that appends each node's error to text. Nodes with the
 // same error are listed together. It also matches ErrRefused or ErrFull if that cause
 // alone leaves fewer nodes than needed, and ErrQuarantine if their quarantines keep enough nodes away.
-func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
+func (s *Store) nodesError(text string, needed int, errs []error) error {
 	var reasons []string
 	var setting string
 	names := map[string][]string{}
@@ -48,18 +40,18 @@ func (s *Store) nodesError(text string, needed int, errs []error) *nodesError {
 	for _, reason := range reasons {
 		text += "; " + strings.Join(names[reason], ", ") + ": " + reason
 	}
-	e := &nodesError{text: text, kinds: []error{driver.ErrUnavailable}, setting: setting}
+	var kinds []error
 	switch spare := len(errs) - needed; {
 	case protocol.Count(errs, lockerr.IsPermanentRefusal) > spare:
-		e.kinds = append(e.kinds, driver.ErrRefused)
+		kinds = []error{driver.ErrRefused}
 	case protocol.Count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
-		e.kinds = append(e.kinds, driver.ErrRefused, driver.ErrTemporary, driver.ErrFull)
+		kinds = []error{driver.ErrRefused, driver.ErrTemporary, driver.ErrFull}
 	case protocol.Count(errs, lockerr.AsksForRetry) > 0:
-		e.kinds = append(e.kinds, driver.ErrTemporary)
+		kinds = []error{driver.ErrTemporary}
 	case protocol.Count(errs, isOtherFailure) <= spare && protocol.Count(errs, isQuarantine) > 0:
-		e.kinds = append(e.kinds, driver.ErrQuarantine)
+		kinds = []error{driver.ErrQuarantine}
 	}
-	return e
+	return lockerr.WithSetting(unavailable(text, kinds...), setting)
 }
 
 func isQuarantine(err error) bool { return errors.Is(err, driver.ErrQuarantine) }
@@ -70,9 +62,8 @@ func isOtherFailure(err error) bool { return err != nil && !isQuarantine(err) }
 // node that succeeded.
 func (s *Store) noMajority(verb string, errs []error) error {
 	majority := s.majority()
-	e := s.nodesError(fmt.Sprintf("%v: %d of %d nodes must %s", holdfast.ErrNoQuorum, majority, len(s.nodes), verb), majority, errs)
-	e.kinds = append(e.kinds, holdfast.ErrNoQuorum)
-	return e
+	err := s.nodesError(fmt.Sprintf("%v: %d of %d nodes must %s", holdfast.ErrNoQuorum, majority, len(s.nodes), verb), majority, errs)
+	return lockerr.Matching(err, holdfast.ErrNoQuorum)
 }
 
 // driverError converts a protocol error to an error of the driver contract.

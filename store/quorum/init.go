@@ -45,7 +45,7 @@ func (s *Store) survey(ctx context.Context) ([]protocol.NodeStatus, error) {
 	case s.isClosed():
 		return nil, driver.ErrClosed
 	case ctx.Err() != nil:
-		return nil, &nodesError{text: "the nodes were not confirmed to vote", kinds: []error{driver.ErrUnavailable}}
+		return nil, unavailable("the nodes were not confirmed to vote")
 	}
 	return statuses, s.monitor.checkIndependent(statuses)
 }
@@ -76,7 +76,7 @@ func (s *Store) awaitAdmission(ctx context.Context, report func(driver.InitProgr
 		}
 		report(s.quarantineProgress(statuses))
 		if s.tasks.Sleep(ctx, min(recheck, initInterval)) != nil && !s.isClosed() {
-			return s.quarantineError(statuses)
+			return unavailable("the quarantine of " + s.namesOf(statuses, inQuarantine) + " has not ended")
 		}
 	}
 }
@@ -89,11 +89,6 @@ func (s *Store) quarantineProgress(statuses []protocol.NodeStatus) driver.InitPr
 		}
 	}
 	return driver.InitProgress{Message: "waiting for the quarantine of " + s.namesOf(statuses, inQuarantine), Left: left}
-}
-
-// quarantineError reports that the wait ended before the quarantine.
-func (s *Store) quarantineError(statuses []protocol.NodeStatus) error {
-	return &nodesError{text: "the quarantine of " + s.namesOf(statuses, inQuarantine) + " has not ended", kinds: []error{driver.ErrUnavailable}}
 }
 
 // namesOf lists the nodes whose status matches.

@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -34,8 +37,8 @@ func (s *Store) Get(ctx context.Context, name string) (driver.Value, error) {
 func (s *Store) Put(ctx context.Context, p driver.Put) (driver.Value, error) {
 	p.Data = bytes.Clone(p.Data) // requests to slow nodes outlast the call
 	values, err := queryValues(ctx, s, 0, func(ctx context.Context, n *node) (driver.Value, error) { return n.values.Put(ctx, p) })
-	if e, ok := err.(*nodesError); ok {
-		e.kinds = append(e.kinds, driver.ErrUnknown) // a minority may have the value
+	if errors.Is(err, holdfast.ErrNoQuorum) {
+		err = lockerr.Matching(err, driver.ErrUnknown) // a minority may have the value
 	}
 	if err != nil {
 		return driver.Value{}, err
