@@ -159,7 +159,7 @@ func (m *nodeMonitor) advanceAdmission(ctx context.Context, statuses []protocol.
 		defer func() { <-m.admissionLock }()
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", driver.ErrUnavailable, ctx.Err())
-	case <-m.s.closing.Done():
+	case <-m.s.tasks.Context().Done():
 		return 0, driver.ErrClosed
 	}
 	actions, recheck := m.admission.Plan(statuses)

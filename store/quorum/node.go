@@ -129,7 +129,7 @@ func gather[T any](ctx context.Context, s *Store, limit time.Time, grace time.Du
 			return values, errs
 		case <-ctx.Done():
 			return values, errs
-		case <-s.closing.Done():
+		case <-s.tasks.Context().Done():
 			return values, errs
 		}
 		if late == nil && enough(values, errs) {

@@ -50,8 +50,7 @@ type Store struct {
 	ctx    context.Context // parent of all requests; canceled by Close
 	cancel context.CancelFunc
 
-	tasks   *task.Group     // work in the background
-	closing context.Context // that of tasks, which ends when Close begins
+	tasks *task.Group // work in the background; its context ends when Close begins
 
 	mu       sync.Mutex     // orders the additions of beginCall before the Wait in Close
 	requests sync.WaitGroup // method calls and requests to nodes
@@ -104,7 +103,6 @@ func NewStore(stores []driver.Store, o *Options) (*Store, error) {
 	}
 	s.profile = s.combineProfiles()
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.closing = s.tasks.Context()
 	s.monitor.init(s)
 	return s, nil
 }

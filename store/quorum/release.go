@@ -38,7 +38,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 			v.Err = protocol.ErrPending
 		case <-ctx.Done():
 			return driver.Released{}, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err())
-		case <-s.closing.Done():
+		case <-s.tasks.Context().Done():
 			return driver.Released{}, driver.ErrClosed
 		}
 		switch {

@@ -117,7 +117,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		case <-ctx.Done():
 			failPending(pending, done, fmt.Errorf("%w: %w", driver.ErrUnknown, ctx.Err()))
 			return
-		case <-s.closing.Done():
+		case <-s.tasks.Context().Done():
 			failPending(pending, done, driver.ErrClosed)
 			return
 		}

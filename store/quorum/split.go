@@ -133,7 +133,7 @@ func (v *splitVote) recheck(ctx context.Context, askSilent bool) bool {
 			pending = 0
 		case <-ctx.Done():
 			return false
-		case <-v.s.closing.Done():
+		case <-v.s.tasks.Context().Done():
 			return false
 		}
 	}

@@ -99,7 +99,7 @@ func (s *Store) attempt(ctx context.Context, r driver.Request, awaited []int) (d
 		return g, nil
 	case <-ctx.Done():
 		return driver.Grant{}, fmt.Errorf("%w: %w", s.driverError(d.abandon()), ctx.Err())
-	case <-s.closing.Done():
+	case <-s.tasks.Context().Done():
 		d.abandon()
 		return driver.Grant{}, driver.ErrClosed
 	}

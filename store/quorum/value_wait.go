@@ -32,7 +32,7 @@ func (s *Store) WaitValue(ctx context.Context, name string, version int64) error
 	}
 	select {
 	case <-waiting.Done():
-	case <-s.closing.Done():
+	case <-s.tasks.Context().Done():
 	}
 	if s.isClosed() {
 		return driver.ErrClosed

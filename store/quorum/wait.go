@@ -58,7 +58,7 @@ func (s *Store) Wait(ctx context.Context, r driver.Request, b *driver.Busy) erro
 	}
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
-	defer context.AfterFunc(s.closing, stop)()
+	defer context.AfterFunc(s.tasks.Context(), stop)()
 	state := waitStateOf(b)
 	watcher := lockWatcher{nodes: s.nodes, request: r, votes: state.votes, read: time.Now()}
 	refusal := quorumline.Refusal{Took: state.took, Watch: watcher.watch}
