@@ -57,31 +57,27 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 // verifyRevocation handles a revocation message. Any client can publish one, so the
 // stored lock must confirm it.
 func (s *Store) verifyRevocation(name string) {
-	s.verifyHolds(driver.Revoked, func() []driver.Hold {
-		return s.registry.Holds(func(held string) bool { return held == name })
-	})
+	s.verifyHolds(driver.Revoked, func(held string) bool { return held == name }, 0)
 }
 
 // verifyAllHolds detects revocations that were published while the client was not
 // subscribed. It includes holds that are not listed yet, because listing them later
 // causes no further check.
-func (s *Store) verifyAllHolds() {
-	s.verifyHolds(driver.Lost, func() []driver.Hold {
-		return s.registry.Holds(func(string) bool { return true })
-	})
-}
+func (s *Store) verifyAllHolds() { s.verifyHolds(driver.Lost, anyName, 0) }
+
+func anyName(string) bool { return true }
 
 // revocationGrace is how long a missing hold is left to a revocation message, which arrives on
 // another connection and gives the better cause.
 const revocationGrace = 200 * time.Millisecond
 
-// verifyHolds renews the listed holds in the background. It emits Revoked for a
+// verifyHolds renews the result of Registry.Holds in the background. It emits Revoked for a
 // revoked hold and ifGone for a missing one.
-func (s *Store) verifyHolds(ifGone driver.EventKind, list func() []driver.Hold) {
+func (s *Store) verifyHolds(ifGone driver.EventKind, match func(name string) bool, maxTTL time.Duration) {
 	s.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(s.tasks.Context(), task.Timeout)
 		defer cancel()
-		holds := list()
+		holds := s.registry.Holds(match, maxTTL)
 		s.Renew(ctx, holds, func(i int, _ driver.Validity, err error) {
 			e := driver.Event{Kind: driver.Revoked, Name: holds[i].Name, Owner: holds[i].Owner}
 			switch {

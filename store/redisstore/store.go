@@ -3,6 +3,7 @@ package redisstore
 import (
 	"cmp"
 	"context"
+	"math"
 	"reflect"
 	"strconv"
 	"sync/atomic"
@@ -303,7 +304,7 @@ func (s *Store) endRequests(ctx context.Context) error {
 // that was already confirmed.
 func (s *Store) followMaster() {
 	s.transport.LeaveMaster()
-	s.verifyHolds(driver.Lost, s.registry.HoldsWithTimeLeft)
+	s.verifyHolds(driver.Lost, anyName, math.MaxInt64)
 	s.keeper.Check()
 }
 

@@ -153,27 +153,15 @@ func (r *Registry) changed(h *Hold) {
 	}
 }
 
-// Holds returns the unreleased holds whose lock names match. Their TTL is zero, so
-// renewing them checks them without extending them.
-func (r *Registry) Holds(match func(name string) bool) (holds []driver.Hold) {
+// Holds returns the unreleased holds whose lock names match. Their TTL is the time that each has left,
+// up to maxTTL. Renewing them changes nothing unless the server has lost a renewal, and never if maxTTL is 0.
+func (r *Registry) Holds(match func(name string) bool, maxTTL time.Duration) (holds []driver.Hold) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for owner, h := range r.holds {
 		if !h.resting && match(h.name) {
-			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, Proof: h})
-		}
-	}
-	return holds
-}
-
-// HoldsWithTimeLeft returns the unreleased holds with the TTL that each has left. Renewing them changes
-// nothing unless the server has lost a renewal.
-func (r *Registry) HoldsWithTimeLeft() (holds []driver.Hold) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for owner, h := range r.holds {
-		if !h.resting {
-			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, TTL: max(time.Until(h.expires), 0), Proof: h})
+			ttl := min(max(time.Until(h.expires), 0), maxTTL)
+			holds = append(holds, driver.Hold{Name: h.name, Kind: h.kind, Owner: owner, TTL: ttl, Proof: h})
 		}
 	}
 	return holds
