@@ -49,13 +49,9 @@ func (s *Store) readIndexed(ctx context.Context, index string, call func(member 
 	if err != nil {
 		return nil, err
 	}
-	byNode := make(map[*transport.Node][]string)
-	for _, member := range members {
-		n, err := s.transport.Route(ctx, call(member).Keys[0], transport.NeedHandshake)
-		if err != nil {
-			return nil, err
-		}
-		byNode[n] = append(byNode[n], member)
+	byNode, err := s.divideByNode(ctx, members, func(member string) string { return call(member).Keys[0] }, transport.NeedHandshake)
+	if err != nil {
+		return nil, err
 	}
 	replies := make(map[string]*script.Reply)
 	for n, members := range byNode {

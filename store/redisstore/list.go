@@ -26,7 +26,7 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 	var byNode map[*transport.Node][]string
 	err := readWithin(ctx, timeout, func(ctx context.Context) (err error) {
 		if records, err = s.registry.ReadAll(ctx); err == nil {
-			byNode, err = s.namesByNode(ctx, append(s.registry.Names(), records.Names()...))
+			byNode, err = s.divideByNode(ctx, append(s.registry.Names(), records.Names()...), s.keys.Lock, transport.NeedAddress)
 		}
 		return err
 	})
@@ -60,16 +60,16 @@ func (s *Store) List(ctx context.Context, timeout time.Duration) (driver.Listing
 	return list, nil
 }
 
-// namesByNode divides lock names by node and drops duplicates.
-func (s *Store) namesByNode(ctx context.Context, names []string) (map[*transport.Node][]string, error) {
-	slices.Sort(names)
+// divideByNode divides items by the nodes of their keys, and drops duplicates.
+func (s *Store) divideByNode(ctx context.Context, items []string, key func(string) string, need transport.Need) (map[*transport.Node][]string, error) {
+	slices.Sort(items)
 	byNode := make(map[*transport.Node][]string)
-	for _, name := range slices.Compact(names) {
-		n, err := s.transport.Route(ctx, s.keys.Lock(name), transport.NeedAddress)
+	for _, item := range slices.Compact(items) {
+		n, err := s.transport.Route(ctx, key(item), need)
 		if err != nil {
 			return nil, err
 		}
-		byNode[n] = append(byNode[n], name)
+		byNode[n] = append(byNode[n], item)
 	}
 	return byNode, nil
 }

@@ -14,23 +14,8 @@ const MaxKeys = 500
 // Partition divides keys by node, and each node's keys into groups that one script can
 // handle: at most MaxKeys keys, all in one cluster slot. Groups hold indexes into keys.
 func (t *Transport) Partition(ctx context.Context, keys []string) (map[*Node][][]int, error) {
-	var groups [][]int
-	switch {
-	case t.cluster != nil:
-		groups = groupBySlot(keys)
-	case t.single.Sharded(): // a proxy need not assign keys by cluster slot
-		for i := range keys {
-			groups = append(groups, []int{i})
-		}
-	case len(keys) > 0:
-		all := make([]int, len(keys))
-		for i := range all {
-			all[i] = i
-		}
-		groups = [][]int{all}
-	}
 	byNode := make(map[*Node][][]int)
-	for _, g := range groups {
+	for _, g := range t.groupKeys(keys) {
 		n, err := t.locate(ctx, keys[g[0]])
 		if err != nil {
 			return nil, err
@@ -40,14 +25,21 @@ func (t *Transport) Partition(ctx context.Context, keys []string) (map[*Node][][
 	return byNode, nil
 }
 
-func groupBySlot(keys []string) (groups [][]int) {
-	groupOf := make(map[uint16]int)
+// groupKeys returns the indexes of the keys that can share a script, in their order.
+func (t *Transport) groupKeys(keys []string) (groups [][]int) {
+	groupOf, sharded := make(map[int]int), t.single != nil && t.single.Sharded()
 	for i, key := range keys {
-		slot := keyspace.Slot(key)
-		g, ok := groupOf[slot]
+		place := 0
+		switch {
+		case t.cluster != nil:
+			place = int(keyspace.Slot(key))
+		case sharded: // a proxy need not assign keys by cluster slot
+			place = i
+		}
+		g, ok := groupOf[place]
 		if !ok {
 			g = len(groups)
-			groupOf[slot], groups = g, append(groups, nil)
+			groupOf[place], groups = g, append(groups, nil)
 		}
 		groups[g] = append(groups[g], i)
 	}
