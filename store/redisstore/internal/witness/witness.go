@@ -90,10 +90,8 @@ func (w *Witness) Begin(ctx context.Context) *Check {
 // Wait returns nil if the master has a witness. Otherwise the error matches driver.ErrNotReplicated
 // or driver.ErrUnknown, as for a request that has had its effect.
 func (c *Check) Wait(ctx context.Context) error {
-	select {
-	case <-c.done:
+	if task.IsClosed(c.done) {
 		return c.err
-	default:
 	}
 	select {
 	case <-c.done:
