@@ -64,15 +64,20 @@ func NewReplicaClient(master Client, addr string) (*redis.Client, error) {
 	if o == nil {
 		return nil, errors.New("a wrapped Redis client cannot connect to replicas")
 	}
-	// The dialer is left out, because that of a failover client always connects to the master.
-	clone := &redis.Options{
+	o = PeerOptions(o, addr)
+	ApplyDefaults(o, DefaultTimeout)
+	return redis.NewClient(o), nil
+}
+
+// PeerOptions returns the options with which a client logs in to another server of its deployment.
+// The dialer is left out, because that of a failover client always connects to the master.
+func PeerOptions(o *redis.Options, addr string) *redis.Options {
+	return &redis.Options{
 		Network: o.Network, Addr: addr, TLSConfig: o.TLSConfig, DB: o.DB,
-		Username: o.Username, Password: o.Password,
+		Username: o.Username, Password: o.Password, AuthEmptyPassword: o.AuthEmptyPassword,
 		CredentialsProvider: o.CredentialsProvider, CredentialsProviderContext: o.CredentialsProviderContext,
 		StreamingCredentialsProvider: o.StreamingCredentialsProvider, OnConnect: o.OnConnect,
 	}
-	ApplyDefaults(clone, DefaultTimeout)
-	return redis.NewClient(clone), nil
 }
 
 // Exec sends a pipeline and returns only an error that none of its commands reports.

@@ -150,3 +150,19 @@ func TestNoHello(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A replica is asked as the master's user, even if that has no password.
+func TestReplicaClientOfUserWithoutPassword(t *testing.T) {
+	s := redistest.Start(t, redistest.Spec{})
+	s.Do("ACL", "SETUSER", "app", "on", "nopass", "+@all")
+	master := redis.NewClient(&redis.Options{Addr: s.Addr(), Username: "app", AuthEmptyPassword: true})
+	defer master.Close()
+	replica, err := dial.NewReplicaClient(master, s.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer replica.Close()
+	if user, err := replica.Do(t.Context(), "acl", "whoami").Text(); user != "app" {
+		t.Errorf("the user is %q, %v; want app", user, err)
+	}
+}

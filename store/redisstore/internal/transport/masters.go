@@ -174,17 +174,13 @@ func (t *Transport) spareClient(addr string, from dial.Client) dial.Client {
 	defer r.mu.Unlock()
 	if r.spares[addr] == nil {
 		o := dial.OptionsOf(from)
-		reachable := addr
+		spare := dial.PeerOptions(o, addr)
+		spare.NodeAddress, spare.Dialer = addr, o.Dialer
 		if host, port, _ := net.SplitHostPort(addr); host == "" || net.ParseIP(host).IsLoopback() {
 			host, _, _ = net.SplitHostPort(o.Addr)
-			reachable = net.JoinHostPort(host, port)
+			spare.Addr = net.JoinHostPort(host, port)
 		}
-		rdb := dial.NewClient(&redis.Options{
-			Addr: reachable, NodeAddress: addr, Dialer: o.Dialer, TLSConfig: o.TLSConfig, OnConnect: o.OnConnect,
-			Username: o.Username, Password: o.Password, AuthEmptyPassword: o.AuthEmptyPassword,
-			CredentialsProvider: o.CredentialsProvider, CredentialsProviderContext: o.CredentialsProviderContext,
-			StreamingCredentialsProvider: o.StreamingCredentialsProvider,
-		}, max(o.ReadTimeout, 0))
+		rdb := dial.NewClient(spare, max(o.ReadTimeout, 0))
 		context.AfterFunc(t.tasks.Context(), func() { _ = rdb.Close() })
 		r.spares[addr] = rdb
 	}
