@@ -110,7 +110,7 @@ func AfterIfReachable[T any](d time.Duration, p *T, f func(*T)) {
 // Jitter returns a random duration between d/2 and 3d/2.
 func Jitter(d time.Duration) time.Duration { return d/2 + rand.N(d) }
 
-// AwaitBriefly waits until done is closed, but at most for d. It returns at once if done is nil.
+// AwaitBriefly waits to receive from done, but at most for d. It returns at once if done is nil.
 func AwaitBriefly(ctx context.Context, done <-chan struct{}, d time.Duration) {
 	if done == nil {
 		return

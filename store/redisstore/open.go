@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/quorum"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -71,8 +72,9 @@ func parseURL(url string) (redisurl.Config, Options, error) {
 
 // newURLStore returns a Store that owns its Redis client.
 func newURLStore(config redisurl.Config, o Options) *Store {
-	rdb, master := config.NewClient(o.Client.Timeout)
-	return newStore(rdb, master, o.withDefaults(), rediserr.FromURL)
+	tasks := task.NewGroup()
+	rdb, master := config.NewClient(o.Client.Timeout, tasks)
+	return newStore(rdb, master, tasks, o.withDefaults(), rediserr.FromURL)
 }
 
 // connect returns a lock client for s, or closes s. It contacts the server first, because
@@ -106,7 +108,7 @@ func (interruptibleStore) ArmsContexts() {}
 func openQuorum(ctx context.Context, config redisurl.Config, o Options) (*holdfast.Client, error) {
 	stores := make([]driver.Store, len(config.Addrs))
 	for i, addr := range config.Addrs {
-		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), nil, o.withDefaults(), rediserr.FromQuorumURL)
+		stores[i] = newStore(config.NewNodeClient(addr, o.Client.Timeout), nil, task.NewGroup(), o.withDefaults(), rediserr.FromQuorumURL)
 	}
 	q, err := quorum.NewStore(stores, &quorum.Options{
 		Names:        config.Addrs,

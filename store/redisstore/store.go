@@ -101,11 +101,11 @@ func NewStore(rdb redis.UniversalClient, o *Options) (*Store, error) {
 	if err := opts.validate(rediserr.FromClient); err != nil {
 		return nil, err
 	}
-	return newStore(rdb, nil, opts, rediserr.FromClient), nil
+	return newStore(rdb, nil, task.NewGroup(), opts, rediserr.FromClient), nil
 }
 
 // newStore connects the components of a Store. The options must be complete and valid.
-func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, source rediserr.Source) *Store {
+func newStore(rdb redis.UniversalClient, master *sentinel.Master, tasks *task.Group, o Options, source rediserr.Source) *Store {
 	s := &Store{
 		rdb:     rdb,
 		master:  master,
@@ -118,7 +118,7 @@ func newStore(rdb redis.UniversalClient, master *sentinel.Master, o Options, sou
 		},
 		scripts: o.scripts(),
 		notify:  func(driver.Event) {},
-		tasks:   task.NewGroup(),
+		tasks:   tasks,
 	}
 	s.profile = s.Profile()
 	markKey := s.keys.Mark()
@@ -290,12 +290,7 @@ func (s *Store) endRequests(ctx context.Context) error {
 		}
 		return s.rdb.Close()
 	}
-	ended := make(chan struct{})
-	go func() {
-		s.tasks.Wait()
-		close(ended)
-	}()
-	task.AwaitBriefly(ctx, ended, abandonAfter)
+	task.AwaitBriefly(ctx, task.Spawn(s.tasks.Wait), abandonAfter)
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/queue"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/registry"
@@ -28,7 +29,7 @@ func init() {
 		if err != nil {
 			return nil, nil, err
 		}
-		rdb, master := config.NewClient(config.Params.Timeout)
+		rdb, master := config.NewClient(config.Params.Timeout, task.NewGroup())
 		if master != nil {
 			return nil, nil, errors.New("a client for Sentinel needs its store")
 		}

@@ -73,7 +73,7 @@ func NewReplicaClient(master Client, addr string) (*redis.Client, error) {
 // The dialer is left out, because that of a failover client always connects to the master.
 func PeerOptions(o *redis.Options, addr string) *redis.Options {
 	return &redis.Options{
-		Network: o.Network, Addr: addr, TLSConfig: o.TLSConfig, DB: o.DB,
+		Addr: addr, TLSConfig: o.TLSConfig, DB: o.DB,
 		Username: o.Username, Password: o.Password, AuthEmptyPassword: o.AuthEmptyPassword,
 		CredentialsProvider: o.CredentialsProvider, CredentialsProviderContext: o.CredentialsProviderContext,
 		StreamingCredentialsProvider: o.StreamingCredentialsProvider, OnConnect: o.OnConnect,

@@ -7,6 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // DefaultTimeout is the default of holdfast.Options.Timeout.
@@ -32,8 +34,9 @@ func NewClient(o *redis.Options, timeout time.Duration) *redis.Client {
 	return c
 }
 
-// NewClusterClient returns a client for the Redis Cluster that includes addrs.
-func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *redis.ClusterClient {
+// NewClusterClient returns a client for the Redis Cluster that includes addrs. Its loads of the slot
+// map end with tasks.
+func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration, tasks *task.Group) *redis.ClusterClient {
 	ApplyDefaults(o, timeout)
 	c := redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: addrs, OnConnect: o.OnConnect,
@@ -47,7 +50,7 @@ func NewClusterClient(addrs []string, o *redis.Options, timeout time.Duration) *
 		ClusterStateReloadInterval: clusterReloadInterval,
 		DisableRoutingPolicies:     true, // they would fetch the list of all commands
 	})
-	loader := &slotLoader{requests: make(map[string]*slotsRequest)}
+	loader := &slotLoader{tasks: tasks, requests: make(map[string]*slotsRequest)}
 	c.OnNewNode(func(node *redis.Client) {
 		node.AddHook(helloHook(node.Options()))
 		node.AddHook(loader.hook(node.Options().Addr))

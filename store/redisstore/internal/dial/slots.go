@@ -19,6 +19,8 @@ import (
 // The loader sends only the second, which the documented ACL allows. Until the first map has
 // arrived, it passes over a slow seed, whose reply a later load collects.
 type slotLoader struct {
+	tasks *task.Group // the store's, whose Close would otherwise leave the request to a silent seed behind
+
 	mu       sync.Mutex // guards the fields below
 	loaded   bool
 	requests map[string]*slotsRequest // by address, until their results are collected
@@ -83,16 +85,25 @@ func (l *slotLoader) request(ctx context.Context, addr string, send redis.Proces
 	r = l.requests[addr]
 	outdated := r != nil && task.IsClosed(r.done) && time.Since(r.at) > DefaultTimeout
 	if r == nil || l.loaded || outdated {
-		ctx = context.WithoutCancel(ctx) // The client's timeouts still apply.
 		started := &slotsRequest{cmd: redis.NewClusterSlotsCmd(ctx, "cluster", "slots"), done: make(chan struct{})}
 		go func() {
 			defer close(started.done)
-			started.err = send(ctx, started.cmd)
+			started.err = l.send(ctx, started.cmd, send)
 			started.at = time.Now()
 		}()
 		r, l.requests[addr] = started, started
 	}
 	return r, !l.loaded
+}
+
+// send outlasts the load that has asked, but not the store. The client's timeouts still apply.
+func (l *slotLoader) send(ctx context.Context, cmd redis.Cmder, send redis.ProcessHook) error {
+	ctx, leave, err := l.tasks.Enter(context.WithoutCancel(ctx))
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return send(ctx, cmd)
 }
 
 // collect ends a node's request, and returns it if it has succeeded.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/rediserr"
@@ -129,7 +130,7 @@ func newClient(t *testing.T, rawURL string) redis.UniversalClient {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rdb, master := config.NewClient(cmp.Or(config.Params.Timeout, time.Minute))
+	rdb, master := config.NewClient(cmp.Or(config.Params.Timeout, time.Minute), task.NewGroup())
 	if master != nil {
 		t.Cleanup(master.Close)
 	}

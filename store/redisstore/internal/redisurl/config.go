@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/sentinel"
 )
@@ -43,7 +44,7 @@ func (c Config) IsQuorum() bool { return c.scheme.topology == topologyQuorum }
 
 // NewClient returns a client for the server, master or cluster of the URL. With Sentinel, it
 // also returns the master that the client dials, which the caller must close.
-func (c Config) NewClient(timeout time.Duration) (redis.UniversalClient, *sentinel.Master) {
+func (c Config) NewClient(timeout time.Duration, tasks *task.Group) (redis.UniversalClient, *sentinel.Master) {
 	switch c.scheme.topology {
 	case topologySentinel:
 		master := sentinel.New(c.sentinelConfig(timeout))
@@ -51,7 +52,7 @@ func (c Config) NewClient(timeout time.Duration) (redis.UniversalClient, *sentin
 		o.Dialer, c.Redis = master.Dial, &o
 		return c.NewNodeClient(c.Master, timeout), master
 	case topologyCluster:
-		rdb := dial.NewClusterClient(c.Addrs, c.Redis, timeout)
+		rdb := dial.NewClusterClient(c.Addrs, c.Redis, timeout, tasks)
 		rdb.OnNewNode(c.server.install)
 		return rdb, nil
 	}
