@@ -33,7 +33,7 @@ func (s *Store) Break(ctx context.Context, name, owner string, token int64, now 
 		return err
 	})
 	if errors.Is(err, driver.ErrGone) {
-		other, readErr := s.neighbors.storeOf(ctx, name, owner)
+		other, readErr := s.neighbors.storeOf(ctx, s.dir, name, owner)
 		if other != nil {
 			return other.Break(ctx, name, owner, token, now)
 		}

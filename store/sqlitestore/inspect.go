@@ -25,7 +25,7 @@ func (s *Store) Inspect(ctx context.Context, name string) ([]driver.Holding, err
 	if err != nil {
 		return nil, err
 	}
-	others, err := s.neighbors.holdings(ctx, name)
+	others, err := s.neighbors.holdings(ctx, s.dir, name)
 	if err != nil || len(others) == 0 {
 		return all, err
 	}

@@ -199,7 +199,8 @@ func (odb *openDB) close(ctx context.Context) error {
 	odb.notifier.Close()
 	cleanupCtx, cancel := context.WithTimeout(ctx, odb.store.timing.cleanup)
 	defer cancel()
-	err := odb.db.WriteCleanup(cleanupCtx, func(q *database.Queries) error {
+	// If this fails, the rows stay until they expire, because a sweep keeps a client that holds anything.
+	_ = odb.db.WriteCleanup(cleanupCtx, func(q *database.Queries) error {
 		deleted, err := q.ExecCount("delete_client_if_idle", odb.liveness.ID, odb.clock.Boot, odb.clock.Now())
 		if err != nil || deleted > 0 {
 			return err
@@ -209,19 +210,6 @@ func (odb *openDB) close(ctx context.Context) error {
 		}
 		return q.Exec("delete_client_tickets", odb.liveness.ID)
 	})
-	if err != nil && odb.mayHaveShares(ctx) {
-		odb.liveness.KeepUntilExit() // The sweep of v0.1.0 would free the shares, and admit a second holder.
-	} else {
-		odb.liveness.Discard()
-	}
+	odb.liveness.Discard()
 	return odb.db.Close(ctx)
-}
-
-// mayHaveShares works after the store is closed, and while another process writes.
-func (odb *openDB) mayHaveShares(ctx context.Context) (found bool) {
-	err := odb.db.ReadUntil(ctx, nil, func(q *database.Queries) (err error) {
-		found, err = q.Row("client_shares", []any{odb.liveness.ID}, new(int))
-		return err
-	})
-	return found || err != nil && !errors.Is(err, database.ErrReplaced)
 }

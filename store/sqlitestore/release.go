@@ -30,7 +30,7 @@ func (s *Store) Release(ctx context.Context, h driver.Hold) (driver.Released, er
 		return driver.Released{}, err
 	}
 	if !r.Freed && h.Token != 0 {
-		other, err := s.neighbors.storeOf(ctx, h.Name, h.Owner)
+		other, err := s.neighbors.storeOf(ctx, s.dir, h.Name, h.Owner)
 		if other != nil {
 			return other.Release(ctx, h)
 		}

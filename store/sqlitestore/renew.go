@@ -34,7 +34,7 @@ func (s *Store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driv
 		for i, r := range s.renew(ctx, batch) {
 			if errors.Is(r.err, driver.ErrGone) {
 				// An error of the neighbor must not hide the loss of a hold in this directory.
-				if other, _ := s.neighbors.storeOf(ctx, batch[i].Name, batch[i].Owner); other != nil {
+				if other, _ := s.neighbors.storeOf(ctx, s.dir, batch[i].Name, batch[i].Owner); other != nil {
 					r = other.renew(ctx, batch[i:i+1])[0]
 				}
 			}

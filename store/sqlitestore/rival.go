@@ -73,7 +73,7 @@ func (s *Store) outlastRivals(ctx context.Context, r driver.Request, h driver.Ho
 // findRivals returns the rivals of r. If there are any and r asks for permits, it also returns the
 // number that other owners have in this directory.
 func (s *Store) findRivals(ctx context.Context, r driver.Request) (rivals []driver.Holding, used int, err error) {
-	rivals, err = s.neighbors.holdings(ctx, r.Name)
+	rivals, err = s.neighbors.holdings(ctx, s.dir, r.Name)
 	if err != nil || len(rivals) == 0 || r.Kind != driver.Permit {
 		return rivals, 0, err
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/filewatch"
-	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/liveness"
 )
 
 // shareRequest returns a request for lock "n".
@@ -180,10 +178,10 @@ func TestClosedReaderKeepsItsShare(t *testing.T) {
 	wantRows(t, s, "holds", 0)
 }
 
-func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
+func TestReaderThatClosesOnABusyDatabaseKeepsItsShare(t *testing.T) {
 	t.Parallel()
 	ss, hs := newReaders(t, 3)
-	s, id, released := ss[0], clientID(ss[1]), clientID(ss[2])
+	s := ss[0]
 	mustRelease(t, ss[2], hs[2])
 	if err := s.WhileWriting(func() {
 		var wg sync.WaitGroup
@@ -195,13 +193,10 @@ func TestReaderThatCannotCloseStaysAlive(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if len(liveness.Closed(s.dir, []string{released})) == 0 {
-		t.Error("a client without shares left its liveness file")
-	}
-	runtime.GC()
-	if liveness.IsDead(s.dir, id) || len(liveness.Closed(s.dir, []string{id})) > 0 {
-		t.Error("v0.1.0 would remove the reader")
-	}
+	s.current.Load().sweep(t.Context())
+	wantRows(t, s, "clients", 2)
+	mustRelease(t, s, hs[0])
+	mustBeBusy(t, s, "n")
 }
 
 func TestSharesEndWithTheirCover(t *testing.T) {

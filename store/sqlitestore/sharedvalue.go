@@ -20,7 +20,7 @@ func (s *Store) valueStores() ([]*Store, error) {
 	if s.dir.InContainer {
 		return stores, nil
 	}
-	err := s.neighbors.each(func(n *neighbor) error {
+	err := s.neighbors.each(s.dir, func(n *neighbor) error {
 		if n.store.dir.Check() == nil {
 			stores = append(stores, n.store)
 		}

@@ -58,13 +58,14 @@ func newStore(d statedir.Dir) *Store {
 	}
 	s.closed, s.markClosed = context.WithCancel(context.Background())
 	s.profile = s.Profile()
-	s.neighbors = neighbors{own: s, byPath: map[string]*neighbor{}}
+	s.neighbors.attach(s.info, s.notify)
 	return s
 }
 
 // Attach implements driver.Store.
 func (s *Store) Attach(info driver.ClientInfo, notify func(driver.Event)) {
 	s.info, s.notify = info, notify
+	s.neighbors.attach(info, notify)
 }
 
 // Profile implements driver.Store.

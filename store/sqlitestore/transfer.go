@@ -59,7 +59,7 @@ func (s *Store) Transfer(ctx context.Context, t driver.Transfer) (driver.Grant, 
 		return nil
 	})
 	if errors.Is(err, driver.ErrGone) {
-		other, readErr := s.neighbors.storeOf(ctx, t.From.Name, t.From.Owner, t.To)
+		other, readErr := s.neighbors.storeOf(ctx, s.dir, t.From.Name, t.From.Owner, t.To)
 		if other != nil {
 			return other.Transfer(ctx, t)
 		}

@@ -22,7 +22,7 @@ func (s *Store) Try(ctx context.Context, r driver.Request) (driver.Grant, error)
 			return driver.Grant{}, err
 		}
 	}
-	r.Floor = max(r.Floor, s.neighbors.floor(ctx))
+	r.Floor = max(r.Floor, s.neighbors.floor(ctx, s.dir))
 	var h hold
 	var ttl time.Duration
 	err := s.withDB(ctx, func(odb *openDB) (err error) {

@@ -125,7 +125,7 @@ func View(ctx context.Context, dir statedir.Dir, done <-chan struct{}, fn func(*
 		return err
 	}
 	defer d.Close(ctx)
-	return d.retry(ctx, done, Urgent, func() error { return fn(&d.q) })
+	return d.retry(ctx, d.done, Urgent, func() error { return fn(&d.q) })
 }
 
 func (d *DB) connect(ctx context.Context) error {
@@ -230,12 +230,7 @@ func (d *DB) Flush() error {
 
 // Read runs fn, which must not write.
 func (d *DB) Read(ctx context.Context, fn func(*Queries) error) error {
-	return d.ReadUntil(ctx, d.done, fn)
-}
-
-// ReadUntil is like Read, but stops waiting when done is closed, not the store.
-func (d *DB) ReadUntil(ctx context.Context, done <-chan struct{}, fn func(*Queries) error) error {
-	if err := d.lockConn(ctx, done, nil); err != nil {
+	if err := d.lockConn(ctx, d.done, nil); err != nil {
 		return err
 	}
 	defer d.unlockConn()
@@ -243,7 +238,7 @@ func (d *DB) ReadUntil(ctx context.Context, done <-chan struct{}, fn func(*Queri
 	if d.Replaced() {
 		return ErrReplaced
 	}
-	return d.retry(ctx, done, Urgent, func() error { return fn(&d.q) })
+	return d.retry(ctx, d.done, Urgent, func() error { return fn(&d.q) })
 }
 
 // retry calls fn until the database is no longer locked by another process. A Routine

@@ -25,11 +25,10 @@ var ErrReplaced = errors.New("the database was deleted or replaced")
 
 // resultCode returns the primary SQLite result code of err, or 0.
 func resultCode(err error) int {
-	var e *sqlite.Error
-	if !errors.As(err, &e) {
-		return 0
+	if e, ok := errors.AsType[*sqlite.Error](err); ok {
+		return e.Code() & 0xff
 	}
-	return e.Code() & 0xff
+	return 0
 }
 
 // isFull reports whether the disk has no space for the database or its WAL index.

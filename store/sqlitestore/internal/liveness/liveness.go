@@ -16,7 +16,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -84,12 +83,6 @@ func (l *File) Discard() {
 	_ = os.Remove(l.file.Name())
 	_ = l.file.Close()
 }
-
-// keptFiles prevents the garbage collector from closing the files of KeepUntilExit.
-var keptFiles sync.Map
-
-// KeepUntilExit makes the client look alive for as long as its process runs.
-func (l *File) KeepUntilExit() { keptFiles.Store(l.file, nil) }
 
 // isLinked reports whether f's path still refers to f.
 func isLinked(f *os.File) bool { return statedir.IsFileAt(f, f.Name()) }
