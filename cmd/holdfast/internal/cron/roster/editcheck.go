@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/jobstore"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/crontab"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/record"
@@ -24,7 +25,10 @@ const (
 
 // An editCheck finds out whether a file has an [Edit] of a job that another live replica has.
 type editCheck struct {
-	*Member
+	store *jobstore.Store
+	log   func(output.Event)
+	group string
+	self  string // this replica's ID
 	inUse *table // its jobs so far; nil at the start
 
 	firstSeen map[replicaKey]*firstSeen   // since the last outage
@@ -54,7 +58,10 @@ type replicaKey struct{ id, crontab string }
 func keyOf(r record.Replica) replicaKey { return replicaKey{r.ID, r.Crontab} }
 
 func (m *Member) newEditCheck() *editCheck {
-	return &editCheck{Member: m, inUse: m.table.Load(), firstSeen: map[replicaKey]*firstSeen{}, replaced: map[string]string{}}
+	return &editCheck{
+		store: m.config.Store, log: m.config.Log, group: m.config.Group, self: m.id, inUse: m.table.Load(),
+		firstSeen: map[replicaKey]*firstSeen{}, replaced: map[string]string{},
+	}
 }
 
 // added returns the shared jobs without a name that this replica does not have yet.
@@ -95,7 +102,7 @@ func (c *editCheck) run(ctx context.Context, file, added []*crontab.Job) (f find
 func (c *editCheck) logWait(first *firstSeen, e Edit) {
 	if !first.logged {
 		first.logged = true
-		c.config.Log(output.Event{
+		c.log(output.Event{
 			Event: "checking", Name: e.Job.Name,
 			Message: fmt.Sprintf("line %d may be an edit of %q; waiting up to %v to see whether the replica on host %q is live", e.Job.Line, e.Old, proofTime, e.host),
 		})
@@ -105,8 +112,8 @@ func (c *editCheck) logWait(first *firstSeen, e Edit) {
 // survey also returns all replicas on record. It fails only in an outage, because the jobs need no
 // right to these records.
 func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, replicas []replicaKey, _ error) {
-	s := &survey{group: c.config.Group}
-	g, err := c.config.Store.Group(ctx, c.config.Group)
+	s := &survey{group: c.group}
+	g, err := c.store.Group(ctx, c.group)
 	if g == nil || err != nil {
 		return s, nil, outageOf(ctx, err)
 	}
@@ -116,11 +123,11 @@ func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, repli
 	var registered []string
 	mustList := false
 	for _, r := range g.Replicas {
-		if r.ID == c.id || r.Stopped || hasEndedHere(r) {
+		if r.ID == c.self || r.Stopped || hasEndedHere(r) {
 			continue
 		}
 		if r.Crontab == digest && r.IsLive(time.Now()) { // Another replica with this file adds nothing.
-			return &survey{group: c.config.Group}, replicas, nil
+			return &survey{group: c.group}, replicas, nil
 		}
 		if c.firstSeen[keyOf(r)] == nil {
 			c.firstSeen[keyOf(r)] = &firstSeen{at: time.Now(), seen: r.Seen}
@@ -132,7 +139,7 @@ func (c *editCheck) survey(ctx context.Context, digest string) (_ *survey, repli
 		mustList = mustList || !slices.Contains(c.listedFor, r.Crontab)
 	}
 	if mustList {
-		states, err := c.config.Store.States(ctx)
+		states, err := c.store.States(ctx)
 		if err := outageOf(ctx, err); err != nil {
 			return nil, nil, err
 		}
@@ -161,7 +168,7 @@ func (c *editCheck) withOwnJobs(states map[string]*record.JobState) map[string]*
 
 // editsOwnJob reports whether a reload drops a job of this replica for one of the same program.
 func (c *editCheck) editsOwnJob(file []*crontab.Job) bool {
-	s := &survey{group: c.config.Group, states: c.withOwnJobs(nil)}
+	s := &survey{group: c.group, states: c.withOwnJobs(nil)}
 	return len(s.edits(record.Replica{Crontab: c.inUse.Digest}, file, c.added(file))) > 0
 }
 
