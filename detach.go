@@ -68,9 +68,7 @@ type AdoptOptions struct {
 // or if ctx ends during the request, the lock is either still detached or released. Another call
 // tells which.
 func (c *Client) Adopt(ctx context.Context, h Handle, o *AdoptOptions) (*Lease, error) {
-	if o == nil {
-		o = new(AdoptOptions)
-	}
+	o = cmp.Or(o, new(AdoptOptions))
 	start := time.Now()
 	d, cfg, err := c.openHandle(ctx, h, MutexOptions{TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin})
 	var handle *engine.Handle

@@ -71,9 +71,7 @@ type Leader struct {
 
 // Election returns the election with the given name.
 func (c *Client) Election(name string, o *ElectionOptions) *Election {
-	if o == nil {
-		o = new(ElectionOptions)
-	}
+	o = cmp.Or(o, new(ElectionOptions))
 	// Observers match the lease's token with the lock's, so a grant must have only one.
 	return &Election{progressTimeout: o.ProgressTimeout, lock: Mutex{client: c, name: name, kind: driver.Mutex, neverReentrant: true, opts: MutexOptions{
 		TTL: o.TTL, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: electionPatience(o), NoHandoff: true,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -227,7 +226,7 @@ func wrap(op, name string, err error) error {
 	if isHeld || isWrapped {
 		return err
 	}
-	if !slices.ContainsFunc(sentinels, func(s error) bool { return errors.Is(err, s) }) {
+	if !lockerr.IsAny(err, sentinels...) {
 		err = lockerr.Matching(err, ErrUnavailable)
 	}
 	return &opError{op: op, name: name, err: err}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/clock"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // wait waits for a lock. If the lock is still held when the wait is about to time out, it has the
@@ -90,13 +91,7 @@ func (c *Client) nameHolder(ctx context.Context, err error) {
 	}
 	// The waiters share one grace, so a lookup that hangs delays only the first of them.
 	if grace := lookupGrace - time.Since(l.began); grace > 0 {
-		timer := time.NewTimer(grace)
-		defer timer.Stop()
-		select {
-		case <-l.done:
-		case <-timer.C:
-		case <-ctx.Done():
-		}
+		task.AwaitBriefly(ctx, l.done, grace)
 	}
 	c.lookups.describe(held)
 }

@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -27,9 +28,7 @@ func (c *Client) Init(ctx context.Context, o *InitOptions) error {
 	if err := c.checkOpened(); err != nil {
 		return wrap("initialize the store", "", err)
 	}
-	if o == nil {
-		o = &InitOptions{}
-	}
+	o = cmp.Or(o, new(InitOptions))
 	if err := c.initStore(ctx, *o); err != nil {
 		return wrapContext(ctx, "initialize the "+c.profile.Name+" store", "", err)
 	}

@@ -62,9 +62,7 @@ type MultiOptions struct {
 // Multi returns the lock on all of the given names, of which there may be 1 to [MaxNames]. A repeated
 // name counts once.
 func (c *Client) Multi(names []string, o *MultiOptions) *Multi {
-	if o == nil {
-		o = new(MultiOptions)
-	}
+	o = cmp.Or(o, new(MultiOptions))
 	return &Multi{client: c, names: slices.Compact(slices.Sorted(slices.Values(names))), opts: MutexOptions{
 		TTL: o.TTL, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait, Patience: o.Patience,
 		Reentrant: o.Reentrant, Fair: o.Fair,

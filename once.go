@@ -100,9 +100,7 @@ type Clock interface {
 // repeated attempts. A tenth of the period, up to a minute, is subtracted to allow for jitter. One
 // late start therefore delays the next, so use [Client.OnceAt] for a job that a scheduler starts.
 func (c *Client) Once(name string, period time.Duration, o *OnceOptions) *Once {
-	if o == nil {
-		o = new(OnceOptions)
-	}
+	o = cmp.Or(o, new(OnceOptions))
 	return &Once{
 		period: period, attempts: o.Attempts, clock: o.Clock, setup: cmp.Or(o.Setup, defaultSetup),
 		program: record.Cut(o.Program, record.MaxProgram),

@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -56,9 +57,7 @@ type RWMutexOptions struct {
 
 // RWMutex returns the read-write lock with the given name.
 func (c *Client) RWMutex(name string, o *RWMutexOptions) *RWMutex {
-	if o == nil {
-		o = new(RWMutexOptions)
-	}
+	o = cmp.Or(o, new(RWMutexOptions))
 	// Each call has its own ticket, so that all waiting readers can proceed together, and a
 	// writer holds back readers even while another goroutine of its client is writing.
 	write := Mutex{client: c, name: name, kind: driver.Write, opts: MutexOptions{

@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -57,9 +58,7 @@ type SemaphoreOptions struct {
 // To change the limit in a rolling upgrade, change the name as well. Both semaphores then grant
 // permits until the old callers are gone.
 func (c *Client) Semaphore(name string, limit int, o *SemaphoreOptions) *Semaphore {
-	if o == nil {
-		o = new(SemaphoreOptions)
-	}
+	o = cmp.Or(o, new(SemaphoreOptions))
 	// Each call has its own ticket, so that all calls that fit can proceed together.
 	return &Semaphore{Mutex{client: c, name: name, kind: driver.Permit, limit: limit, opts: MutexOptions{
 		TTL: o.TTL, NoRenew: o.NoRenew, MaxHold: o.MaxHold, Margin: o.Margin, Wait: o.Wait,

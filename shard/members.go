@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast"
+
+	"github.com/holdfast-go/holdfast/internal/count"
 )
 
 // A member is the permit of a worker, with what is known about that worker.
@@ -80,7 +82,7 @@ func (g *Group) outlivedProbation(m member) bool { return time.Since(m.Since) > 
 func (g *Group) share(members []member, after int64) int {
 	members = slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.aside && !m.own })
 	pooled := func(m member) bool { return m.newcomer && !m.own && m.Token > after }
-	places := max(1, count(members, func(m member) bool {
+	places := max(1, count.Func(members, func(m member) bool {
 		return pooled(m) && g.outlivedProbation(m) && !g.neverRenewed(m.Holder) && !g.overdue(m)
 	}))
 	counted, rank := 0, 0
@@ -97,13 +99,4 @@ func (g *Group) share(members []member, after int64) int {
 	}
 	// A join raises no share and a departure lowers none, so only the necessary shards move.
 	return (g.shards - rank + counted - 1) / counted
-}
-
-func count(members []member, match func(member) bool) (n int) {
-	for _, m := range members {
-		if match(m) {
-			n++
-		}
-	}
-	return n
 }

@@ -154,11 +154,5 @@ func (g *Group) run(ctx context.Context, fn Func) error {
 
 // pause waits for about an interval, and reports whether ctx is still alive.
 func (g *Group) pause(ctx context.Context) bool {
-	return sleep(ctx, g.opts.Interval-rand.N(g.opts.Interval/5))
-}
-
-// sleep waits for d, and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	backoff.Sleep(ctx, d)
-	return ctx.Err() == nil
+	return backoff.Sleep(ctx, g.opts.Interval-rand.N(g.opts.Interval/5))
 }

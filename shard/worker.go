@@ -14,6 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/backoff"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
@@ -72,7 +74,7 @@ func (w *worker) join(ctx context.Context) error {
 	w.opts.Logger.Warn("the worker has lost its place in the shard group, and will join again", "error", loss)
 	if loss == errErased {
 		// The store may have lost the others' shards too, and they stop at their next read.
-		sleep(ctx, 2*w.opts.Interval)
+		backoff.Sleep(ctx, 2*w.opts.Interval)
 	} else {
 		w.pause(ctx)
 	}
@@ -93,7 +95,7 @@ func (m *membership) work(ctx context.Context) (loss, err error) {
 	m.calls, active = errgroup.WithContext(m.permit.Bind(ctx))
 	posting.Go(func() {
 		// If the functions return soon, the permit's end tells the others.
-		if <-active.Done(); sleep(present, m.opts.Interval/4) && m.permit.Check() == nil {
+		if <-active.Done(); backoff.Sleep(present, m.opts.Interval/4) && m.permit.Check() == nil {
 			m.post(present, aside)
 		}
 	})
@@ -186,7 +188,7 @@ func (m *membership) prove(ctx context.Context, own member) {
 
 // warnOfCrashLoop warns once for each period in which new workers keep dying.
 func (w *worker) warnOfCrashLoop(members []member) {
-	dead := count(members, func(m member) bool { return m.newcomer && w.outlivedProbation(m) && w.overdue(m) })
+	dead := count.Func(members, func(m member) bool { return m.newcomer && w.outlivedProbation(m) && w.overdue(m) })
 	if dead > 1 && !w.crashLoop {
 		w.opts.Logger.Warn("several workers have fallen silent soon after they joined the shard group; look for one in a crash loop", "workers", dead)
 	}

@@ -60,8 +60,7 @@ func fail(ctx context.Context, tx pgx.Tx) {
 		return
 	}
 	_, err := tx.Exec(ctx, abort)
-	var fromServer *pgconn.PgError
-	if errors.As(err, &fromServer) || errors.Is(err, pgx.ErrTxClosed) {
+	if _, fromServer := errors.AsType[*pgconn.PgError](err); fromServer || errors.Is(err, pgx.ErrTxClosed) {
 		return
 	}
 	tx.Conn().Close(ctx) // It may be busy with the program's rows.

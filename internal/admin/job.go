@@ -56,15 +56,6 @@ func (j *Job) Ticks(ctx context.Context) (Record, error) {
 	return found, j.wrap(ctx, "look up", err)
 }
 
-// Register makes the job known before its first run, so that it is listed, and is overdue if that
-// tick has no run. If the job already has the tick's Schedule, Register only makes the state last
-// for another 90 days.
-func (j *Job) Register(ctx context.Context, first holdfast.Tick) error {
-	return j.update(ctx, "register", func(s *record.JobState, now time.Time) {
-		s.SetSchedule(first.Schedule, first.Time, first.Next, now)
-	})
-}
-
 // Pause makes every Once of the job skip until [Job.Resume]. It does not stop a run.
 func (j *Job) Pause(ctx context.Context) error {
 	return j.operate(ctx, "pause", func(s *record.JobState, now time.Time) {

@@ -52,7 +52,7 @@ type Record struct {
 	SilentSince time.Time
 
 	// Waiting is zero unless "holdfast cron" is still trying to start a tick, or to repeat it.
-	Waiting WaitingTick
+	Waiting record.Wait
 
 	// State is nil unless the job has one, and the client may read it.
 	State *JobState
@@ -60,9 +60,6 @@ type Record struct {
 	earlier *[]record.EarlierRun // a pointer keeps Record comparable
 	group   *jobGroup
 }
-
-// A WaitingTick is a tick that has needed an attempt for more than a few seconds.
-type WaitingTick = record.Wait
 
 // Runs returns up to 20 runs of a Once, beginning with LastRun. The earlier ones lack PID,
 // Period, Program and Schedule, and have a Due only with a Tick. Their Details are cut to 200

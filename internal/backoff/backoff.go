@@ -15,17 +15,16 @@ func Delay(n int) time.Duration {
 	return d/2 + rand.N(d)
 }
 
-// Sleep waits until d has passed or ctx is done.
-func Sleep(ctx context.Context, d time.Duration) {
+// Sleep waits until d has passed or ctx is done. It reports whether ctx is still live.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		// In testing/synctest, a select runs a timer that is already due, and two of those
 		// at once can crash the race detector (golang/go#78156). scripts/due-timers.sh finds them.
-		return
+		return ctx.Err() == nil
 	}
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
 	case <-ctx.Done():
-	case <-t.C:
+	case <-time.After(d):
 	}
+	return ctx.Err() == nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/engine"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // The time between the checks of a call doubles from the first limit to the second.
@@ -70,11 +71,7 @@ func (d *Detector) awaitWork(ctx context.Context, entries []*entry) {
 	if next <= 0 {
 		return
 	}
-	select {
-	case <-time.After(next):
-	case <-d.wake:
-	case <-ctx.Done():
-	}
+	task.AwaitBriefly(ctx, d.wake, next)
 }
 
 // check looks for cycles through the entries, whose stored forms are in waits. It reports whether

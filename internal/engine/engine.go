@@ -92,7 +92,7 @@ func New(s driver.Store, cfg Config) *Engine {
 		e.clock = clock.SuspendAware()
 	}
 	e.timers = timerq.NewTimers(e.tasks.start)
-	e.queues = newQueueSet(e)
+	e.queues = &queueSet{engine: e, byKey: make(map[queueKey]*queue), fairGroups: make(map[Key]*fairGroup), sweepAt: minQueueSweep}
 	if paced, ok := s.(driver.Pacer); ok {
 		e.pacer = pacer.New(paced, pacer.Config{Timeout: e.timeout, Open: e.tasks.open, Timers: e.timers, HoldLimit: e.holdLimit})
 	}

@@ -49,10 +49,6 @@ type queue struct {
 
 const minQueueSweep = 64
 
-func newQueueSet(e *Engine) *queueSet {
-	return &queueSet{engine: e, byKey: make(map[queueKey]*queue), fairGroups: make(map[Key]*fairGroup), sweepAt: minQueueSweep}
-}
-
 func (q *queue) needsAcquisitionLocked() bool {
 	return q.waiters.len > 0 && q.held == nil && !q.acquiring && q.backlogOf == nil
 }

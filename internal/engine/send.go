@@ -122,10 +122,5 @@ func mayHaveRun(err error) bool {
 	if errors.Is(err, driver.ErrUnknown) || errors.Is(err, driver.ErrNotReplicated) {
 		return true
 	}
-	for _, certain := range []error{driver.ErrUnavailable, driver.ErrKind, driver.ErrCorrupt, driver.ErrRefused} {
-		if errors.Is(err, certain) {
-			return false
-		}
-	}
-	return true
+	return !lockerr.IsAny(err, driver.ErrUnavailable, driver.ErrKind, driver.ErrCorrupt, driver.ErrRefused)
 }

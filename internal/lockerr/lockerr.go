@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-go/holdfast/driver"
@@ -94,6 +95,11 @@ func WithContextError(storeErr, ctxErr error) error {
 		return Matching(storeErr, ctxErr)
 	}
 	return Join(ctxErr, storeErr)
+}
+
+// IsAny reports whether err matches one of the targets.
+func IsAny(err error, targets ...error) bool {
+	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })
 }
 
 // Matching returns an error with the message of err that matches both err and target.

@@ -14,8 +14,7 @@ const MaxRetries = 7
 
 // IsPermanent reports whether a retry cannot help.
 func IsPermanent(err error) bool {
-	return errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt) ||
-		errors.Is(err, driver.ErrClosed) || errors.Is(err, ErrInvalid) || IsPermanentRefusal(err)
+	return IsAny(err, driver.ErrKind, driver.ErrCorrupt, driver.ErrClosed, ErrInvalid) || IsPermanentRefusal(err)
 }
 
 // IsPermanentRefusal reports whether the store has refused a request, and would do so again.
@@ -43,7 +42,7 @@ func RetryUntil(ctx context.Context, end time.Time, err error, request func(cont
 		if !ok {
 			break
 		}
-		if backoff.Sleep(ctx, delay); ctx.Err() != nil {
+		if !backoff.Sleep(ctx, delay) {
 			break
 		}
 		err = request(ctx)

@@ -19,6 +19,5 @@ func IsAddrInUse(err error) bool {
 
 // IsReset reports whether the peer has dropped the connection.
 func IsReset(err error) bool {
-	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) ||
-		errors.Is(err, wsaConnReset) || errors.Is(err, wsaConnAborted)
+	return IsAny(err, syscall.ECONNRESET, syscall.EPIPE, wsaConnReset, wsaConnAborted)
 }

@@ -4,6 +4,7 @@ package machine
 import (
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -28,12 +29,8 @@ func InContainer(root fs.FS) bool {
 	if err != nil {
 		return false
 	}
-	for _, runtime := range []string{"docker", "kubepods", "containerd", "libpod", "lxc"} {
-		if strings.Contains(string(groups), runtime) {
-			return true
-		}
-	}
-	return false
+	runtimes := []string{"docker", "kubepods", "containerd", "libpod", "lxc"}
+	return slices.ContainsFunc(runtimes, func(name string) bool { return strings.Contains(string(groups), name) })
 }
 
 // InPod reports whether the process runs in a Kubernetes pod.

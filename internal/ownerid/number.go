@@ -47,8 +47,7 @@ func NewRenewed(clientID string, ttl time.Duration) string {
 
 // Another returns a unique owner ID with the client and the TTL of owner.
 func Another(owner string) string {
-	client, _, _ := strings.Cut(owner, ":")
-	return NewRenewed(client, RenewedTTL(owner))
+	return NewRenewed(Client(owner), RenewedTTL(owner))
 }
 
 func newOwner(clientID string, ttlCode uint64) string {

@@ -24,8 +24,14 @@ func NewAgentID() string { return newUUID(8) }
 // IsOfAgent reports whether an owner ID starts with a result of NewAgentID.
 func IsOfAgent(owner string) bool {
 	const version = 14
-	client, _, _ := strings.Cut(owner, ":")
+	client := Client(owner)
 	return isUUID(client) && client[version] == '8'
+}
+
+// Client returns the client ID with which an owner ID begins.
+func Client(owner string) string {
+	client, _, _ := strings.Cut(owner, ":")
+	return client
 }
 
 func newUUID(version byte) string {

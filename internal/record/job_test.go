@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
@@ -70,16 +71,16 @@ func (e *env) finish(run *holdfast.Run, result error) {
 func TestRegisteredJobIsOverdueWithoutItsFirstRun(t *testing.T) {
 	inBubble(t, func(e *env) {
 		c := e.open()
-		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyHour)))
+		e.must(jobtest.Register(e.Context(), c.Client, "j", nextTick(everyHour)))
 		if r := e.wantJob(c, ""); len(r.Runs()) > 0 || r.Schedule != everyHour.String() {
 			t.Errorf("the record is %+v", r)
 		}
 		time.Sleep(66 * time.Minute)
-		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyHour))) // as at a restart
+		e.must(jobtest.Register(e.Context(), c.Client, "j", nextTick(everyHour))) // as at a restart
 		e.wantJob(c, "overdue")
 		e.runTick(c, nil)
 		e.wantJob(c, "")
-		e.must(admin.Of(c.Client).Job("j").Register(e.Context(), nextTick(everyDay)))
+		e.must(jobtest.Register(e.Context(), c.Client, "j", nextTick(everyDay)))
 		time.Sleep(5 * time.Hour)
 		e.wantJob(c, "")
 		time.Sleep(24 * time.Hour)

@@ -40,11 +40,6 @@ func (ts *Timers) WithDeadline(values context.Context, at time.Time, caller *Cal
 	return c
 }
 
-// WithTimeout is WithDeadline without a Caller.
-func (ts *Timers) WithTimeout(values context.Context, d time.Duration) *Context {
-	return ts.WithDeadline(values, time.Now().Add(d), nil)
-}
-
 // Arm starts to watch the deadline and the caller.
 func (c *Context) Arm() {
 	if c.armed.Load() {

@@ -27,7 +27,7 @@ func TestUnarmedContextNeedsNoTimer(t *testing.T) {
 func TestUnarmedContextReportsItsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		timers := newTestTimers(t)
-		expired := timers.WithTimeout(context.Background(), time.Second)
+		expired := timers.WithDeadline(context.Background(), time.Now().Add(time.Second), nil)
 		caller, cancel := context.WithCancel(t.Context())
 		canceled := timers.WithDeadline(context.Background(), time.Now().Add(time.Hour), &Caller{Context: caller, OnCancel: func() {}})
 		time.Sleep(time.Second)

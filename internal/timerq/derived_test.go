@@ -10,7 +10,7 @@ import (
 func TestDerivedContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		timers := newTestTimers(t)
-		parent := timers.WithTimeout(context.Background(), time.Second)
+		parent := timers.WithDeadline(context.Background(), time.Now().Add(time.Second), nil)
 		child, cancel := context.WithCancel(parent)
 		defer cancel()
 		if stop := parent.AfterFunc(func() { t.Error("a stopped function ran") }); !stop() || stop() {

@@ -163,7 +163,7 @@ func (e *Elector) run(t *term, err error) {
 			t, err = e.record(e.election.Campaign(e.open, e.value))
 			continue
 		}
-		if backoff.Sleep(e.open, retryInterval); e.open.Err() != nil {
+		if !backoff.Sleep(e.open, retryInterval) {
 			return
 		}
 		// Unlike Campaign, this also returns if the store is back and another machine leads.
@@ -208,12 +208,7 @@ func (e *Elector) lead(t *term) error {
 		e.log.Error("no longer the leader", "error", ended)
 	}
 	// The release would let the next leader start, so the tasks first get their time to stop.
-	stopped := make(chan struct{})
-	go func() {
-		t.tasks.Wait()
-		close(stopped)
-	}()
-	task.AwaitBriefly(context.Background(), stopped, t.lease.Margin())
+	task.AwaitBriefly(context.Background(), task.Spawn(t.tasks.Wait), t.lease.Margin())
 	if err := t.lease.Unlock(); ended == nil {
 		e.resignErr = err
 	}

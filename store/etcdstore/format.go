@@ -13,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // firstLeaf ends the key of an owner that found the lock free. Other keys end in a lease
@@ -136,16 +137,11 @@ func (e entry) immediate() bool {
 	return leaf == firstLeaf || e.Immediate
 }
 
-func clientID(owner string) string {
-	id, _, _ := strings.Cut(owner, ":")
-	return id
-}
-
 func (e entry) client() driver.ClientInfo {
 	if e.foreign {
 		return driver.ClientInfo{}
 	}
-	return driver.ClientInfo{ID: clientID(e.Owner), Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
+	return driver.ClientInfo{ID: ownerid.Client(e.Owner), Host: e.Host, PID: e.PID, Program: e.Program, Label: e.Label}
 }
 
 func byAge(a, b entry) int { return cmp.Compare(a.CreateRevision, b.CreateRevision) }

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/etcdstore/internal/rpc"
 )
 
@@ -34,11 +35,11 @@ func (s *Store) permitPlace(r driver.Request, q queue, queued bool) place {
 	if !queued {
 		return p
 	}
-	i, client := q.index(r.Owner), clientID(r.Owner)
+	i, client := q.index(r.Owner), ownerid.Client(r.Owner)
 	p.created = q.entries[i].CreateRevision
 	tickets := q.entries[q.holders():i]
 	near := blockers(tickets, p.room+r.Capacity)
-	if near != nil && !slices.ContainsFunc(tickets, func(e entry) bool { return clientID(e.Owner) == client }) {
+	if near != nil && !slices.ContainsFunc(tickets, func(e entry) bool { return ownerid.Client(e.Owner) == client }) {
 		byKey := func(a, b entry) int { return bytes.Compare(a.Key, b.Key) }
 		p.from, p.to, p.whole = string(slices.MinFunc(near, byKey).Key), string(slices.MaxFunc(near, byKey).Key)+"\x00", false
 	}

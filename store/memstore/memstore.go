@@ -43,7 +43,8 @@ type Server struct {
 
 // NewServer returns an empty Server.
 func NewServer() *Server {
-	return &Server{locks: map[string]*lock{}, sweepAt: minSweep, node: newNode(), values: newValueSet()}
+	values := valueSet{all: map[string]value{}, changed: map[string]*change{}, sweepAt: minSweep}
+	return &Server{locks: map[string]*lock{}, sweepAt: minSweep, node: newNode(), values: values}
 }
 
 // Store returns a new connection to s for one client. The result also implements

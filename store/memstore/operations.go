@@ -143,22 +143,18 @@ func busy(l *lock, h *hold, now time.Time) *driver.Busy {
 
 func (c *store) Renew(ctx context.Context, hs []driver.Hold, done func(int, driver.Validity, error)) {
 	sent := time.Now()
-	for i, h := range hs {
-		v, err := c.renew(ctx, h, sent)
+	for i, x := range hs {
+		v, err := c.step(ctx, func(s *Server, now time.Time) (driver.Validity, error) {
+			l := s.lookup(x.Name, now)
+			h, err := l.liveHold(x.Owner)
+			if err != nil {
+				return driver.Validity{}, err
+			}
+			l.holds.extend(h, now, x.TTL)
+			return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
+		})
 		done(i, v, err)
 	}
-}
-
-func (c *store) renew(ctx context.Context, x driver.Hold, sent time.Time) (driver.Validity, error) {
-	return c.step(ctx, func(s *Server, now time.Time) (driver.Validity, error) {
-		l := s.lookup(x.Name, now)
-		h, err := l.liveHold(x.Owner)
-		if err != nil {
-			return driver.Validity{}, err
-		}
-		l.holds.extend(h, now, x.TTL)
-		return driver.Validity{Sent: sent, TTL: h.expires.Sub(now)}, nil
-	})
 }
 
 // liveHold returns owner's hold, or the reason that it cannot be used.

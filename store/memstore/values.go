@@ -30,10 +30,6 @@ type change struct {
 	waiters int
 }
 
-func newValueSet() valueSet {
-	return valueSet{all: map[string]value{}, changed: map[string]*change{}, sweepAt: minSweep}
-}
-
 func (vs *valueSet) get(name string, now time.Time) driver.Value {
 	v, ok := vs.all[name]
 	if !ok || v.ttl > 0 && now.Sub(v.written) > v.ttl {

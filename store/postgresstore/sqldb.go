@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // sqlDatabase is a database on the user's sql.DB.
@@ -62,10 +64,8 @@ func (d *sqlDatabase) queryOnce(ctx context.Context, st statement, args []string
 		}
 	case <-ctx.Done():
 	}
-	select {
-	case <-connected:
+	if task.IsClosed(connected) {
 		return nil, classify(ctx.Err(), true)
-	default:
 	}
 	if d.Full() {
 		return nil, exhausted(d.PoolSize(), ctx.Err())

@@ -3,10 +3,10 @@ package quorum
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // Clients race for a free lock, and a distant client loses every race. So an owner that has
@@ -91,7 +91,7 @@ func (s *Store) claimFor(r driver.Request) driver.Claim {
 // withdraw removes a claim from the nodes. On a node that fails, the claim expires instead.
 func (s *Store) withdraw(name, owner string, c driver.Claim) {
 	_ = s.tasks.Sleep(s.ctx, c.Window) // A proposal that is still in flight would restore the claim.
-	client, _, _ := strings.Cut(owner, ":")
+	client := ownerid.Client(owner)
 	for _, n := range s.nodes {
 		s.requests.Go(func() {
 			ctx, cancel := context.WithDeadline(s.ctx, s.deadline(s.ctx))

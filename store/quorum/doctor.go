@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -125,7 +126,7 @@ func oneLine(err error) string { return strings.Join(strings.Fields(err.Error())
 
 // votesFinding reports how many nodes vote, and warns if no further node may fail.
 func (s *Store) votesFinding(statuses []protocol.NodeStatus) driver.Finding {
-	votes := protocol.Count(statuses, protocol.NodeStatus.CanVote)
+	votes := count.Func(statuses, protocol.NodeStatus.CanVote)
 	spare := votes - protocol.Majority(len(statuses))
 	f := driver.Finding{Check: "votes", Severity: driver.Fine, Found: fmt.Sprintf("%d of %d nodes vote", votes, len(statuses))}
 	switch {

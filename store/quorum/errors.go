@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
@@ -42,13 +43,13 @@ func (s *Store) nodesError(text string, needed int, errs []error) error {
 	}
 	var kinds []error
 	switch spare := len(errs) - needed; {
-	case protocol.Count(errs, lockerr.IsPermanentRefusal) > spare:
+	case count.Func(errs, lockerr.IsPermanentRefusal) > spare:
 		kinds = []error{driver.ErrRefused}
-	case protocol.Count(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
+	case count.Func(errs, func(err error) bool { return errors.Is(err, driver.ErrFull) }) > spare:
 		kinds = []error{driver.ErrRefused, driver.ErrTemporary, driver.ErrFull}
-	case protocol.Count(errs, lockerr.AsksForRetry) > 0:
+	case count.Func(errs, lockerr.AsksForRetry) > 0:
 		kinds = []error{driver.ErrTemporary}
-	case protocol.Count(errs, isOtherFailure) <= spare && protocol.Count(errs, isQuarantine) > 0:
+	case count.Func(errs, isOtherFailure) <= spare && count.Func(errs, isQuarantine) > 0:
 		kinds = []error{driver.ErrQuarantine}
 	}
 	return lockerr.WithSetting(unavailable(text, kinds...), setting)

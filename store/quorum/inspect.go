@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/store/quorum/internal/protocol"
 )
 
@@ -99,7 +100,7 @@ func mergeHoldings(votes []nodeHolding, majority int) driver.Holding {
 	h.MostLeft = votes[0].Left
 	most := 0
 	for _, v := range votes {
-		n := protocol.Count(votes, func(x nodeHolding) bool { return x.Token == v.Token })
+		n := count.Func(votes, func(x nodeHolding) bool { return x.Token == v.Token })
 		if n > most {
 			most, h.Token = n, v.Token
 		}

@@ -187,12 +187,10 @@ func (s *Store) Close(ctx context.Context) error {
 	}
 	s.tasks.Stop()
 	s.mu.Unlock()
-	done := make(chan struct{})
-	go func() {
+	done := task.Spawn(func() {
 		s.tasks.Wait() // first, because they start requests
 		s.requests.Wait()
-		close(done)
-	}()
+	})
 	task.AwaitBriefly(ctx, done, closeGrace)
 	s.cancel()
 	err := s.closeNodes(ctx)

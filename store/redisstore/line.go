@@ -3,8 +3,8 @@ package redisstore
 import (
 	"context"
 	"errors"
-	"strings"
 
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/quorumline"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/keyspace"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/pubsub"
@@ -13,14 +13,21 @@ import (
 )
 
 // LineBoard is for package quorum, whose waiters stand in a line on one node.
-func (s *Store) LineBoard() quorumline.Board { return board{s} }
+func (s *Store) LineBoard() quorumline.Board {
+	return &board{transport: s.transport, subscriber: s.subscriber, keys: s.keys, script: s.scripts.Line}
+}
 
 // board implements quorumline.Board with line.lua.
-type board struct{ *Store }
+type board struct {
+	transport  *transport.Transport
+	subscriber *pubsub.Subscriber
+	keys       keyspace.Keys
+	script     script.Script
+}
 
 var errNoCalls = errors.New("the client cannot receive the calls of a line")
 
-func (b board) Poll(ctx context.Context, e quorumline.Entry) (quorumline.View, error) {
+func (b *board) Poll(ctx context.Context, e quorumline.Entry) (quorumline.View, error) {
 	var status pubsub.Status
 	if topic := b.subscriber.Rejoin(b.channel(e)); topic != nil {
 		status = b.subscriber.Status(topic)
@@ -43,7 +50,7 @@ func (b board) Poll(ctx context.Context, e quorumline.Entry) (quorumline.View, e
 	return v, reply.Err()
 }
 
-func (b board) Leave(ctx context.Context, e quorumline.Entry, passed bool) error {
+func (b *board) Leave(ctx context.Context, e quorumline.Entry, passed bool) error {
 	reason := "left"
 	if passed {
 		reason = "passed"
@@ -52,17 +59,17 @@ func (b board) Leave(ctx context.Context, e quorumline.Entry, passed bool) error
 	return err
 }
 
-func (b board) run(ctx context.Context, e quorumline.Entry, arg func(*transport.Node) any) (script.Reply, error) {
+func (b *board) run(ctx context.Context, e quorumline.Entry, arg func(*transport.Node) any) (script.Reply, error) {
 	lock := b.keys.Lock(e.Name)
 	n, err := b.transport.Route(ctx, lock, transport.NeedClock)
 	if err != nil {
 		return script.Reply{}, err
 	}
-	call := transport.Call{Script: b.scripts.Line, Keys: []string{lock, b.keys.Line(e.Name)}, Args: []any{e.Owner, arg(n)}}
+	call := transport.Call{Script: b.script, Keys: []string{lock, b.keys.Line(e.Name)}, Args: []any{e.Owner, arg(n)}}
 	return b.transport.RunBatched(ctx, n, &call, nil)
 }
 
-func (b board) Listen(e quorumline.Entry, v quorumline.View, call func()) (stop func()) {
+func (b *board) Listen(e quorumline.Entry, v quorumline.View, call func()) (stop func()) {
 	topic, ok := b.subscriber.Join(b.channel(e), pubsub.Global)
 	if !ok {
 		call()
@@ -82,7 +89,6 @@ func (b board) Listen(e quorumline.Entry, v quorumline.View, call func()) (stop 
 }
 
 // channel returns the channel on which the line calls e.
-func (b board) channel(e quorumline.Entry) string {
-	client, _, _ := strings.Cut(e.Owner, ":")
-	return b.keys.Line(e.Name) + ":" + client
+func (b *board) channel(e quorumline.Entry) string {
+	return b.keys.Line(e.Name) + ":" + ownerid.Client(e.Owner)
 }

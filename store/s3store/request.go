@@ -87,8 +87,7 @@ func (r *reply) awaitRetry(ctx context.Context, failures int) bool {
 		failures > maxRetries || limited && time.Until(deadline) < delay+minTimeLeft {
 		return false
 	}
-	backoff.Sleep(ctx, delay)
-	return ctx.Err() == nil
+	return backoff.Sleep(ctx, delay)
 }
 
 // sendWithKeys repeats a request whose signature was refused, and which therefore had no effect.

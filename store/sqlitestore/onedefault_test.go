@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/machine"
 	"github.com/holdfast-go/holdfast/internal/testutil"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/sqlitestore/internal/statedir"
 )
@@ -146,7 +147,7 @@ func TestRecordsOfTwoDefaultDirectoriesCountInBoth(t *testing.T) {
 	l.wantRun(inState, "of the shell", true)
 	l.wantRun(inHome, "of cron", true)
 	l.must(admin.Of(inState).Job("paused").Pause(ctx))
-	l.must(admin.Of(inHome).Job("paused").Register(ctx, schedule.MustParse("@hourly").Tick(time.Now())))
+	l.must(jobtest.Register(ctx, inHome, "paused", schedule.MustParse("@hourly").Tick(time.Now())))
 	l.must(errorOf(inState.Latch("closed", nil).Set(ctx, 2)))
 	l.must(errorOf(inHome.Latch("closed", nil).Set(ctx, 0)))
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/lazyregexp"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // A ticket is two ephemeral sequential children of the lock's node, which are created
@@ -66,8 +67,7 @@ func decodeRecord(data []byte) (r record) {
 }
 
 func (r record) client(owner string) driver.ClientInfo {
-	id, _, _ := strings.Cut(owner, ":")
-	return driver.ClientInfo{ID: id, Host: r.Host, PID: r.PID, Program: r.Program, Label: r.Label}
+	return driver.ClientInfo{ID: ownerid.Client(owner), Host: r.Host, PID: r.PID, Program: r.Program, Label: r.Label}
 }
 
 // isForbidden reports whether ZooKeeper refuses r in a path.

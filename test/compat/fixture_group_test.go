@@ -113,7 +113,7 @@ func sameReplica(r admin.Replica, l listedReplica) bool {
 		r.Refused == l.ReloadRefused
 }
 
-func sameWait(a, b admin.WaitingTick) bool {
+func sameWait(a, b record.Wait) bool {
 	return a.Tick.Equal(b.Tick) && sameTime(a.Since, b.Since) && a.Host == b.Host && a.Reason == b.Reason
 }
 

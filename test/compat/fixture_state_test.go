@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // The jobs of holdfast cron in the fixtures.
@@ -30,8 +31,8 @@ type listedState struct {
 
 	// Since v0.6.0.
 	Cron    listedOrigin
-	Removed bool              `json:",omitempty"`
-	Waiting admin.WaitingTick `json:",omitzero"`
+	Removed bool        `json:",omitempty"`
+	Waiting record.Wait `json:",omitzero"`
 
 	// Since v0.7.0.
 	Orphaned bool `json:",omitempty"`

@@ -10,15 +10,16 @@ import (
 	"github.com/holdfast-go/holdfast/driver/drivertest"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/schedule"
 )
 
 // register does what holdfast cron does when it loads an hourly job.
 func (e *env) register(name string) *admin.Job {
 	e.Helper()
-	job, hourly := admin.Of(e.client("")).Job(name), schedule.MustParse("CRON_TZ=UTC @hourly")
-	e.check(job.Register(e.Context(), hourly.Tick(hourly.Next(time.Now()))))
-	return job
+	c, hourly := e.client(""), schedule.MustParse("CRON_TZ=UTC @hourly")
+	e.check(jobtest.Register(e.Context(), c, name, hourly.Tick(hourly.Next(time.Now()))))
+	return admin.Of(c).Job(name)
 }
 
 func TestJobWithoutARunIsShownAndCanBeReset(t *testing.T) {

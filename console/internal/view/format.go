@@ -68,7 +68,7 @@ func number(n int) string {
 	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
 }
 
-func count(n int, noun string) string {
+func countOf(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
@@ -119,7 +119,7 @@ func utc(t time.Time) string {
 func kindIn(l *snapshot.Lock, kind string, permits int) string {
 	switch {
 	case permits > 0:
-		return count(permits, "permit")
+		return countOf(permits, "permit")
 	case kind == "mutex" && l.HeldForRecord():
 		kind = l.Kind()
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
 )
@@ -61,7 +62,7 @@ func Changed(action jobbatch.Action, jobs []*snapshot.Job) []*snapshot.Job {
 
 // BatchTitle returns words such as "Pause 3 jobs".
 func BatchTitle(action jobbatch.Action, n int) string {
-	return strings.ToUpper(string(action[:1])) + string(action[1:]) + " " + count(n, "job")
+	return strings.ToUpper(string(action[:1])) + string(action[1:]) + " " + countOf(n, "job")
 }
 
 // A Batch is the content of the template "batch": a confirmation, or the outcome of a batch that was
@@ -85,13 +86,8 @@ type BatchFailure struct {
 }
 
 // InUse counts the jobs that have not been removed.
-func (b Batch) InUse() (n int) {
-	for _, j := range b.Jobs {
-		if !j.Removed {
-			n++
-		}
-	}
-	return n
+func (b Batch) InUse() int {
+	return count.Func(b.Jobs, func(j *snapshot.Job) bool { return !j.Removed })
 }
 
 // replicas is the input of the template "replicas".

@@ -103,7 +103,7 @@ func (rows runRows) Summary() string {
 }
 
 func describeGap(g timeline.Gap) string {
-	ticks := count(g.Ticks, "tick")
+	ticks := countOf(g.Ticks, "tick")
 	if g.More {
 		ticks = number(g.Ticks) + " or more ticks"
 	}

@@ -78,7 +78,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"style":  func() template.CSS { return template.CSS(style()) },
 		"script": func() template.JS { return template.JS(script()) },
 
-		"text": Text, "brief": brief, "number": number, "count": count, "period": duration.Format, "age": age, "left": left,
+		"text": Text, "brief": brief, "number": number, "count": countOf, "period": duration.Format, "age": age, "left": left,
 		"clock": clock, "utc": utc, "sentence": sentence, "unreachable": unreachable, "refused": refused,
 		"who": who, "kind": listing.Kind, "kindIn": kindIn, "recordState": lockjson.RecordState,
 		"diagram": newDiagram, "bars": newBars, "charts": newCharts, "inc": func(i int) int { return i + 1 }, "ranges": shardgroup.Ranges,

@@ -3,8 +3,8 @@ package lockjson
 import (
 	"time"
 
-	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
+	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // An Origin says where "holdfast cron" has found a job.
@@ -14,7 +14,7 @@ type Origin struct {
 	Line  int    `json:"line,omitempty"`
 }
 
-// A WaitingTick is a [admin.WaitingTick].
+// A WaitingTick is a [record.Wait].
 type WaitingTick struct {
 	Tick   time.Time `json:"tick"`
 	Since  time.Time `json:"since"`
@@ -22,7 +22,7 @@ type WaitingTick struct {
 	Reason string    `json:"reason,omitempty"`
 }
 
-func newWaitingTick(w admin.WaitingTick) WaitingTick {
+func newWaitingTick(w record.Wait) WaitingTick {
 	return WaitingTick{Tick: Time(w.Tick), Since: Time(w.Since), Host: w.Host, Reason: w.Reason}
 }
 

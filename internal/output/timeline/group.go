@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -86,13 +87,8 @@ func ReplicaState(r admin.Replica) string {
 }
 
 // Count returns the number of replicas in one of [ReplicaStates].
-func (g *Group) Count(state string) (n int) {
-	for _, r := range g.Replicas {
-		if ReplicaState(r) == state {
-			n++
-		}
-	}
-	return n
+func (g *Group) Count(state string) int {
+	return count.Func(g.Replicas, func(r admin.Replica) bool { return ReplicaState(r) == state })
 }
 
 // Summary counts the replicas, as in "2 live, 1 lost".

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -49,7 +50,7 @@ func (p *player) play(step string) {
 		p.schedule = schedule.MustParse("CRON_TZ=UTC @daily")
 		fallthrough
 	case "load":
-		p.check(job.Register(ctx, p.schedule.Tick(p.schedule.Next(time.Now()))))
+		p.check(jobtest.Register(ctx, p.client, "j", p.schedule.Tick(p.schedule.Next(time.Now()))))
 	case "pause":
 		p.check(job.Pause(ctx))
 	case "resume":

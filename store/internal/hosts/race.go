@@ -5,7 +5,8 @@ import (
 	"context"
 	"net"
 	"sync"
-	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A Greeting checks that a server replies, and returns the connection to use.
@@ -36,10 +37,7 @@ func Race(ctx context.Context, servers []Server, dial func(ctx context.Context, 
 				raw.Close()
 			}
 		})
-		select {
-		case <-done:
-		case <-time.After(Stagger):
-		}
+		task.AwaitBriefly(context.Background(), done, Stagger)
 		if ctx.Err() != nil {
 			break
 		}

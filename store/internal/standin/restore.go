@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -137,8 +136,7 @@ func (k *Keeper) beginStandIn(h *hold, r request) (StandIn, bool) {
 		return StandIn{}, false
 	}
 	if h.standIn == nil {
-		clientID, _, _ := strings.Cut(h.owner, ":")
-		h.standIn = &standIn{owner: ownerid.New(clientID)}
+		h.standIn = &standIn{owner: ownerid.New(ownerid.Client(h.owner))}
 	}
 	pending := slices.DeleteFunc(h.standIn.requests, func(r request) bool { return time.Now().After(r.notAfter) })
 	h.standIn.requests = append(pending, r)

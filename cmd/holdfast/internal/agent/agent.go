@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-go/holdfast"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/deadlock"
 	"github.com/holdfast-go/holdfast/internal/enclosing"
 	"github.com/holdfast-go/holdfast/internal/task"
@@ -90,23 +91,13 @@ func (a *Agent) Accepting() context.Context { return a.accepting }
 // Leases returns the number of calls that have not ended, and of those that a caller may rely on.
 func (a *Agent) Leases() (live, promised int) {
 	calls := a.liveCalls()
-	for _, c := range calls {
-		if c.isPromised() {
-			promised++
-		}
-	}
-	return len(calls), promised
+	return len(calls), count.Func(calls, (*call).isPromised)
 }
 
 // Outcomes returns the number of runs whose outcomes are being recorded. The agent must not exit
 // meanwhile, or they could run again. [holdfast.Run.Report] limits that time.
-func (a *Agent) Outcomes() (n int) {
-	for _, c := range a.liveCalls() {
-		if c.recording.Load() {
-			n++
-		}
-	}
-	return n
+func (a *Agent) Outcomes() int {
+	return count.Func(a.liveCalls(), func(c *call) bool { return c.recording.Load() })
 }
 
 func (a *Agent) liveCalls() []*call {

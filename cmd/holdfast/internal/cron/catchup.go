@@ -41,7 +41,7 @@ func (f *follower) catchUpAfterOutage(loaded time.Time) {
 		defer f.watch(false)()
 	}
 	for {
-		if backoff.Sleep(f.ctx, maxPoll); f.ctx.Err() != nil || f.catchUp(loaded) {
+		if !backoff.Sleep(f.ctx, maxPoll) || f.catchUp(loaded) {
 			return
 		}
 	}

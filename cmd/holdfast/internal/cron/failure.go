@@ -25,7 +25,7 @@ func (f *follower) reportUnrecorded(recorded context.Context, run holdfast.RunIn
 		return
 	}
 	f.tasks.Go(func() {
-		if backoff.Sleep(recorded, waitNotice); recorded.Err() == nil {
+		if backoff.Sleep(recorded, waitNotice) {
 			f.reporter.Alert(run, true)
 		}
 	})

@@ -43,7 +43,7 @@ func (f *follower) follow() {
 	f.blockedBy("")
 	defer f.watch(true)()
 	for pause := f.firstPause(); ; pause = f.nextPause() {
-		if backoff.Sleep(f.ctx, pause); f.ctx.Err() != nil || f.tooLate() {
+		if !backoff.Sleep(f.ctx, pause) || f.tooLate() {
 			f.giveUp()
 			return
 		}

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/cron/alert"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/record"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -44,19 +44,11 @@ type watcher struct {
 // them only if the tick is known to need a run, because other replicas would take it over.
 func (f *follower) watch(known bool) (stop func()) {
 	w := &watcher{follower: f, stored: known && !f.job().Each, logged: -1}
-	ctx, cancel := context.WithCancel(f.ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		for pause := waitNotice; ; pause = w.check() {
-			if backoff.Sleep(ctx, pause); ctx.Err() != nil {
-				return
-			}
+	return task.Start(f.ctx, func(ctx context.Context) {
+		for pause := waitNotice; backoff.Sleep(ctx, pause); {
+			pause = w.check()
 		}
 	})
-	return func() {
-		cancel()
-		watching.Wait()
-	}
 }
 
 // check reports what is new, and returns the time until it should be called again.

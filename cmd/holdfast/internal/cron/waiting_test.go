@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
-	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/record"
 )
 
@@ -35,7 +34,7 @@ func TestHookIsToldOnceOfEachTickBehindAHungRun(t *testing.T) {
 		time.Sleep(time.Hour)
 		f.wantAlerts("13:01 missed", "14:01 overdue")
 		time.Sleep(30 * time.Minute)
-		if _, r := f.job(); r.Overdue || r.Waiting != (admin.WaitingTick{}) {
+		if _, r := f.job(); r.Overdue || r.Waiting != (record.Wait{}) {
 			f.Errorf("once the tick runs, the record is %+v", r)
 		}
 	})

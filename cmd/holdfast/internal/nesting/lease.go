@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/epoch"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -33,15 +34,13 @@ func Follow(client *holdfast.Client, loan Loan) (_ *Lease, stop func()) {
 	ctx, end := context.WithCancelCause(context.Background())
 	l := &Lease{lock: loan.Lock, epoch: client.Epoch(), grace: min(time.Until(loan.Until)/10, maxGrace), ctx: ctx}
 	l.expireAt(loan.Until)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
+	done := task.Spawn(func() {
 		for ctx.Err() == nil {
 			if err := l.poll(client); err != nil {
 				end(err)
 			}
 		}
-	}()
+	})
 	return l, func() {
 		end(nil)
 		<-done

@@ -1,9 +1,12 @@
 package output
 
 import (
+	"context"
 	"io"
 	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // maxWriteWait is how long Write waits for the write to complete. Waiting keeps
@@ -32,10 +35,7 @@ func (a *asyncWriter) Write(b []byte) (int, error) {
 	}
 	a.mu.Unlock()
 	if !draining {
-		select {
-		case <-done:
-		case <-time.After(maxWriteWait):
-		}
+		task.AwaitBriefly(context.Background(), done, maxWriteWait)
 	}
 	return len(b), nil
 }

@@ -10,9 +10,9 @@
 //     wait. Otherwise waiting is silent.
 //   - --quiet suppresses everything except errors and --json events. A held lock
 //     does not count as an error, because the exit code reports it.
-//   - --json prints each line as a JSON object (see [Event] and [Record]) and is
-//     the only machine-readable format. The command's own lines may come between.
-//   - Secrets passed to [Printer.Hide] never appear.
+//   - --json prints each line as a JSON object (see [Event]) and is the only
+//     machine-readable format. The command's own lines may come between.
+//   - Secrets never appear.
 //   - Text from the store, such as a label, cannot send escape sequences to the
 //     terminal.
 package output

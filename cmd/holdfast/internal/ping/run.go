@@ -111,7 +111,7 @@ func (r *Run) sendWithRetries(ctx context.Context, suffix string) *failure {
 		if f == nil || f.permanent || tries == endTries {
 			return f
 		}
-		if backoff.Sleep(ctx, retryPause); ctx.Err() != nil {
+		if !backoff.Sleep(ctx, retryPause) {
 			return f
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"os/signal"
 	"sync"
 	"syscall"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // CatchSignals returns a channel of the signals that cancel a wait or are forwarded
@@ -42,9 +44,7 @@ func catch(sigs chan<- os.Signal, list []os.Signal) {
 // stop returns, signals stay in sigs for the next reader.
 func CancelOnSignal(sigs <-chan os.Signal) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	quit := make(chan struct{})
-	var watching sync.WaitGroup
-	watching.Go(func() {
+	return ctx, task.Start(context.Background(), func(watching context.Context) {
 		for {
 			select {
 			case s := <-sigs:
@@ -52,15 +52,11 @@ func CancelOnSignal(sigs <-chan os.Signal) (ctx context.Context, stop func()) {
 					cancel(&signalError{n})
 					return
 				}
-			case <-quit:
+			case <-watching.Done():
 				return
 			}
 		}
 	})
-	return ctx, func() {
-		close(quit)
-		watching.Wait()
-	}
 }
 
 // CanceledBy returns the signal that canceled a context from CancelOnSignal.

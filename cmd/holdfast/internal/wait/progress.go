@@ -2,8 +2,9 @@ package wait
 
 import (
 	"context"
-	"sync"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // Limits for the polls that show the progress of a wait.
@@ -18,12 +19,9 @@ func (w *Waiter) ShowProgress(ctx context.Context, poll func(context.Context)) (
 	if !w.Out.ShowsProgress() {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var polling sync.WaitGroup
-	polling.Go(func() { poll(ctx) })
+	stopPolling := task.Start(ctx, poll)
 	return func() {
-		cancel()
-		polling.Wait()
+		stopPolling()
 		w.Out.ClearStatus()
 	}
 }

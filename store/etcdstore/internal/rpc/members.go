@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
 
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
@@ -115,12 +116,7 @@ func isIPv6(s hosts.Server) bool { return strings.HasPrefix(s.Addr, "[") }
 
 // countMembers counts an IPv4 and an IPv6 address as one member.
 func countMembers(servers []hosts.Server) int {
-	ipv6 := 0
-	for _, s := range servers {
-		if isIPv6(s) {
-			ipv6++
-		}
-	}
+	ipv6 := count.Func(servers, isIPv6)
 	return max(ipv6, len(servers)-ipv6)
 }
 

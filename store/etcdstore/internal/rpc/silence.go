@@ -52,10 +52,7 @@ func (c *Client) endCheck() {
 
 // replaceWhile replaces old by a connection that works, unless silent ends first.
 func (c *Client) replaceWhile(silent context.Context, old *grpc.ClientConn) {
-	staysSilent := func() bool {
-		backoff.Sleep(silent, headStart)
-		return silent.Err() == nil
-	}
+	staysSilent := func() bool { return backoff.Sleep(silent, headStart) }
 	if !staysSilent() {
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/resolver/manual"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/internal/hosts"
 )
 
@@ -93,25 +94,12 @@ func (c *Client) member(ctx context.Context, host string, index int) Member {
 // grpc.WithBlock, Dial of client 3.6 waits for the member, and only its DialTimeout or the end
 // of that client interrupts it. The goroutine can therefore outlast c.
 func (c *Client) dialBorrowed(ctx context.Context, host string) (*grpc.ClientConn, error) {
-	var conn *grpc.ClientConn
-	done := make(chan error)
-	go func() {
-		var err error
-		conn, err = c.borrowed.Dial(host)
-		select {
-		case done <- err:
-		case <-ctx.Done():
-			if err == nil {
-				_ = conn.Close()
-			}
-		}
-	}()
-	select {
-	case err := <-done:
-		return conn, err
-	case <-ctx.Done():
+	dial := func() (*grpc.ClientConn, error) { return c.borrowed.Dial(host) }
+	conn, err := task.Abandon(ctx, dial, func(conn *grpc.ClientConn) { _ = conn.Close() })
+	if err != nil && ctx.Err() != nil {
 		return nil, errNoReply
 	}
+	return conn, err
 }
 
 func (m *Member) read(ctx context.Context, conn *grpc.ClientConn, _ grpc.CallOption) (err error) {

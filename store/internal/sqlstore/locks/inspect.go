@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 	"github.com/holdfast-go/holdfast/store/internal/sqlstore"
 )
 
@@ -29,7 +30,7 @@ func clientInfo(owner, description string) (info driver.ClientInfo) {
 	if !v.Has("pid") {
 		return info
 	}
-	info.ID, _, _ = strings.Cut(owner, ":")
+	info.ID = ownerid.Client(owner)
 	info.Host, info.Program, info.Label = v.Get("host"), v.Get("program"), v.Get("label")
 	info.PID, _ = strconv.Atoi(v.Get("pid"))
 	if ms, err := strconv.ParseInt(v.Get("started"), 10, 64); err == nil {

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/holdfast-go/holdfast/internal/ownerid"
 )
 
 // A record lists all of its clients, and each write sends it to all that watch. If a crowd behaved
@@ -54,7 +56,7 @@ func (tx *Tx) Slack(owner string) time.Duration {
 	}
 	slack := time.Duration(math.MaxInt64)
 	for i, t := range tx.Tickets {
-		if clientID(t.Owner) != clientID(owner) {
+		if ownerid.Client(t.Owner) != ownerid.Client(owner) {
 			continue
 		}
 		if t.Loose > 0 || !hasClients(frontClients, tx.Tickets[:i]) {
@@ -85,7 +87,7 @@ func hasClients(n int, lists ...[]Entry) bool {
 	clients := make([]string, 0, maxFew+1)
 	for _, entries := range lists {
 		for _, e := range entries {
-			if id := clientID(e.Owner); e.Loose == 0 && !slices.Contains(clients, id) {
+			if id := ownerid.Client(e.Owner); e.Loose == 0 && !slices.Contains(clients, id) {
 				clients = append(clients, id)
 			}
 			if len(clients) == n {

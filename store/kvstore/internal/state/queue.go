@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 )
 
 // A fair ticket lasts for its request's TTL, within these bounds. A loose one gets the
@@ -26,12 +27,7 @@ func (tx *Tx) ticketTerm(ttl time.Duration) Term {
 
 // HasRoom reports whether the queue can take another ticket like that of r.
 func (tx *Tx) HasRoom(r driver.Request) bool {
-	loose := 0
-	for _, t := range tx.Tickets {
-		if t.Loose > 0 {
-			loose++
-		}
-	}
+	loose := count.Func(tx.Tickets, func(t Entry) bool { return t.Loose > 0 })
 	return len(tx.Tickets) < MaxTickets && (r.Fair || loose < MaxLoose)
 }
 

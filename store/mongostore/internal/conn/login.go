@@ -7,6 +7,8 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 const (
@@ -68,7 +70,8 @@ func (c *Client) start(password string) {
 	c.login = l
 	c.Tasks.Go(func() {
 		defer retire()
-		client, err := c.awaitDriver(ctx, password)
+		// The driver's SRV lookups take no context.
+		client, err := task.Abandon(ctx, func() (*mongo.Client, error) { return c.newDriver(password) }, disconnect)
 		if l.err = err; err != nil {
 			c.mu.Lock()
 			c.login = nil
@@ -82,29 +85,6 @@ func (c *Client) start(password string) {
 		_ = c.Tasks.Sleep(context.Background(), c.Config.Timeout) // for its last requests; Close skips this
 		disconnect(client)
 	})
-}
-
-// awaitDriver abandons newDriver when ctx ends, because its SRV lookups take no context.
-func (c *Client) awaitDriver(ctx context.Context, password string) (*mongo.Client, error) {
-	var client *mongo.Client
-	result := make(chan error)
-	go func() {
-		var err error
-		client, err = c.newDriver(password)
-		select {
-		case result <- err:
-		case <-ctx.Done():
-			if err == nil {
-				disconnect(client)
-			}
-		}
-	}()
-	select {
-	case err := <-result:
-		return client, err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 func (c *Client) newDriver(password string) (*mongo.Client, error) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 )
 
 // Placeholders for the outcome on a node that has not replied.
@@ -51,8 +52,7 @@ func OutcomeUnknown(err error) bool {
 
 // isLost reports whether err means that the node does not have the hold.
 func isLost(err error) bool {
-	return errors.Is(err, driver.ErrGone) || errors.Is(err, driver.ErrRevoked) ||
-		errors.Is(err, driver.ErrKind) || errors.Is(err, driver.ErrCorrupt)
+	return lockerr.IsAny(err, driver.ErrGone, driver.ErrRevoked, driver.ErrKind, driver.ErrCorrupt)
 }
 
 // IsOutdated reports whether err means that the node would vote for a greater token.

@@ -1,5 +1,7 @@
 package protocol
 
+import "github.com/holdfast-go/holdfast/internal/count"
+
 // Majority returns the least number of nodes that is more than half of them.
 func Majority(nodes int) int { return nodes/2 + 1 }
 
@@ -10,14 +12,6 @@ func Confirmed(outcomes []error) bool {
 }
 
 // Most reports whether ok holds for a majority of the nodes.
-func Most[T any](nodes []T, ok func(T) bool) bool { return Count(nodes, ok) >= Majority(len(nodes)) }
-
-// Count returns the number of nodes for which ok holds.
-func Count[T any](nodes []T, ok func(T) bool) (n int) {
-	for _, node := range nodes {
-		if ok(node) {
-			n++
-		}
-	}
-	return n
+func Most[T any](nodes []T, ok func(T) bool) bool {
+	return count.Func(nodes, ok) >= Majority(len(nodes))
 }

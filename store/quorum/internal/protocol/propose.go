@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 )
 
 // Propose starts acquiring the lock. It picks a new token and returns a proposal for each node.
@@ -165,7 +166,7 @@ func (t *tally) holder(majority int) (b *driver.Busy, hasMajority bool) {
 // yet reached the other nodes. All reservations count as one owner.
 func topOwner(busy []*driver.Busy) (top *driver.Busy, votes int) {
 	for _, b := range busy {
-		n := Count(busy, func(x *driver.Busy) bool { return x.Reserved == b.Reserved && (x.Reserved || x.Owner == b.Owner) })
+		n := count.Func(busy, func(x *driver.Busy) bool { return x.Reserved == b.Reserved && (x.Reserved || x.Owner == b.Owner) })
 		if n > votes || n == votes && b.Resting && b.Owner == top.Owner {
 			top, votes = b, n
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/store/internal/storeutil"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
 )
@@ -65,14 +66,7 @@ func (s *snapshot) isHealthy(r serverinfo.Replica) bool {
 	return r.State == "online" && r.Lag <= max(s.config.Int("min-replicas-max-lag"), 10)
 }
 
-func (s *snapshot) healthyReplicas() (n int) {
-	for _, r := range s.info.Replicas() {
-		if s.isHealthy(r) {
-			n++
-		}
-	}
-	return n
-}
+func (s *snapshot) healthyReplicas() int { return count.Func(s.info.Replicas(), s.isHealthy) }
 
 // fewestReplicas returns the number of healthy replicas that each of the masters has.
 func fewestReplicas(masters []*snapshot) int {

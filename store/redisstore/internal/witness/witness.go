@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/clock"
+	"github.com/holdfast-go/holdfast/internal/count"
 	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/task"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/serverinfo"
@@ -132,7 +133,7 @@ func (w *Witness) search(ctx context.Context) error {
 	if w.config.Sentinels(ctx) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.until, w.replicas = sent, countCurrent(replicas)
+		w.until, w.replicas = sent, count.Func(replicas, isCurrent)
 		return nil
 	}
 	switch {
@@ -150,7 +151,7 @@ func (w *Witness) search(ctx context.Context) error {
 func (w *Witness) observe(replicas []serverinfo.Replica, sent time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	current := countCurrent(replicas)
+	current := count.Func(replicas, isCurrent)
 	if w.until.IsZero() {
 		w.replicas = max(w.replicas, len(replicas))
 	}
@@ -182,12 +183,3 @@ func (w *Witness) finish(c *Check, err error) {
 }
 
 func isCurrent(r serverinfo.Replica) bool { return r.State == "online" && r.Lag <= maxLag }
-
-func countCurrent(replicas []serverinfo.Replica) (n int) {
-	for _, r := range replicas {
-		if isCurrent(r) {
-			n++
-		}
-	}
-	return n
-}

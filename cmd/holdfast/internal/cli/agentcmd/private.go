@@ -160,11 +160,7 @@ func (s *agentServer) startPrivate(ctx context.Context, o order) (url string, er
 
 // awaitEnd also watches the program, because a child that it has forked may keep the input open.
 func awaitEnd(in io.Reader, runs func() bool) {
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_, _ = io.Copy(io.Discard, in)
-	}()
+	ended := task.Spawn(func() { _, _ = io.Copy(io.Discard, in) })
 	for !task.IsClosed(ended) && runs() {
 		task.AwaitBriefly(context.Background(), ended, time.Second)
 	}

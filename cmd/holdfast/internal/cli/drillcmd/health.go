@@ -115,12 +115,7 @@ func (h *health) noteRecovery(d time.Duration) {
 
 // isFailure reports whether err means that the store did not serve a request.
 func isFailure(err error) bool {
-	for _, answer := range []error{nil, holdfast.ErrHeld, holdfast.ErrLost, holdfast.ErrRevoked} {
-		if errors.Is(err, answer) {
-			return false
-		}
-	}
-	return true
+	return !lockerr.IsAny(err, nil, holdfast.ErrHeld, holdfast.ErrLost, holdfast.ErrRevoked)
 }
 
 // age returns the time since r was sent, without the stalls.

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/driver/drivertest"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -67,7 +68,7 @@ func (s *site) delayConnecting(d time.Duration, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.connect = func(ctx context.Context) error {
-		sleep(ctx, d)
+		backoff.Sleep(ctx, d)
 		return cmp.Or(ctx.Err(), err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
+	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/duration"
 	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
@@ -42,7 +43,7 @@ func (v *view) hasFailed() bool { return v.err != nil }
 
 // follow prints events until ctx ends or done reports true.
 func (v *view) follow(ctx context.Context, done func() bool, status func(elapsed time.Duration) string) {
-	for !done() && sleep(ctx, 2*tick) {
+	for !done() && backoff.Sleep(ctx, 2*tick) {
 		v.printAll(v.ledger.takeEvents())
 		if v.out.ShowsProgress() && !v.out.JSON {
 			t := v.ledger.counts()

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/connect"
 	"github.com/holdfast-go/holdfast/internal/backoff"
 	"github.com/holdfast-go/holdfast/internal/outage"
+	"github.com/holdfast-go/holdfast/internal/task"
 )
 
 // A workload has the clients of a drill, and the goroutines that lock with them.
@@ -103,11 +104,8 @@ func (w *workload) start(long []*holdfast.Lease) {
 	w.began = time.Now()
 	w.running, w.stop = context.WithCancel(context.Background())
 	w.ledger.open(w.plan)
-	watching, stopWatching := context.WithCancel(context.Background())
-	var watcher sync.WaitGroup
-	w.watcher = func() { stopWatching(); watcher.Wait() }
-	watcher.Go(func() {
-		for sleep(watching, tick) {
+	w.watcher = task.Start(context.Background(), func(watching context.Context) {
+		for backoff.Sleep(watching, tick) {
 			w.ledger.review()
 		}
 	})
@@ -166,16 +164,10 @@ func closeAll(clients ...*holdfast.Client) {
 // every calls f at the given moment of each period, unless the previous call is still running.
 func (w *workload) every(period, phase time.Duration, f func()) {
 	w.workers.Go(func() {
-		for sleep(w.running, period-(time.Since(w.began)+period-phase)%period) {
+		for backoff.Sleep(w.running, period-(time.Since(w.began)+period-phase)%period) {
 			f()
 		}
 	})
-}
-
-// sleep reports whether d has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	backoff.Sleep(ctx, d)
-	return ctx.Err() == nil
 }
 
 // try returns the tenure of a new lease, or nil.
@@ -229,7 +221,7 @@ func (w *workload) keepLong(c *holdfast.Client, first *tenure, phase time.Durati
 	w.holdFor(first, cmp.Or(phase, forever))
 	for w.running.Err() == nil {
 		w.holdFor(w.try(c, first.lease.Name(), true), forever)
-		sleep(w.running, w.plan.beat)
+		backoff.Sleep(w.running, w.plan.beat)
 	}
 }
 
@@ -254,7 +246,7 @@ func (w *workload) contend(c *holdfast.Client) {
 		lease, err := w.mutex(c, w.plan.busy).Lock(w.running)
 		if err != nil {
 			_ = w.ledger.call(w.running, false, func() error { return err })
-			sleep(w.running, w.plan.beat)
+			backoff.Sleep(w.running, w.plan.beat)
 			continue
 		}
 		w.holdFor(w.ledger.begin(lease, floor), w.plan.busyHold)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/output"
 	"github.com/holdfast-go/holdfast/internal/admin"
 	"github.com/holdfast-go/holdfast/internal/jobbatch"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
 
@@ -19,7 +20,7 @@ import (
 func register(t *testing.T, in *inspector, name string) *admin.Job {
 	t.Helper()
 	job := admin.Of(in.Store.Client).Job(name)
-	must(t, job.Register(t.Context(), hourly.Tick(hourly.Next(time.Now()))))
+	must(t, jobtest.Register(t.Context(), in.Store.Client, name, hourly.Tick(hourly.Next(time.Now()))))
 	return job
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-go/holdfast/cmd/holdfast/internal/clitest"
 	"github.com/holdfast-go/holdfast/driver"
 	"github.com/holdfast-go/holdfast/internal/admin"
+	"github.com/holdfast-go/holdfast/internal/testutil/jobtest"
 	"github.com/holdfast-go/holdfast/schedule"
 	"github.com/holdfast-go/holdfast/store/memstore"
 )
@@ -68,7 +69,7 @@ func TestResetForgetsAPausedJobWithoutARun(t *testing.T) {
 			}
 			stderr.Reset()
 		}
-		want(job.Register(t.Context(), daily.Tick(daily.Next(time.Now()))))
+		want(jobtest.Register(t.Context(), u.Store.Client, "shop/k", daily.Tick(daily.Next(time.Now()))))
 		want(u.unlock(t.Context(), "shop/k"), "use holdfast jobs --run")
 		want(job.Pause(t.Context()))
 		want(u.unlock(t.Context(), "shop/k"), "use holdfast jobs --resume")

@@ -78,11 +78,7 @@ func (r *Room) Enter(ctx context.Context, limit time.Duration) *Seat {
 	if r.front.Acquire(waiting, 1) == nil {
 		defer r.front.Release(1)
 		for waiting.Err() == nil && !r.hasSpace(waiting, s) {
-			select {
-			case <-r.freed:
-			case <-time.After(countPoll/2 + rand.N(countPoll/2)):
-			case <-waiting.Done():
-			}
+			task.AwaitBriefly(waiting, r.freed, countPoll/2+rand.N(countPoll/2))
 		}
 	}
 	if ctx.Err() != nil {

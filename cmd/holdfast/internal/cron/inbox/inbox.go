@@ -168,11 +168,9 @@ func (s *Server) take(ctx context.Context, job string, claim *jobrequest.Claim) 
 	}
 	s.Log(output.Event{Event: "requested", Name: job, Manual: true, Message: fmt.Sprintf("%.100q has asked for a manual run", r.By)})
 	startBy := claim.StartBy()
-	beats := task.NewGroup()
-	beats.Go(func() { keepClaim(beats.Context(), claim) })
+	stopBeats := task.Start(context.Background(), func(ctx context.Context) { keepClaim(ctx, claim) })
 	end := run(r.ID, startBy)
-	beats.Stop()
-	beats.Wait()
+	stopBeats()
 	reporting, cancel := jobstore.Outlast(ctx) // The write is repeated in an outage, until the limit or shortly after a stop.
 	defer cancel()
 	if err := jobrequest.Retry(reporting, func(ctx context.Context) error { return claim.Report(ctx, end) }); err != nil {

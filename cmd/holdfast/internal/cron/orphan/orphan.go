@@ -44,8 +44,8 @@ type Reporter struct {
 	out   *output.Printer
 	store *connect.Store // nil until the first report
 
-	beats *task.Group // nil until the job has started
-	end   holdfast.RunInfo
+	stopBeats func() // nil until the job has started
+	end       holdfast.RunInfo
 }
 
 // Load takes the reports out of the environment, where the job must not find the URL of --ping.
@@ -65,9 +65,8 @@ func (r *Reporter) Start(token int64) {
 	if r.Locked {
 		r.Run.Token, r.Run.Started = token, time.Now()
 	}
-	r.beats = task.NewGroup()
-	r.beats.Go(func() {
-		for ctx := r.beats.Context(); ctx.Err() == nil; backoff.Sleep(ctx, jobrequest.BeatInterval) {
+	r.stopBeats = task.Start(context.Background(), func(ctx context.Context) {
+		for ; ctx.Err() == nil; backoff.Sleep(ctx, jobrequest.BeatInterval) {
 			if r.orphaned() {
 				_ = r.report(ctx, r.Run, 0) // The next beat tries again.
 			}
@@ -83,11 +82,10 @@ func (r *Reporter) Finish(e output.Event) {
 
 // Close reports the end of a run that exits with code. It waits for the store until ctx is done.
 func (r *Reporter) Close(ctx context.Context, code int, retried bool) {
-	if r.beats == nil {
+	if r.stopBeats == nil {
 		return
 	}
-	r.beats.Stop()
-	r.beats.Wait()
+	r.stopBeats()
 	if !r.orphaned() {
 		return
 	}
