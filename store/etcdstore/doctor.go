@@ -19,7 +19,7 @@ import (
 func (s *Store) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 	now, err := s.probe(ctx, 0)
 	if errors.Is(err, rpctypes.ErrNoLeader) {
-		return storeutil.NoMajorityFindings("a member answers, but has no leader, because a majority of the members is missing"), nil
+		return storeutil.NoMajorityFindings("members", "a member answers, but has no leader, because a majority of the members is missing"), nil
 	}
 	if err != nil {
 		return nil, err

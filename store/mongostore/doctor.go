@@ -22,7 +22,7 @@ func (b *backend) Diagnose(ctx context.Context) ([]driver.Finding, error) {
 		return nil, err
 	}
 	if _, err := b.Get(ctx, b.Key(kvstore.Locks, testlock.Name)); errors.Is(err, errNoMajority) {
-		return storeutil.NoMajorityFindings(noMajority), nil
+		return storeutil.NoMajorityFindings("members", noMajority), nil
 	}
 	config := b.client.Config
 	findings := []driver.Finding{checkConsistency(config.Weaker), checkMembers(h, config.Direct), b.checkCollection(ctx), b.checkWatch(ctx)}

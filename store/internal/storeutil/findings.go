@@ -53,10 +53,10 @@ func NamedRightsFinding() driver.Finding {
 
 // NoMajorityFindings describe a cluster that replies, but cannot commit a write. They replace the
 // test lock, which would only time out.
-func NoMajorityFindings(found string) []driver.Finding {
+func NoMajorityFindings(check, found string) []driver.Finding {
 	return []driver.Finding{
 		{
-			Check: "members", Severity: driver.Critical, Found: found,
+			Check: check, Severity: driver.Critical, Found: found,
 			Risk: "No lock can be acquired or renewed.", Remedy: "Start the missing members, or repair the network between them.",
 		},
 		{Check: driver.ProbeCheck, Severity: driver.Unchecked, Found: "the test lock needs a majority"},
