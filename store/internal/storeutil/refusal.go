@@ -25,8 +25,8 @@ func Full(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrRefusedAsFull, fmt.Errorf(format, args...))
 }
 
-// Erased returns the reply to a waiter whose holder's data is lost, for a store that does not
-// know the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
+// Erased returns the reply to a waiter whose holder's data is lost, for a store that
+// estimates the holder's TTL. Left is the longest remaining time that it has seen since r.After, or 0.
 func Erased(r driver.Request) error {
 	return &driver.Busy{Erased: true, Resting: r.After.Resting, Left: StayOutTime(r, 0), Token: r.After.Token}
 }
