@@ -86,7 +86,8 @@ func Wait(p *time.Duration, allowZero bool, advice string) pflag.Value {
 			s += "s"
 		}
 		d, err := duration.Parse(s)
-		if err == nil && (d < 0 || d == 0 && !allowZero) {
+		tooSmall := d < 0 || d == 0 && !allowZero
+		if err == nil && tooSmall {
 			return 0, errors.New("must be positive; " + advice)
 		}
 		return d, err

@@ -50,7 +50,9 @@ func (f *follower) giveUp() {
 	// The last poll must also work while the daemon stops.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.daemonCtx), 2*maxPoll)
 	defer cancel()
-	if f.poll(ctx) == settled || f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt {
+	isSettled := f.poll(ctx) == settled
+	runsElsewhere := f.last.Tick.Equal(f.tick.Time) && f.last.Outcome == holdfast.RunInProgress && f.own < f.last.Attempt
+	if isSettled || runsElsewhere {
 		return // A running attempt reports its own outcome.
 	}
 	if f.used == 0 && !f.job().Each {

@@ -180,7 +180,9 @@ func (u *unlocker) selectHolds(ctx context.Context, name string) ([]holdfast.Hol
 	}
 	var matches []holdfast.Holder
 	for _, h := range all {
-		if (u.owner == "" || h.Fingerprint == u.owner) && (u.token == nil || u.isToken(h.Token)) {
+		ownerFits := u.owner == "" || h.Fingerprint == u.owner
+		tokenFits := u.token == nil || u.isToken(h.Token)
+		if ownerFits && tokenFits {
 			matches = append(matches, h)
 		}
 	}

@@ -67,7 +67,8 @@ func (t Tree) List(match func(Process) bool) []Process {
 	found := t.find(match)
 	if len(found) == 0 && t.OwnGroup {
 		// The list of processes may hide those of other users.
-		if err := syscall.Kill(-t.Command, 0); err == syscall.EPERM || err == nil && !CanList() {
+		err := syscall.Kill(-t.Command, 0)
+		if hidden := err == syscall.EPERM || err == nil && !CanList(); hidden {
 			return []Process{{}}
 		}
 	}
