@@ -62,7 +62,11 @@ func TestCrowdThatIsCanceledAtRandomLeavesNothing(t *testing.T) {
 		// go-redis finishes a dial whose caller has left, and keeps that connection in its pool.
 		const poolSize, outsidePool = 32, 4
 		testutil.Eventually(t, "the connections fit into the pool", func() bool { return e.Clients() <= poolSize+outsidePool })
-		e.closeClient()
+		// An acquire that was interrupted may still arrive until its deadline, and Close waits for
+		// that. So Close needs more time than one request has.
+		ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
+		defer cancel()
+		e.must(e.client.Close(ctx))
 		e.checkNoLeftovers()
 	})
 }
