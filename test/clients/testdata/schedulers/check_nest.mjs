@@ -245,19 +245,18 @@ test("a long run is not overlapped, and shutdown waits for it but starts no othe
 test("an interval ends when it is cleared or deleted", async () => {
   opened.push(holdfast.testStore());
   for (const stop of [(registry) => clearInterval(registry.getInterval("job")), (registry) => registry.deleteInterval("job")]) {
-    let runs = 0;
-    const program = await start(({ Interval }) => [Interval("job", 300)], () => runs++);
-    await until(() => runs > 0);
+    const ticks = [];
+    const program = await start(({ Interval }) => [Interval("job", 300)], (lease) => ticks.push(lease.tick));
+    await until(() => ticks.length > 0);
     await new Promise((resolve) => {
       const timer = program.registry.getInterval("job");
       const call = timer._onTimeout;
       timer._onTimeout = () => resolve(void call()); // The next multiple is now planned.
     });
     stop(program.registry);
-    await sleep(0);
-    const before = runs;
+    const stopped = new Date(); // An earlier tick may still be waiting for its lock, and runs after this.
     await sleep(700);
-    assert.equal(runs, before);
+    assert.deepEqual(ticks.filter((tick) => tick > stopped), []);
   }
 });
 
