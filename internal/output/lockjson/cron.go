@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/holdfast-go/holdfast/internal/output/timeline"
-	"github.com/holdfast-go/holdfast/internal/record"
 )
 
 // An Origin says where "holdfast cron" has found a job.
@@ -20,10 +19,6 @@ type WaitingTick struct {
 	Since  time.Time `json:"since"`
 	Host   string    `json:"host,omitempty"`
 	Reason string    `json:"reason,omitempty"`
-}
-
-func newWaitingTick(w record.Wait) WaitingTick {
-	return WaitingTick{Tick: Time(w.Tick), Since: Time(w.Since), Host: w.Host, Reason: w.Reason}
 }
 
 // A CronGroup is a [timeline.Group].

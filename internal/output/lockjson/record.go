@@ -76,7 +76,8 @@ func NewStored(r admin.Record) Stored {
 	s := Stored{
 		Leader: NewLeader(r.Leader), Count: r.Count, Schedule: r.Schedule, Overdue: r.Overdue, Failed: r.Failed,
 		Paused: timeline.IsPaused(r), PausedSince: Time(timeline.PausedSince(r)), LastSuccess: Time(r.LastSuccess),
-		Removed: r.Removed, Orphaned: r.Orphaned, SilentSince: Time(r.SilentSince), Waiting: newWaitingTick(r.Waiting),
+		Removed: r.Removed, Orphaned: r.Orphaned, SilentSince: Time(r.SilentSince),
+		Waiting: WaitingTick{Tick: Time(r.Waiting.Tick), Since: Time(r.Waiting.Since), Host: r.Waiting.Host, Reason: r.Waiting.Reason},
 	}
 	if timeline.HasRun(r) {
 		s.LastRun, s.Schedule = new(NewRun(r.LastRun)), r.LastRun.Schedule
