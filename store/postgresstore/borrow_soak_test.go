@@ -22,8 +22,10 @@ import (
 
 // Each of 200 calls runs a transaction of a second. The last ones wait for a connection for longer
 // than the TTL.
+//
+// The test is not parallel. With a client for each call, two spare connections carry 200 watches a
+// second, so a statement must take less than 10 ms, also under the race detector.
 func TestLongBatchOnTheApplicationsPoolLosesNoLock(t *testing.T) {
-	t.Parallel()
 	var wg sync.WaitGroup // The cases mostly sleep, so the limit of parallel tests is not for them.
 	defer wg.Wait()
 	for name, tt := range map[string]struct{ hook, clientPerCall bool }{
