@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	sqldriver "database/sql/driver"
 	"errors"
 	"fmt"
 	"io"
@@ -145,6 +146,9 @@ func classify(err error, sent bool) error {
 		return fmt.Errorf("%w: the server's reply is not PostgreSQL's protocol; check the port and the URL's scheme", driver.ErrUnavailable)
 	case code == "" && !sent && (hosts.IsClosed(err) || errors.Is(err, io.ErrUnexpectedEOF)):
 		kind, remedy = driver.ErrUnavailable, "the connection was closed during the login; "+hosts.ProxyHint
+	case sent && errors.Is(err, sqldriver.ErrBadConn):
+		// The connection was probably stale, so another one will work. lib/pq also says this after the statement has run.
+		kind = lockerr.Matching(driver.ErrUnknown, driver.ErrTemporary)
 	case code == "", is("08", "40", "57", "58", "XX"): // The connection or the server failed.
 		if kind = driver.ErrUnavailable; sent {
 			kind = driver.ErrUnknown

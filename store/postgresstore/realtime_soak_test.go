@@ -21,10 +21,28 @@ func TestStaleConnections(t *testing.T) {
 	forEachOpener(t, func(t *testing.T, open func(place) store) {
 		p, link := linked(t)
 		s := open(p)
-		h := s.acquire("a")
+		s.release(s.acquire("a"))   // A holder's watches would keep the connection in use.
 		time.Sleep(2 * time.Second) // pgx checks a connection that was idle for a second
 		link.Reset()
-		s.release(h)
+		s.acquire("a")
+	})
+}
+
+// A holder's watches use its connection every second, so pgx does not check that before the next statement.
+func TestResetOfABusyConnectionFailsNoCall(t *testing.T) {
+	t.Parallel()
+	forEachOpener(t, func(t *testing.T, open func(place) store) {
+		p, link := linked(t)
+		c, err := holdfast.New(open(p).Store, nil)
+		check(t, err)
+		defer c.Close(t.Context())
+		for range 3 {
+			lease, err := c.Mutex("a", nil).TryLock(t.Context())
+			check(t, err)
+			link.Reset()
+			check(t, lease.Unlock())
+			link.Reset()
+		}
 	})
 }
 
