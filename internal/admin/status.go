@@ -106,6 +106,7 @@ func lastRunTime(r record.Record, state *record.JobState, now time.Time) time.Ti
 // only the others need to be compared by time.
 func (found *Record) describeOutcomes(r record.Record, state *record.JobState, now time.Time) {
 	var latest, failedAt time.Time
+	var tickRun holdfast.RunInfo // the one that ended last
 	for i, run := range slices.Backward(found.Runs()) {
 		if run.Overlapping || run.Outcome == holdfast.RunInProgress {
 			continue
@@ -113,7 +114,7 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		if latest = run.Started.Add(run.Took); i == 0 {
 			latest = r.StartTime(now).Add(run.Took)
 		}
-		found.Failed = hasFailed(run)
+		tickRun, found.Failed = run, hasFailed(run)
 		if found.Failed {
 			found.LastFailure, failedAt = run, latest
 		}
@@ -140,16 +141,18 @@ func (found *Record) describeOutcomes(r record.Record, state *record.JobState, n
 		found.Failed = false
 	}
 	found.LastSuccess = cmp.Or(clock.Later(r.LastSuccess(now), success), state.Success)
-	if len(state.Runs) > 0 {
-		found.followTokens(clock.Later(latest, success))
+	// A replica may have written the run back after a loss of data, at which tokens can start again.
+	writtenLate := r.Took > r.Ran+time.Second
+	if len(state.Runs) > 0 && !writtenLate {
+		found.followTokens(tickRun, clock.Later(latest, success))
 	}
 }
 
 // followTokens corrects Failed and LastFailure if the runs that ended around the latest time have all
 // held the job's lock. A manual run on a replica whose clock is behind would otherwise not count.
-func (found *Record) followTokens(latest time.Time) {
+func (found *Record) followTokens(tickRun holdfast.RunInfo, latest time.Time) {
 	var last holdfast.RunInfo
-	for _, run := range slices.Concat(found.Runs(), found.State.Runs) {
+	for _, run := range append([]holdfast.RunInfo{tickRun}, found.State.Runs...) {
 		recent := run.Started.Add(run.Took).Sub(latest).Abs() <= 2*record.MaxLead
 		switch {
 		case !recent || run.Outcome == holdfast.RunInProgress:

@@ -252,6 +252,27 @@ func TestFirstStartLosesNoTickAndRaisesNoAlarm(t *testing.T) {
 	})
 }
 
+// A store such as ZooKeeper starts its tokens again after a loss, so later runs have lower ones.
+func TestRunAfterALossOutranksTheOneThatWasWrittenBack(t *testing.T) {
+	inStep(t, func(f *fleet) {
+		f.start(everyMinute)
+		synctest.Sleep(10 * time.Minute)
+		f.server.Forget()
+		synctest.Sleep(10 * time.Second)
+		_, restored := f.job()
+		f.newReplica().RunNow(f.Context(), f.parse(jobA + "* * * * * ./fail")[0])
+		if _, r := f.job(); !r.Failed || r.LastFailure.Token >= restored.LastRun.Token {
+			f.Errorf("after a manual run that failed, Failed is %v, with the tokens %d and %d", r.Failed, restored.LastRun.Token, r.LastFailure.Token)
+		}
+
+		synctest.Sleep(time.Minute)
+		f.newReplica().RunNow(f.Context(), f.parse(jobA + "* * * * * ./fail")[0])
+		if _, r := f.job(); !r.Failed {
+			f.Error("after a further tick, a manual run that failed does not count")
+		}
+	})
+}
+
 func TestRestoredRequestDoesNotRunAgain(t *testing.T) {
 	inStep(t, func(f *fleet) {
 		r, q := f.start(rareJob+"./ok"), f.newRequester()
@@ -297,6 +318,9 @@ func TestDaemonsKeepPausesAndTicksThroughLossesAndRestarts(t *testing.T) {
 			for range 10 {
 				time.Sleep(10 * time.Second)
 				sleep(time.Minute)
+				// A replica that looks at a tick just after its run was lost finds no trace of it. Redis and
+				// the SQL stores pause for that, but this one does not, so the loss comes between two ticks.
+				synctest.Sleep(time.Until(time.Now().Truncate(time.Second).Add(1500 * time.Millisecond)))
 				[]func(){crash, f.server.Forget}[random.IntN(2)]()
 				sleep(4 * time.Second)
 				i := random.IntN(len(replicas))
