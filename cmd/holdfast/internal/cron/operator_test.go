@@ -29,7 +29,7 @@ func (s *simulation) checkAlertEnds(job *crontab.Job, r admin.Record) {
 	if job.Name == "g/c" && since.Equal(s.returned) {
 		since = since.Add(-job.CatchUp)
 	}
-	hasCause := s.Now().After(job.Schedule.Next(since))
+	hasCause := s.Now().After(job.Schedule.Next(since)) || s.lostInProgress(job, r.Due)
 	inFile := job.Name != "g/c" || !s.dropped
 	// Some replicas still have another schedule, or the store has yet to learn what has happened.
 	unsettled := s.hadSince("change canary outage", now)

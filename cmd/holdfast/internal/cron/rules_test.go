@@ -1,6 +1,7 @@
 package cron
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,17 @@ func (s *simulation) served(job *crontab.Job, from, to time.Time) bool {
 	return !to.After(time.Now()) && slices.ContainsFunc(s.lives, func(l *life) bool {
 		has := slices.ContainsFunc(l.jobs, func(j *crontab.Job) bool { return j.Name == job.Name && j.Schedule.String() == job.Schedule.String() })
 		return has && !l.canary && !l.begin.After(from) && (l.end.IsZero() || l.end.After(to))
+	})
+}
+
+// lostInProgress reports whether the store has lost an attempt of the tick before its end. The replicas
+// then write back the tick before it, so the job is overdue. Otherwise nothing would show a run that has
+// died with its replica.
+func (s *simulation) lostInProgress(job *crontab.Job, tick time.Time) bool {
+	s.history.mu.Lock()
+	defer s.history.mu.Unlock()
+	return slices.ContainsFunc(s.history.attempts(job.Name, tick), func(r *pastRun) bool {
+		return s.had("loss", r.begin, cmp.Or(r.end, time.Now()))
 	})
 }
 
@@ -104,6 +116,7 @@ func (s *simulation) checkOverdue(job *crontab.Job, r admin.Record) {
 	s.history.mu.Unlock()
 	// A replica that is cut off may not know that a pause has ended.
 	blind := s.hadSince("outage", r.Due) && s.hadSince("pause", r.Due.Add(-30*time.Minute))
+	blind = blind || s.lostInProgress(job, r.Due)
 	late := now.Sub(r.Due) > 6*time.Minute && !s.hadSince("step", r.Due)
 	if s.lasts("the hook of "+job.Name, applies && late && !told && !blind, 0) {
 		s.Errorf("the hook has not been told that tick %v of %s is overdue", r.Due, job.Name)
