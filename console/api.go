@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-go/holdfast/console/internal/api"
 	"github.com/holdfast-go/holdfast/console/internal/snapshot"
+	"github.com/holdfast-go/holdfast/internal/output/lockjson"
 )
 
 func (x *exchange) listJSON() {
@@ -69,7 +70,7 @@ func (x *exchange) doctorJSON() {
 		x.refuse(http.StatusServiceUnavailable, check.Err)
 		return
 	}
-	x.sendJSON(http.StatusOK, api.NewFindings(check))
+	x.sendJSON(http.StatusOK, api.Findings{ReadAt: lockjson.Time(check.ReadAt), Findings: check.Value})
 }
 
 func (x *exchange) metrics() {

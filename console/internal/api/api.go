@@ -125,11 +125,6 @@ type Findings struct {
 	Findings []holdfast.Finding `json:"findings"`
 }
 
-// NewFindings converts a successful check.
-func NewFindings(r snapshot.Result[[]holdfast.Finding]) Findings {
-	return Findings{ReadAt: lockjson.Time(r.ReadAt), Findings: r.Value}
-}
-
 func messages(errs ...error) []string {
 	all := []string{}
 	for _, err := range errs {
