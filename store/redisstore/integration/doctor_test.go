@@ -60,7 +60,7 @@ func TestDoctor(t *testing.T) {
 		"connections":      {args: "--maxclients 100", cause: openManyConnections, check: "connections", want: driver.Warning, text: "of 100 connections"},
 		"flushed":          {cause: func(e *testEnv) { e.Do("FLUSHALL") }, check: "flushes", want: driver.Warning, text: "FLUSHALL 1 time", persists: true},
 		"stalled":          {cause: func(e *testEnv) { e.Do("DEBUG", "SLEEP", "1.1") }, check: "slow-log", want: driver.Warning, text: "DEBUG took ", persists: true},
-		"failed-save":      {cause: func(e *testEnv) { testhook.FailToSave(e.T, e.Server) }, check: "disk", want: driver.Critical, text: "the last snapshot failed", persists: true},
+		"failed-save":      {cause: func(e *testEnv) { redistest.FailToSave(e.T, e.Server) }, check: "disk", want: driver.Critical, text: "the last snapshot failed", persists: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -316,7 +316,7 @@ func TestDoctorSlowLog(t *testing.T) {
 		if f := e.finding(store, "slow-log"); !strings.HasPrefix(f.Found, "the slowest lock script took ") {
 			t.Errorf("server that was %s: %+v, want a finding about a lock script", role, f)
 		}
-		testhook.Demote(t, e.Server)
+		redistest.Demote(t, e.Server)
 		e.Do("REPLICAOF", "no", "one")
 		e.Do("SLOWLOG", "RESET")
 	}
@@ -327,7 +327,7 @@ func TestDoctorSlowLog(t *testing.T) {
 func TestDoctorBusy(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, redistest.Start(t, redistest.Spec{}), redisstore.HashLayout)
-	testhook.KeepBusy(t, e.Server)
+	redistest.KeepBusy(t, e.Server)
 	if found, err := e.newStore().Diagnose(t.Context()); err == nil || !strings.Contains(err.Error(), "BUSY") {
 		t.Errorf("Diagnose = %+v, %v; want the BUSY error", found, err)
 	}

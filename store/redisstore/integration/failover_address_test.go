@@ -60,7 +60,7 @@ func (e *addressEnv) promote() {
 func (e *addressEnv) failOver() {
 	e.promote()
 	e.address.Redirect(e.Addr())
-	testhook.Demote(e.T, e.standby)
+	redistest.Demote(e.T, e.standby)
 }
 
 // newClient returns a lock client over a user's client with many pooled connections.

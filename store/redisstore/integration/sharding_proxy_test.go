@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/internal/storetest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
 func TestEveryScriptNamesAKey(t *testing.T)       { testProxyMode(t, "keyless-refused") }
@@ -31,7 +30,7 @@ func testProxyMode(t *testing.T, mode string) {
 		{"hash", "hash", func(*testing.T, *redistest.Server) {}},
 		{"string-without-info", "string", func(_ *testing.T, s *redistest.Server) { s.Do("ACL", "SETUSER", "default", "-info") }},
 		{"promoted", "hash", func(t *testing.T, s *redistest.Server) { // tokens then need epochs
-			testhook.Demote(t, s)
+			redistest.Demote(t, s)
 			s.Do("REPLICAOF", "no", "one")
 		}},
 	} {

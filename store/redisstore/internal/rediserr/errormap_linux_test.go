@@ -21,20 +21,19 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/dial"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/redisurl"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
 // scenarios maps the first cell of each row in README.md to one
 // scenario per quoted message.
 var scenarios = map[string][]scenario{
 	"`LOADING`":    {serverCase{prepare: keepLoading}.run},
-	"`READONLY`":   {serverCase{prepare: testhook.Demote}.run},
-	"`MASTERDOWN`": {serverCase{prepare: testhook.Demote, args: []string{"--replica-serve-stale-data", "no"}, requests: []request{appendInScript}}.run},
-	"`MISCONF`":    {serverCase{prepare: testhook.FailToSave}.run},
+	"`READONLY`":   {serverCase{prepare: redistest.Demote}.run},
+	"`MASTERDOWN`": {serverCase{prepare: redistest.Demote, args: []string{"--replica-serve-stale-data", "no"}, requests: []request{appendInScript}}.run},
+	"`MISCONF`":    {serverCase{prepare: redistest.FailToSave}.run},
 	"`OOM`":        {serverCase{prepare: configure("maxmemory", "1")}.run},
 	"`UNBLOCKED`, while waiting for replicas": {demoted},
 	"`NOREPLICAS`":                        {serverCase{prepare: configure("min-replicas-to-write", "1")}.run},
-	"`BUSY`":                              {serverCase{prepare: testhook.KeepBusy}.run},
+	"`BUSY`":                              {serverCase{prepare: redistest.KeepBusy}.run},
 	"`Script killed by user`":             {scriptKilled},
 	"`ERR max number of clients reached`": {serverCase{prepare: fillMaxClients}.run},
 	"`CLUSTERDOWN`":                       {serverCase{args: []string{"--cluster-enabled", "yes"}}.run},

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
-	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
 type request func(context.Context, redis.UniversalClient) error
@@ -146,7 +145,7 @@ func demoted(t *testing.T) []error {
 	testutil.Eventually(t, "waiting for replicas", func() bool {
 		return strings.Contains(s.Do("INFO", "clients").(string), "blocked_clients:1")
 	})
-	testhook.Demote(t, s)
+	redistest.Demote(t, s)
 	return []error{<-result}
 }
 

@@ -1,5 +1,5 @@
-// Package testhook gives tests in other packages access to the internals of a Store,
-// and puts test servers into failure states. Only tests import it.
+// Package testhook gives tests in other packages access to the internals of a Store.
+// Only tests import it.
 package testhook
 
 import (

@@ -1,4 +1,4 @@
-package testhook
+package redistest
 
 import (
 	"net"
@@ -7,19 +7,18 @@ import (
 	"testing"
 
 	"github.com/holdfast-go/holdfast/internal/testutil"
-	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 )
 
 // Demote makes s a replica of a dead master.
-func Demote(t *testing.T, s *redistest.Server) {
-	master := redistest.Start(t, redistest.Spec{})
+func Demote(t *testing.T, s *Server) {
+	master := Start(t, Spec{})
 	master.Kill()
 	host, port, _ := net.SplitHostPort(master.Addr())
 	s.Do("REPLICAOF", host, port)
 }
 
 // FailToSave makes the latest snapshot of s fail by removing its data directory.
-func FailToSave(t *testing.T, s *redistest.Server) {
+func FailToSave(t *testing.T, s *Server) {
 	dir := s.Do("CONFIG", "GET", "dir").([]any)[1].(string)
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
@@ -32,7 +31,7 @@ func FailToSave(t *testing.T, s *redistest.Server) {
 }
 
 // KeepBusy runs an endless script on s.
-func KeepBusy(t *testing.T, s *redistest.Server) {
+func KeepBusy(t *testing.T, s *Server) {
 	s.Do("CONFIG", "SET", "lua-time-limit", "10")
 	go func() { _, _ = s.TryDo("EVAL", "while true do end", "0") }() // returns when the server stops
 	testutil.Eventually(t, "the server is busy", func() bool {
