@@ -92,7 +92,7 @@ func TestOvertakenTickDoesNotRun(t *testing.T) {
 		for job, want := range map[*holdfast.Once]bool{done: false, missed: true} {
 			_, err := job.Start(e.Context())
 			if skip, ok := errors.AsType[*holdfast.NotDueError](err); !ok || skip.Overtaken != want {
-				e.Errorf("error = %v, want a skip with Overtaken = %v", err, want)
+				e.Fatalf("error = %v, want a skip with Overtaken = %v", err, want)
 			}
 		}
 	})

@@ -222,7 +222,10 @@ func TestCancelInlineRequest(t *testing.T) {
 			start := time.Now()
 			first, second := make(chan time.Duration, 1), make(chan time.Duration, 1)
 			go func() {
-				_, err := a.Mutex("k", nil).Lock(ctx)
+				l, err := a.Mutex("k", nil).Lock(ctx)
+				if err == nil {
+					e.unlock(l) // The second call would wait forever.
+				}
 				e.wantErr(err, context.DeadlineExceeded)
 				first <- time.Since(start)
 			}()

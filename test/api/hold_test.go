@@ -33,7 +33,7 @@ func TestAtLeast(t *testing.T) {
 		_, err := b.Mutex("k", nil).TryLock(e.Context())
 		var held *holdfast.HeldError
 		if !errors.As(err, &held) || !held.Resting || !held.Until.Equal(granted.Add(minHold)) {
-			t.Errorf("TryLock = %+v, want a minimum hold until a minute after the grant", err)
+			e.Fatalf("TryLock = %+v, want a minimum hold until a minute after the grant", err)
 		}
 		if h, err := b.Holder(e.Context(), "k"); err != nil || !h.Resting || !h.Until.Equal(granted.Add(minHold)) {
 			t.Errorf("Holder: %+v, %v", h, err)

@@ -66,6 +66,9 @@ func TestNames(t *testing.T) {
 					e.unlock(l)
 					return
 				}
+				if err == nil {
+					e.Fatal("TryLock accepted the name") // Lock would wait forever.
+				}
 				rule := driver.CheckName(c.name)
 				_, lockErr := a.Mutex(c.name, nil).Lock(e.Context())
 				_, holderErr := a.Holder(e.Context(), c.name)

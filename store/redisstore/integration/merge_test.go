@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
 	"github.com/holdfast-go/holdfast/store/redisstore"
+	"github.com/holdfast-go/holdfast/store/redisstore/internal/script"
 	"github.com/holdfast-go/holdfast/store/redisstore/internal/testhook"
 )
 
@@ -229,8 +230,12 @@ func TestReleaseDoesNotLoadPinnedScript(t *testing.T) {
 	m.together(m.try(r[0], nil), m.try(r[1], nil))
 	s.Do("SCRIPT", "FLUSH")
 	m.together(m.release(r[0], true), m.release(r[1], true))
-	if sha, _ := testhook.ScriptSHAs(redisstore.HashLayout, s.Do("INFO", "replication").(string)); s.Do("SCRIPT", "EXISTS", sha).([]any)[0] != int64(0) {
-		t.Error("a release loaded the pinned script")
+	pinned, _ := testhook.ScriptSHAs(redisstore.HashLayout, s.Do("INFO", "replication").(string))
+	plain := script.NewSet(script.Config{}).Batch.SHA() // the pinned one of a client that may not read INFO
+	for _, sha := range []string{pinned, plain} {
+		if s.Do("SCRIPT", "EXISTS", sha).([]any)[0] != int64(0) {
+			t.Errorf("a release loaded the pinned script %s", sha)
+		}
 	}
 	// A new client finds the mark and expects the script to be there.
 	if err := openURL(t, s.URL()).Do(m.ctx, "k", noop); err != nil {

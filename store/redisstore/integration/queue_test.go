@@ -180,7 +180,7 @@ func TestLateGrantNotification(t *testing.T) {
 	t.Parallel()
 	e := newFaultEnv(t, faultConfig{spec: slowClock})
 	l := e.lock(e.other, "k", longTTL)
-	w := e.newWaiter(e.store, ticketTTL).enqueue()
+	w := e.newWaiter(e.store, firstTerm).enqueue() // With a longer TTL, it would ask the server anyway.
 	e.holdMessages()
 	e.unlock(l)
 	e.Do("DEL", e.key("k")) // the hold expires
@@ -202,8 +202,9 @@ func TestOldGrantNotification(t *testing.T) {
 			onNewServer(t, redistest.Spec{Clock: true, SlowClock: true}, func(e *testEnv) {
 				other := e.open("peers=none")
 				l := e.lock(other, "k", &holdfast.MutexOptions{TTL: ttl})
-				w := e.newWaiter(e.newStore(), ticketTTL).enqueue()
-				e.Skew(-ticketTTL / 3) // the notification then seems that old
+				// With a longer TTL, the waiter would ask the server anyway.
+				w := e.newWaiter(e.newStore(), firstTerm).enqueue()
+				e.Skew(-firstTerm / 3) // the notification then seems that old
 				e.unlock(l)
 				if w.wait(); e.owner("k") != w.Owner {
 					e.Fatal("the ticket does not hold the lock")

@@ -138,7 +138,8 @@ func (k sharedKind) randomScenario(r *rand.Rand) (s scenario) {
 	}
 	for range 1 + r.IntN(6) {
 		code, ttl := pick(r, k.codes...), pick(r, 30000, 60000, 180000)
-		deadline, floor := pick(r, fixedNow-1, fixedNow, TokenLimit, TokenLimit, TokenLimit), pick(r, 0, 0, 0, fixedNow, fixedNow+50)
+		deadline := pick(r, fixedNow-1, fixedNow, TokenLimit, TokenLimit, TokenLimit)
+		floor := pick(r, 0, 0, fixedNow, fixedNow+100*int64(len(s.series)+1)) // The last is above the tokens of the earlier series.
 		ops := make([]operation, 1+r.IntN(4))
 		for i := range ops {
 			lock, owner := pick(r, "k2", "k3", "k3", "k3"), r.IntN(5)
