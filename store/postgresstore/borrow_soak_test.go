@@ -160,7 +160,8 @@ func TestSparePoolReconnectsAndClosesWithSilentServer(t *testing.T) {
 	}
 }
 
-// Two programs have four connections each, and their role may have eight.
+// Two programs have four connections each, and their role may have eight. A request waits about half
+// a second. The holds are brief, because a longer one is watched for a failover, which cannot wait.
 func TestQueueThatEndangersNoLockLeavesOtherProgramsTheirConnections(t *testing.T) {
 	p := shared(t)
 	pgtest.Shared(t).Exec(t, "ALTER ROLE "+p.role+" CONNECTION LIMIT 8")
@@ -168,22 +169,28 @@ func TestQueueThatEndangersNoLockLeavesOtherProgramsTheirConnections(t *testing.
 	locks, err := New(first.Pool, &Options{Table: p.table()})
 	check(t, err)
 	defer locks.Close(t.Context())
-	query := func(ctx context.Context, _ *holdfast.Lease) error {
-		_, err := first.Exec(ctx, "SELECT pg_sleep(0.2)")
-		return err
-	}
 	end := time.Now().Add(12 * time.Second)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for i := range 16 {
-		wg.Go(func() {
-			for time.Now().Before(end) {
-				if err := locks.Do(t.Context(), fmt.Sprint(i), query); err != nil {
-					t.Error(err)
-					return
-				}
+	repeat := func(f func() error) {
+		for time.Now().Before(end) {
+			if err := f(); err != nil {
+				t.Error(err)
+				return
 			}
-		})
+		}
+	}
+	lock := func() error {
+		return locks.Do(t.Context(), "a", func(context.Context, *holdfast.Lease) error { return nil })
+	}
+	query := func() error {
+		_, err := first.Exec(t.Context(), "SELECT pg_sleep(0.15)")
+		return err
+	}
+	check(t, lock()) // The first request has several statements, which together wait for longer.
+	wg.Go(func() { repeat(lock) })
+	for range 16 {
+		wg.Go(func() { repeat(query) })
 	}
 	time.Sleep(10 * time.Second)
 	p.appPool(4).exhaust()
