@@ -38,8 +38,8 @@ overlay() {
     comm -23 <(files linux) <(files darwin) | sed 's/.*/"&": ""/'
     files darwin | tr '\n' '\0' | xargs -0 grep -lE '^//go:build|runtime\.GOOS' | while read -r file; do
       copy=$TMPDIR/overlay$((n++)).go
-      # The empty slice keeps the import of runtime in use.
-      sed 's|^//go:build.*||; s/unix\.TIOCGETA/unix.TCGETS/; s/runtime\.GOOS/("darwin" + &[:0])/g' "$file" >"$copy"
+      sed 's|^//go:build.*||; s/unix\.TIOCGETA/unix.TCGETS/; s/runtime\.GOOS/"darwin"/g' "$file" >"$copy"
+      ! grep -qxE '(import |\s)"runtime"' "$file" || echo 'var _ = runtime.GOOS // keeps the import in use' >>"$copy"
       echo "\"$file\": \"$copy\""
     done
   } | paste -sd,
