@@ -41,11 +41,14 @@ func TestCronStartsTheDocumentedLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	e := newTestEnv(t)
+	url := redistest.Start(t, redistest.Spec{}).URL()
+	// The first client of a server that has just started waits for its pause, and says so.
+	e.holdfast("--store", url, "--wait", "1m", "first", "--", "true").start().wantExit(0)
 	e.write("crontab", documentedCrontab(t, map[string]string{
 		"0 * * * *":             "* * * * *",
 		"/usr/local/bin":        e.path("bin"),
 		"/srv/app/report.sh":    e.path("bin/report.sh"),
-		"redis://redis.example": redistest.Start(t, redistest.Spec{}).URL(),
+		"redis://redis.example": url,
 	}))
 	if err := os.Mkdir(e.path("bin"), 0o755); err != nil {
 		t.Fatal(err)
