@@ -20,13 +20,16 @@ func (s *JobState) NextMark(now time.Time) time.Time {
 
 func (s *JobState) mark() time.Time { return clock.Later(s.Forgotten, s.Resumed) }
 
-// Lacks reports whether s has lost a pause, or the end of one, that the state known had earlier.
+// Lacks reports whether s has lost a pause, the end of one, or the job's return, that the state known
+// had earlier. Without its return, the job would owe the ticks during which it was removed.
 func (s *JobState) Lacks(known *JobState) bool {
+	// SetSchedule drops a return that a wrong clock has dated.
+	lostReturn := s.Returned.IsZero() && !known.Returned.IsZero() && !InFuture(known.Since, time.Now())
 	switch {
 	case s.mark().After(known.mark()): // An operator has ended all pauses since.
 		return false
 	case len(s.Pauses) == 0:
-		return len(known.Pauses) > 0
+		return len(known.Pauses) > 0 || lostReturn
 	}
 	latest := s.Pauses[0]
 	i := slices.IndexFunc(known.Pauses, func(p Pause) bool { return p.Since.Equal(latest.Since) })
@@ -34,7 +37,7 @@ func (s *JobState) Lacks(known *JobState) bool {
 		mark := Rank(known.mark(), time.Now())
 		return s.mark().Before(mark) && latest.Since.Before(mark)
 	}
-	return i > 0 || s.Paused() && !known.Paused()
+	return i > 0 || s.Paused() && !known.Paused() || lostReturn
 }
 
 // Restore gives s what it lacks of known, and reports whether that was anything.
@@ -43,6 +46,7 @@ func (s *JobState) Restore(known *JobState) bool {
 		return false
 	}
 	s.Pauses, s.Forgotten, s.Resumed = slices.Clone(known.Pauses), known.Forgotten, known.Resumed
+	s.Returned = clock.Later(s.Returned, known.Returned)
 	if s.Schedule == known.Schedule { // Otherwise the ticks of an ended pause would make the job overdue.
 		s.Since, s.Due, s.Next = known.Since, known.Due, known.Next
 	}

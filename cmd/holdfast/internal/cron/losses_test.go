@@ -252,6 +252,24 @@ func TestFirstStartLosesNoTickAndRaisesNoAlarm(t *testing.T) {
 	})
 }
 
+func TestLossDoesNotMakeAJobOweTheTicksOfItsRemoval(t *testing.T) {
+	withEachLoss(t, func(f *fleet, prepare func() (lose func())) {
+		const hourly = jobA + "1 * * * * ./ok\n"
+		r := f.start(hourly + otherJob)
+		time.Sleep(2 * time.Minute)
+		lose := prepare()
+		f.reload(r, otherJob)
+		time.Sleep(90 * time.Minute)
+		f.reload(r, hourly+otherJob)
+		time.Sleep(time.Minute)
+		lose()
+		synctest.Sleep(time.Minute)
+		if _, got := f.job(); got.Overdue || got.LastRun.Outcome != holdfast.RunSucceeded {
+			f.Errorf("Overdue is %v since %v, and the last run is %+v", got.Overdue, got.Due, got.LastRun)
+		}
+	})
+}
+
 // A store such as ZooKeeper starts its tokens again after a loss, so later runs have lower ones.
 func TestRunAfterALossOutranksTheOneThatWasWrittenBack(t *testing.T) {
 	inStep(t, func(f *fleet) {

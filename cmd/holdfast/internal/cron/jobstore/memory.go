@@ -25,7 +25,7 @@ type memory struct {
 
 // known is the part of one job.
 type known struct {
-	state record.JobState // only its pauses, its marks and its due tick
+	state record.JobState // only its pauses, its marks, its return and its due tick
 	run   record.Record   // the latest attempt that has ended; its Token is 0 if there is none
 }
 
@@ -183,6 +183,6 @@ func (k *known) noteState(s *record.JobState) {
 	// The marks outlast their loss, or a replica that has missed them could bring back its pause.
 	k.state = record.JobState{
 		Pauses: s.Pauses, Forgotten: clock.Later(s.Forgotten, k.state.Forgotten), Resumed: clock.Later(s.Resumed, k.state.Resumed),
-		Schedule: s.Schedule, Since: s.Since, Due: s.Due, Next: s.Next,
+		Schedule: s.Schedule, Since: s.Since, Due: s.Due, Next: s.Next, Returned: s.Returned,
 	}
 }
