@@ -23,7 +23,8 @@ func Parse(text string) (*URL, error) {
 		return nil, errors.New("--ping is empty; is a variable unset?")
 	}
 	u, err := url.Parse(text) // Its error quotes the text.
-	if err != nil || !isHTTP(u) || strings.Contains(text, " ") {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Hostname() == "" || strings.Contains(text, " ") {
 		return nil, errors.New("invalid --ping: expected a URL such as https://hc-ping.com/UUID")
 	}
 	// A monitor that takes the outcome from the query would count a failure as a success.
@@ -33,10 +34,6 @@ func Parse(text string) (*URL, error) {
 	// Healthchecks answers KEY/SLUG/start, but not the success at KEY/SLUG/.
 	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), strings.TrimRight(u.RawPath, "/")
 	return &URL{u}, nil
-}
-
-func isHTTP(u *url.URL) bool {
-	return (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != ""
 }
 
 // Secrets returns the texts to mask in a job's output: the URL, and the keys within it.
