@@ -53,6 +53,9 @@ func onQueues(t *testing.T, name string, f func(*site)) {
 func TestWaiterThatFailsJustBeforeItsTurnIsPassed(t *testing.T) {
 	for name, lead := range map[string]time.Duration{"killed": 0, "frozen": advanceWindow} {
 		onQueues(t, name, func(s *site) {
+			if s.Bounds.DeadWaiter == 0 {
+				s.Skip("not applicable: a waiter's place lasts as long as its session")
+			}
 			ctx, p := s.within(2*time.Minute), s.Process()
 			holder := s.nextInLine(ctx, func() { p.Send("lock k 1h") })
 			failures[name](s, p)

@@ -29,6 +29,7 @@ import (
 
 	"github.com/holdfast-go/holdfast"
 	"github.com/holdfast-go/holdfast/driver"
+	"github.com/holdfast-go/holdfast/internal/lockerr"
 	"github.com/holdfast-go/holdfast/internal/testutil"
 	"github.com/holdfast-go/holdfast/internal/testutil/k8stest"
 	"github.com/holdfast-go/holdfast/internal/testutil/redistest"
@@ -75,7 +76,10 @@ func TestUnclosedClientsLeaveOnlyThePool(t *testing.T) {
 		var kept [2]*holdfast.Client
 		for i := range kept {
 			kept[i] = newClient(func(_ context.Context, e holdfast.Event) {
-				if e.Kind == holdfast.SubscriptionDown || e.Kind == holdfast.Lost || e.Kind == holdfast.AcquireFailed {
+				// Each node of a new cluster pauses at its first lock.
+				failed := e.Kind == holdfast.AcquireFailed && lockerr.RecoveryOf(e.Err) == nil
+				if failed || e.Kind == holdfast.SubscriptionDown || e.Kind == holdfast.Lost {
+					s.Logf("%v: %v", e.Kind, e.Err)
 					alarms.Add(1)
 				}
 			})
