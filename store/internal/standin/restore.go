@@ -38,7 +38,8 @@ func (r *restore) run(ctx context.Context, holds []*hold) error {
 	defer prolonging.Wait()
 	working, done := context.WithCancel(ctx)
 	defer done()
-	prolonging.Go(func() { r.prolong(ctx, working, holds[0].name) })
+	name := holds[0].name // restoreBatch clears the element if that hold has been released.
+	prolonging.Go(func() { r.prolong(ctx, working, name) })
 
 	batches, failed := errgroup.WithContext(ctx)
 	batches.SetLimit(maxBatches)
