@@ -37,7 +37,8 @@ func (s *JobState) Lacks(known *JobState) bool {
 		mark := Rank(known.mark(), time.Now())
 		return s.mark().Before(mark) && latest.Since.Before(mark)
 	}
-	return i > 0 || s.Paused() && !known.Paused() || lostReturn
+	lostResume := s.Paused() && !known.Paused()
+	return i > 0 || lostResume || lostReturn
 }
 
 // Restore gives s what it lacks of known, and reports whether that was anything.

@@ -86,8 +86,8 @@ func Wait(p *time.Duration, allowZero bool, advice string) pflag.Value {
 			s += "s"
 		}
 		d, err := duration.Parse(s)
-		tooSmall := d < 0 || d == 0 && !allowZero
-		if err == nil && tooSmall {
+		refusedZero := d == 0 && !allowZero
+		if err == nil && (d < 0 || refusedZero) {
 			return 0, errors.New("must be positive; " + advice)
 		}
 		return d, err

@@ -256,12 +256,12 @@ func TestLossDoesNotMakeAJobOweTheTicksOfItsRemoval(t *testing.T) {
 	withEachLoss(t, func(f *fleet, prepare func() (lose func())) {
 		const hourly = jobA + "1 * * * * ./ok\n"
 		r := f.start(hourly + otherJob)
-		time.Sleep(2 * time.Minute)
+		synctest.Sleep(2 * time.Minute)
 		lose := prepare()
 		f.reload(r, otherJob)
-		time.Sleep(90 * time.Minute)
+		synctest.Sleep(90 * time.Minute)
 		f.reload(r, hourly+otherJob)
-		time.Sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		lose()
 		synctest.Sleep(time.Minute)
 		if _, got := f.job(); got.Overdue || got.LastRun.Outcome != holdfast.RunSucceeded {

@@ -68,7 +68,8 @@ func (t Tree) List(match func(Process) bool) []Process {
 	if len(found) == 0 && t.OwnGroup {
 		// The list of processes may hide those of other users.
 		err := syscall.Kill(-t.Command, 0)
-		if hidden := err == syscall.EPERM || err == nil && !CanList(); hidden {
+		unlisted := err == nil && !CanList()
+		if err == syscall.EPERM || unlisted {
 			return []Process{{}}
 		}
 	}
