@@ -56,12 +56,18 @@ func (all results) printPackage(w io.Writer, pkg *result) {
 		fmt.Fprint(w, pkg.output[len(pkg.output)-1])
 	case pkg.failed():
 		for _, r := range all {
-			if r.pkg == pkg.pkg && r.test != "" && r.failed() {
+			if r.pkg == pkg.pkg && r.test != "" && r.explainsFailure() {
 				fmt.Fprint(w, strings.Join(r.output, ""))
 			}
 		}
 		fmt.Fprint(w, strings.Join(pkg.output, ""))
 	}
+}
+
+// explainsFailure reports whether the test failed or has the race detector's report. Go test gives
+// that report to the parallel test that printed last, which may pass.
+func (r *result) explainsFailure() bool {
+	return r.failed() || strings.Contains(strings.Join(r.output, ""), "WARNING: DATA RACE")
 }
 
 // failed is also true for a test that a panic or a timeout cut off.

@@ -60,6 +60,10 @@ func TestReport(t *testing.T) {
 			events: inPackage("fail", ran("TestA", "fail", "wrong")+ran("TestA", "pass", "hidden")),
 			want:   " a.go:1: wrong\nfail\nFAIL m/p: TestA\n1 passed, 1 failed, 0 skipped\n", wantErr: true,
 		},
+		"data race reported while another test ran": {
+			events: inPackage("fail", ran("TestA", "pass", "WARNING: DATA RACE", "stack")+ran("TestB", "fail")),
+			want:   " a.go:1: WARNING: DATA RACE\n a.go:1: stack\nfail\nFAIL m/p: TestB\n1 passed, 1 failed, 0 skipped\n", wantErr: true,
+		},
 		"timeout": {
 			events: inPackage("fail", ran("TestA", "pause", "stack")),
 			want:   " a.go:1: stack\nfail\n0 passed, 1 failed, 0 skipped\n", wantErr: true,
