@@ -3,6 +3,7 @@
 package main
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"syscall"
@@ -187,5 +188,20 @@ func TestFailedJobKeepsTheLastLinesOfItsLog(t *testing.T) {
 	e.holdfast("job", "--", "bash", "-c", "exec > >(tee log); seq 10000; exit 4").start().wantExit(4)
 	if !strings.HasSuffix(e.read("log"), "\n10000\n") {
 		t.Error("the end of the log is missing")
+	}
+}
+
+func TestDocumentedTrapLetsASlowLoggerFinish(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/reference/cli.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	trap := regexp.MustCompile("trap [^`]* EXIT").FindString(string(page))
+	e := newTestEnv(t)
+	script := "set -e\nexec > >(sleep 5; cat >log) 2>&1\n" + trap + "\necho failed; (exit 4)"
+	e.holdfast("job", "--", "bash", "-c", script).start().wantExit(4)
+	if got := e.read("log"); got != "failed\n" {
+		t.Errorf("the log has %q", got)
 	}
 }
