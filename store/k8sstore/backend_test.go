@@ -21,7 +21,10 @@ type reply struct {
 	body   string
 }
 
-var noLease = reply{404, `{"details":{"name":"job","kind":"leases"}}`}
+var (
+	noLease = reply{404, `{"details":{"name":"job","kind":"leases"}}`}
+	hangUp  = reply{body: "closes the connection"}
+)
 
 // replay returns the URL of a server that gives the replies in order, and its requests.
 func replay(t *testing.T, replies ...reply) (url string, requests <-chan string) {
@@ -30,7 +33,8 @@ func replay(t *testing.T, replies ...reply) (url string, requests <-chan string)
 		left <- r
 	}
 	close(left)
-	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	var s *httptest.Server
+	s = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, _ := io.ReadAll(req.Body)
 		r, ok := <-left
 		if !ok {
@@ -38,6 +42,9 @@ func replay(t *testing.T, replies ...reply) (url string, requests <-chan string)
 			return
 		}
 		got <- fmt.Sprintf("%s %s %s", req.Method, strings.TrimPrefix(req.RequestURI, k8stest.Leases("ns")), body)
+		if r == hangUp {
+			s.CloseClientConnections()
+		}
 		if r.status < 0 {
 			<-req.Context().Done()
 		}
@@ -89,6 +96,22 @@ func TestFailedWriteHasOneClearError(t *testing.T) {
 	}
 }
 
+func TestReadIsRepeatedIfTheServerClosesAnIdleConnection(t *testing.T) {
+	b, _ := replayBackend(t, reply{200, electorLease}, hangUp, reply{200, electorLease})
+	check(t, get(t, b))
+	check(t, get(t, b))
+}
+
+func TestWriteOnAClosedConnectionStaysUnknownUnlessItsRepetitionSucceeds(t *testing.T) {
+	for repetition, want := range map[reply]error{{200, `{}`}: nil, {403, `{}`}: driver.ErrUnknown, {409, `{}`}: driver.ErrUnknown} {
+		b, _ := replayBackend(t, reply{200, electorLease}, hangUp, repetition)
+		check(t, get(t, b))
+		if _, err := b.api.Do(t.Context(), http.MethodDelete, b.leases()+"/job", nil, nil); !errors.Is(err, want) {
+			t.Errorf("after a %d: %v, want %v", repetition.status, err, want)
+		}
+	}
+}
+
 func TestOnlyTheAPIServerCanSayThatALeaseIsAbsent(t *testing.T) {
 	b, _ := replayBackend(t, noLease, reply{403, `{}`}, noLease, reply{404, "not found"})
 	check(t, get(t, b)) // also looks for the namespace, once
@@ -106,7 +129,7 @@ func TestCoordinatedLeaseIsRefused(t *testing.T) {
 // A server that has just started can refuse everyone until it has loaded its roles.
 func TestMissingRightIsTemporaryOnlyAfterAnOutage(t *testing.T) {
 	denied := reply{403, `{"message":"User \"a\" cannot get"}`}
-	b, _ := replayBackend(t, reply{200, electorLease}, denied, reply{}, denied)
+	b, _ := replayBackend(t, reply{200, electorLease}, denied, reply{}, reply{}, denied) // A dropped read is repeated once.
 	for i, want := range []bool{false, false, false, true} {
 		if err := get(t, b); errors.Is(err, driver.ErrTemporary) != want {
 			t.Errorf("request %d: %v", i, err)

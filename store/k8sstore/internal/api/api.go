@@ -70,7 +70,7 @@ func (c *Client) Do(ctx context.Context, method, path string, in, out any) (now 
 // credentials had no effect, so it is sent once more if there are new ones.
 func (c *Client) Open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
 	access := c.Current()
-	resp, err := c.send(ctx, access, method, path, body)
+	resp, err := c.sendOrRepeat(ctx, access, method, path, body)
 	forbidden := Status(err) == http.StatusForbidden && access.FromFiles // they may now have another account
 	if Status(err) != http.StatusUnauthorized && !forbidden && !failedHandshake(err) {
 		return resp, err
@@ -90,6 +90,20 @@ func (c *Client) Open(ctx context.Context, method, path string, body []byte) (*h
 func failedHandshake(err error) bool {
 	return errors.Is(err, driver.ErrUnavailable) &&
 		(errors.As(err, new(*tls.CertificateVerificationError)) || strings.Contains(err.Error(), "remote error: tls: "))
+}
+
+// sendOrRepeat sends a request again if a reused connection fails. A load balancer may close an idle
+// connection just as the request leaves, and TryLock would fail although the server is up.
+func (c *Client) sendOrRepeat(ctx context.Context, access kubeconfig.Access, method, path string, body []byte) (*http.Response, error) {
+	resp, firstErr := c.send(ctx, access, method, path, body)
+	if !errors.Is(firstErr, httpcall.ErrReused) {
+		return resp, firstErr
+	}
+	resp, err := c.send(ctx, access, method, path, body)
+	if err != nil && method != http.MethodGet {
+		return nil, firstErr // The first write may have been applied.
+	}
+	return resp, err
 }
 
 func (c *Client) send(ctx context.Context, access kubeconfig.Access, method, path string, body []byte) (*http.Response, error) {
