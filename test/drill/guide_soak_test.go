@@ -20,6 +20,7 @@ type maintenance struct {
 	url       string
 	failOver  func()
 	bringBack func()
+	avoided   bool // the clients recognize the old master, so its return does no harm either
 }
 
 func proxyThatChecksOnlyTheRole(t *testing.T) maintenance {
@@ -48,11 +49,12 @@ func urlWithTwoHosts(t *testing.T) maintenance {
 			replica.Promote(t)
 		},
 		bringBack: old.Restart,
+		avoided:   true,
 	}
 }
 
 // The operator has not applied the doctor's remedies for replication, so only the drill can warn.
-func TestGuideFindsTheSecondHoldersOfAReturningMaster(t *testing.T) {
+func TestGuideShowsWhetherAReturningMasterAdmitsSecondHolders(t *testing.T) {
 	const step = "until every stopped server has been back for a minute"
 	guide, err := os.ReadFile("../../docs/guides/drill.md")
 	servertest.Check(t, err)
@@ -83,8 +85,8 @@ func TestGuideFindsTheSecondHoldersOfAReturningMaster(t *testing.T) {
 			time.Sleep(time.Minute)
 			r = guided.End()
 			t.Logf("ended by the guide: exit code %d, %d second holders", r.Code, r.SecondHolders)
-			if r.Code != 2 || r.SecondHolders == 0 {
-				t.Errorf("want second holders, got %v", r)
+			if want := !m.avoided; (r.Code == 2) != want || (r.SecondHolders > 0) != want {
+				t.Errorf("want second holders: %v, got %v", want, r)
 			}
 		})
 	}
