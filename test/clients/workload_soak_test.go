@@ -54,6 +54,8 @@ func failOverUnderLoad(tb testing.TB, g *redistest.Group, holders []holder, comm
 		commanded: make(chan struct{}), stop: make(chan struct{}), stopLong: make(chan struct{}),
 	}
 	tb.Cleanup(func() { w.starting.Wait(); w.calls.Wait() })
+	// A new server pauses before its first lock. Otherwise the failover would come before any lease.
+	w.takeTurn(holders[0], w.prefix+"first")
 	w.start()
 	time.Sleep(time.Second)
 
