@@ -9,13 +9,21 @@ source "$(dirname "$0")/common.sh"
 
 dir=$1 root=$1/root
 [ "$(id -u)" = 0 ] || die "cannot build the guest for systemd: debootstrap needs root"
-scripts/install.sh debootstrap mke2fs qemu-system-x86_64
+scripts/install.sh python3 debootstrap mke2fs qemu-system-x86_64
 # shellcheck disable=SC2016 # apt expands the field
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
 [ -n "$mirror" ] || die "cannot build the guest for systemd: apt has no package list from a Debian mirror"
 rm -rf "$root"
 mkdir -p "$dir/bin"
-debootstrap --variant=minbase --include=systemd,systemd-sysv,procps,iproute2,curl,redis-server,gunicorn bookworm "$root" "$mirror"
+debootstrap --variant=minbase --include=systemd,systemd-sysv,procps,iproute2,curl,redis-server bookworm "$root" "$mirror"
+
+# Debian 12's Python is too old for the client, so gunicorn runs on a copy of the host's.
+cp -a "$(python3 -c 'import sys; print(sys.base_prefix)')/." "$root/opt/python"
+"$root/opt/python/bin/python3" -m pip install --quiet --root-user-action=ignore "$(grep '^gunicorn==' clients/python/tools.txt)"
+install /dev/stdin "$root/usr/bin/gunicorn" <<'SCRIPT'
+#!/bin/sh
+exec /opt/python/bin/python3 -m gunicorn "$@"
+SCRIPT
 
 # The cloud kernel has NVMe and ext4 built in, so it needs no initial RAM disk.
 cd "$dir"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs in the guest, with the guide's units, the command and the Python client in /mnt.
-set -eu
+set -Eeu
 trap 'journalctl --no-pager -n 60; echo "FAILED in line $LINENO"' ERR
 
 # await COMMAND... repeats a command for up to a minute.
